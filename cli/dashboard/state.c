@@ -141,10 +141,8 @@ static json_t *state_standby_data(const struct wire_standby_policy *standby)
 /* The volumes and directories that @service mounts. */
 static json_t *state_data(const struct wire_service *service)
 {
-	json_t *out = json_array();
+	json_t *out = jaco_json_strings(service->volumes.v, service->volumes.n);
 
-	for (size_t i = 0; i < service->volumes.n; i++)
-		json_array_append_new(out, json_string(service->volumes.v[i]));
 	for (size_t i = 0; i < service->directories.n; i++)
 		json_array_append_new(out, json_string(service->directories.v[i]));
 	return out;

@@ -17,15 +17,7 @@
 #include "libjaco/base/str.h"
 #include "libjaco/io/fs.h"
 #include "libjaco/model/manifest/labels/label_routes.h"
-
-static json_t *routes_strings_json(const struct jaco_strings *texts)
-{
-	json_t *list = json_array();
-
-	for (size_t i = 0; i < texts->n; i++)
-		json_array_append_new(list, json_string(texts->items[i]));
-	return list;
-}
+#include "libjaco/wire/print.h"
 
 /* Print the routes in jaco.yaml syntax; untranslatable settings become comments. */
 static void routes_print(struct cli *cli, const struct jaco_label_routes *found)
@@ -35,8 +27,10 @@ static void routes_print(struct cli *cli, const struct jaco_label_routes *found)
 	if (cli->format == CLI_JSON || cli->format == CLI_YAML) {
 		out_json(cli,
 			 json_pack("{s:o, s:o, s:o}", "routes", manifest_tree_json(found->routes),
-				   "left_out", routes_strings_json(&found->left_out), "proxies",
-				   routes_strings_json(&found->proxies)),
+				   "left_out",
+				   jaco_json_strings(found->left_out.items, found->left_out.n),
+				   "proxies",
+				   jaco_json_strings(found->proxies.items, found->proxies.n)),
 			 false);
 		return;
 	}

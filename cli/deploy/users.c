@@ -40,7 +40,7 @@ static void users_warn_logins(const struct jaco_view *view, const char *deployme
 
 	JACO_VIEW_FOREACH_RECORD(view, "/route/", wire_route, route)
 		if (jaco_neighbours_find_login(route, deployment))
-			jaco_neighbours_add(&users, route->deployment, arena);
+			wire_strs_add(&users, route->deployment, arena);
 	if (users.n > 0)
 		fprintf(stderr,
 			"warning: the routes of %s that use %s for logins will refuse all "

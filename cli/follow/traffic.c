@@ -20,7 +20,7 @@ static int traffic_collect(struct cli *cli, const char *deployment, struct top_s
 	struct wire_metrics_query query = {.routes_of = deployment};
 
 	top_scrape_fini(out);
-	out->at_ms = jaco_time_now().ns / JACO_MS;
+	out->at_ms = jaco_time_now_ms();
 	return cli_stream(cli, &wire_raftd_metrics_stream, &query, traffic_on_metrics, out, err);
 }
 

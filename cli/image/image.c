@@ -8,7 +8,6 @@
 #include "cli/image/ship.h"
 #include "cli/terminal/out.h"
 #include "libjaco/base/str.h"
-#include "libjaco/rules/neighbours.h"
 
 int image_push(struct cli *cli, struct jaco_err *err)
 {
@@ -37,7 +36,7 @@ struct places {
 /* Insert @text in sorted order, unless it is already in @list. */
 static void strs_insert_sorted(struct jaco_arena *arena, struct wire_strs *list, const char *text)
 {
-	jaco_neighbours_add(list, text, arena);
+	wire_strs_add(list, text, arena);
 	jaco_sort_by_text(list->v, list->n, sizeof(*list->v), 0);
 }
 

@@ -12,6 +12,7 @@
 #include "cli/command/config_dir.h"
 #include "cli/command/program.h"
 #include "cli/terminal/out.h"
+#include "libjaco/base/path.h"
 #include "libjaco/base/str.h"
 #include "libjaco/io/fs.h"
 #include "libjaco/io/sock.h"
@@ -39,16 +40,9 @@ const char *recovery_file_choose(struct cli *cli, const char *cluster, struct ja
 	return path;
 }
 
-static const char *recovery_file_name(const char *path)
-{
-	const char *slash = strrchr(path, '/');
-
-	return slash ? slash + 1 : path;
-}
-
 static const char *recovery_file_dir(struct cli *cli, const char *path)
 {
-	const char *name = recovery_file_name(path);
+	const char *name = jaco_path_name(path);
 
 	return name == path ? "."
 			    : jaco_arena_strndup(&cli->arena, path,
@@ -61,7 +55,7 @@ bool recovery_file_is(const char *path)
 	jaco_auto(jaco_fd) int fd = -1;
 	struct stat st;
 
-	if (!strstr(recovery_file_name(path), "recovery") || lstat(path, &st) < 0 ||
+	if (!strstr(jaco_path_name(path), "recovery") || lstat(path, &st) < 0 ||
 	    !S_ISREG(st.st_mode))
 		return false;
 	fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);

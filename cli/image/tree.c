@@ -10,6 +10,7 @@
 
 #include "cli/image/recovery_file.h"
 #include "libjaco/base/digest_run.h"
+#include "libjaco/base/path.h"
 #include "libjaco/base/str.h"
 #include "libjaco/base/strmap.h"
 #include "libjaco/io/proc.h"
@@ -34,9 +35,8 @@ struct scan {
 bool tree_is_placeholder(const char *path)
 {
 	static const char *const names[] = {".gitkeep", ".keep", ".gitignore"};
-	const char *slash = strrchr(path, '/');
 
-	return jaco_str_is_in(slash ? slash + 1 : path, names, JACO_ARRAY_SIZE(names));
+	return jaco_str_is_in(jaco_path_name(path), names, JACO_ARRAY_SIZE(names));
 }
 
 static void tree_list_tracked(struct scan *scan)

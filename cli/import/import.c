@@ -29,7 +29,6 @@
 #include "libjaco/model/ids.h"
 #include "libjaco/model/manifest/yaml/read.h"
 #include "libjaco/model/name.h"
-#include "libjaco/rules/neighbours.h"
 
 #define LABEL "label=com.docker.compose.project"
 
@@ -262,7 +261,7 @@ static bool networks_warn_others(struct cli *cli, const struct import_project *p
 				      "Containers outside JACO can only use published ports");
 			continue;
 		}
-		jaco_neighbours_add(&told, other, &cli->arena);
+		wire_strs_add(&told, other, &cli->arena);
 		networks_warn(cli, "project", other, project, network,
 			      jaco_arena_printf(&cli->arena,
 						"To connect them again, run next: jaco import %s",
@@ -289,7 +288,7 @@ static void networks_add(struct cli *cli, const struct import_project *project,
 	if ((networks_warn_others(cli, project, containers, name) ||
 	     !jaco_str_eq(owner, project->name)) &&
 	    out->n < JACO_NETWORKS_PER_DEPLOYMENT)
-		jaco_neighbours_add(out, name, &cli->arena);
+		wire_strs_add(out, name, &cli->arena);
 }
 
 /* List in @out the networks that become shared networks of the cluster, and warn of the running

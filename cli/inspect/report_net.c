@@ -8,7 +8,6 @@
 #include "libjaco/daemon/keys.h"
 #include "libjaco/model/netmatch.h"
 #include "libjaco/rules/liveness.h"
-#include "libjaco/rules/neighbours.h"
 #include "libjaco/status/report.h"
 #include "libjaco/wire/records.h"
 
@@ -180,7 +179,7 @@ static void list_members(struct wire_scope_row *row, const struct wire_scope_row
 {
 	for (size_t i = 0; row->shared && i < n && row->members.n < JACO_SERVICES_MAX; i++)
 		if (jaco_str_eq(rows[i].shared, row->shared) && *rows[i].deployment)
-			jaco_neighbours_add(&row->members, rows[i].deployment, arena);
+			wire_strs_add(&row->members, rows[i].deployment, arena);
 }
 
 struct wire_scope_row *report_scopes(const struct jaco_view *view, const struct wire_strs *created,

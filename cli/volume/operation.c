@@ -42,11 +42,6 @@ struct follower {
 	bool is_tty, is_drawn;
 };
 
-static int64_t operation_now_ms(void)
-{
-	return jaco_time_now().ns / JACO_MS;
-}
-
 static const char *operation_kind(enum jaco_operation_kind kind)
 {
 	return jaco_enum_word(&jaco_operation_kind_enum, (int)kind);
@@ -65,7 +60,7 @@ static const char *operation_describe_rate(struct followed *one,
 					   const struct wire_obs_operation *work,
 					   struct jaco_arena *arena)
 {
-	int64_t now_ms = operation_now_ms();
+	int64_t now_ms = jaco_time_now_ms();
 	char left[JACO_DURATION_TEXT_BYTES];
 	double rate;
 
@@ -102,7 +97,7 @@ static void operation_draw(struct follower *follower, const struct jaco_view *vi
 {
 	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
 	bool is_due =
-		operation_now_ms() - follower->drawn_ms >= (follower->is_tty ? DRAW_MS : LINE_MS);
+		jaco_time_now_ms() - follower->drawn_ms >= (follower->is_tty ? DRAW_MS : LINE_MS);
 	size_t width = out_error_width(follower->cli), n = 0;
 	const char *first = NULL;
 
@@ -126,7 +121,7 @@ static void operation_draw(struct follower *follower, const struct jaco_view *vi
 	}
 	if (!is_due || !first)
 		return;
-	follower->drawn_ms = operation_now_ms();
+	follower->drawn_ms = jaco_time_now_ms();
 	if (!follower->is_tty)
 		return;
 	if (n > 1)
@@ -142,7 +137,7 @@ static bool operation_is_over(const struct follower *follower, const struct foll
 			      const struct jaco_view *view)
 {
 	const struct wire_operation *record = one->record;
-	int64_t waited_ms = operation_now_ms() - one->since_ms;
+	int64_t waited_ms = jaco_time_now_ms() - one->since_ms;
 
 	if (record->phase == JACO_PHASE_WATCH)
 		return waited_ms >= follower->watch_ms;
@@ -161,7 +156,7 @@ static int operation_update(struct follower *follower, struct followed *one,
 		jaco_view_entry(view, jaco_operation_key(record->deployment, record->id, &arena));
 
 	if (!entry)
-		return operation_now_ms() - one->since_ms < PATIENT_MS
+		return jaco_time_now_ms() - one->since_ms < PATIENT_MS
 			       ? 0
 			       : jaco_err_set(err, JACO_PATH_NOT_FOUND,
 					      "the %s of %s/%s is no longer known. See jaco audit",
@@ -169,7 +164,7 @@ static int operation_update(struct follower *follower, struct followed *one,
 					      record->part);
 	if (entry->revision != one->revision) {
 		if (((const struct wire_operation *)entry->msg)->phase != record->phase)
-			one->since_ms = operation_now_ms();
+			one->since_ms = jaco_time_now_ms();
 		one->revision = entry->revision;
 		operation_copy(follower->cli, entry, record);
 	}
@@ -201,7 +196,7 @@ int operation_follow(struct cli *cli, struct wire_operation *operations, size_t 
 		.all = jaco_arena_alloc_n(&cli->arena, n + 1, sizeof(*follower.all)),
 		.n = n,
 		.watch_ms = watch_ms,
-		.drawn_ms = operation_now_ms(),
+		.drawn_ms = jaco_time_now_ms(),
 		.is_tty = isatty(STDERR_FILENO) && !cli->is_quiet};
 	jaco_auto(await) struct await await = {.cli = cli, .prefixes = prefixes};
 	int rc;
@@ -314,11 +309,11 @@ void operation_say_detached(struct cli *cli, const struct wire_operation *operat
 static int operation_call(struct cli *cli, const struct jaco_method *method, const void *req,
 			  void *out, struct jaco_err *err)
 {
-	int64_t began_ms = operation_now_ms();
+	int64_t began_ms = jaco_time_now_ms();
 	int rc;
 
 	while ((rc = cli_call(cli, method, req, out, err)) == -JACO_NO_LEADER &&
-	       operation_now_ms() - began_ms < CLI_CALL_MS) {
+	       jaco_time_now_ms() - began_ms < CLI_CALL_MS) {
 		jaco_err_clear(err);
 		jaco_loop_once(&cli->loop, PAUSE_MS);
 	}

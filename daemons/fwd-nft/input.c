@@ -185,7 +185,7 @@ static void collect_containers(struct input *out, const struct jaco_view *view, 
 			       struct jaco_arena *arena)
 {
 	struct ruleset_home *homes = NULL;
-	size_t cap = 0, homes_cap = 0, n = 0, kept = 0;
+	size_t cap = 0, n = 0, kept = 0;
 
 	JACO_VIEW_FOREACH_RECORD(view, "/obs/replica/", wire_obs_replica, replica) {
 		for (size_t g = 0; jaco_str_eq(replica->host, host) && g < replica->generations.n;
@@ -203,9 +203,7 @@ static void collect_containers(struct input *out, const struct jaco_view *view, 
 			n += home.n;
 			if (gen->addresses.n < 2)
 				continue;
-			homes = jaco_arena_grow(arena, homes, &homes_cap, out->ruleset.n_homes + 1,
-						sizeof(*homes));
-			homes[out->ruleset.n_homes++] = home;
+			*JACO_ARENA_APPEND(arena, homes, out->ruleset.n_homes) = home;
 		}
 	}
 	out->ruleset.homes = homes;

@@ -48,15 +48,6 @@ const char *const fill_prefixes[] = {
 	NULL,
 };
 
-static size_t count_below(const struct jaco_view *view, const char *prefix)
-{
-	size_t n = 0;
-
-	for (size_t i = jaco_view_lower(view, prefix); jaco_view_below(view, i, prefix); i++)
-		n++;
-	return n;
-}
-
 /* Gossip's verdict.  Silence about another node - a leader that has just started - makes it
  * ineligible but never lost: its clock starts when gossip says so. */
 static void take_liveness(struct world_node *node, const struct jaco_view *view, const char *self,
@@ -99,7 +90,7 @@ static void fill_nodes(struct world *world, const struct jaco_view *view, const 
 {
 	const struct jaco_view_entry *entry;
 
-	world->nodes = jaco_arena_alloc_n(arena, count_below(view, "/node/") + 1,
+	world->nodes = jaco_arena_alloc_n(arena, jaco_view_count(view, "/node/") + 1,
 					  sizeof(*world->nodes));
 	JACO_VIEW_FOREACH(view, "/node/", entry) {
 		struct world_node *node = &world->nodes[world->n_nodes++];
@@ -289,9 +280,9 @@ static void fill_services(struct world *world, const struct jaco_view *view,
 	JACO_VIEW_FOREACH_RECORD(view, "/deployment/", wire_deployment, record)
 		n += record->services.n + record->retired.n;
 	world->services = jaco_arena_alloc_n(arena, n + 1, sizeof(*world->services));
-	world->previews = jaco_arena_alloc_n(arena, count_below(view, "/deployment/") + 1,
+	world->previews = jaco_arena_alloc_n(arena, jaco_view_count(view, "/deployment/") + 1,
 					     sizeof(*world->previews));
-	world->deleted = jaco_arena_alloc_n(arena, count_below(view, "/deployment/") + 1,
+	world->deleted = jaco_arena_alloc_n(arena, jaco_view_count(view, "/deployment/") + 1,
 					    sizeof(*world->deleted));
 	JACO_VIEW_FOREACH(view, "/deployment/", entry) {
 		const struct wire_deployment *deployment = entry->msg;
@@ -405,7 +396,7 @@ static void fill_replicas(struct world *world, const struct jaco_view *view,
 {
 	const struct jaco_view_entry *entry;
 
-	world->replicas = jaco_arena_alloc_n(arena, count_below(view, "/replica/") + 1,
+	world->replicas = jaco_arena_alloc_n(arena, jaco_view_count(view, "/replica/") + 1,
 					     sizeof(*world->replicas));
 	JACO_VIEW_FOREACH(view, "/replica/", entry) {
 		struct world_replica *replica = &world->replicas[world->n_replicas++];
@@ -464,16 +455,16 @@ static void fill_books(struct world *world, const struct jaco_view *view, struct
 {
 	const struct jaco_view_entry *entry;
 
-	world->rollouts = jaco_arena_alloc_n(arena, count_below(view, "/rollout/") + 1,
+	world->rollouts = jaco_arena_alloc_n(arena, jaco_view_count(view, "/rollout/") + 1,
 					     sizeof(*world->rollouts));
-	world->counters = jaco_arena_alloc_n(arena, count_below(view, "/counter/") + 1,
+	world->counters = jaco_arena_alloc_n(arena, jaco_view_count(view, "/counter/") + 1,
 					     sizeof(*world->counters));
-	world->restarts = jaco_arena_alloc_n(arena, count_below(view, "/restart/") + 1,
+	world->restarts = jaco_arena_alloc_n(arena, jaco_view_count(view, "/restart/") + 1,
 					     sizeof(*world->restarts));
-	world->crons = jaco_arena_alloc_n(arena, count_below(view, "/cron/") + 1,
+	world->crons = jaco_arena_alloc_n(arena, jaco_view_count(view, "/cron/") + 1,
 					  sizeof(*world->crons));
-	world->sleeps =
-		jaco_arena_alloc_n(arena, count_below(view, "/sleep/") + 1, sizeof(*world->sleeps));
+	world->sleeps = jaco_arena_alloc_n(arena, jaco_view_count(view, "/sleep/") + 1,
+					   sizeof(*world->sleeps));
 	JACO_VIEW_FOREACH(view, "/sleep/", entry) {
 		struct world_sleep *sleep = &world->sleeps[world->n_sleeps];
 

@@ -274,7 +274,7 @@ static int64_t schedd_read_clock(struct schedd *schedd)
 {
 	int64_t now_ms = jaco_time_wall_ms();
 	bool is_first = !schedd->clock.steady_ms;
-	int64_t step_ms = clock_observe(&schedd->clock, now_ms, jaco_time_now().ns / JACO_MS);
+	int64_t step_ms = clock_observe(&schedd->clock, now_ms, jaco_time_now_ms());
 
 	if (step_ms)
 		jaco_log_notice("the clock was stepped", KV_INT(ms, step_ms));

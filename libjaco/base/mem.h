@@ -7,6 +7,7 @@
 #pragma once
 
 #include <stddef.h>
+#include <string.h>
 
 #include "libjaco/base/auto.h"
 
@@ -29,6 +30,12 @@ void *jaco_grow(void *take_ptr, size_t *cap, size_t need, size_t bytes);
  * that is assigned in the same expression must not depend on @items or @n. */
 #define JACO_APPEND(items, n, cap)                                                                 \
 	((items) = jaco_grow(items, &(cap), (n) + 1, sizeof(*(items))), &(items)[(n)++])
+
+/* Insert @value at index @at of such an array. */
+#define JACO_INSERT(items, n, cap, at, value)                                                      \
+	((items) = jaco_grow(items, &(cap), (n) + 1, sizeof(*(items))),                            \
+	 memmove(&(items)[(at) + 1], &(items)[at], ((n)++ - (at)) * sizeof(*(items))),             \
+	 (items)[at] = (value))
 
 char *jaco_strdup(const char *text) __attribute__((malloc, returns_nonnull));
 char *jaco_strndup(const char *text, size_t n) __attribute__((malloc, returns_nonnull));

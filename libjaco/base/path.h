@@ -18,3 +18,19 @@ static inline bool jaco_path_is_below(const char *path, const char *dir)
 {
 	return jaco_path_is_below_n(path, dir, strlen(dir));
 }
+
+/* The same for any of the @n @dirs. */
+static inline bool jaco_path_is_below_any(const char *path, const char *const *dirs, size_t n)
+{
+	while (n > 0 && !jaco_path_is_below(path, dirs[n - 1]))
+		n--;
+	return n > 0;
+}
+
+/* What follows the last slash, or all of @path if it has none. */
+static inline const char *jaco_path_name(const char *path)
+{
+	const char *slash = strrchr(path, '/');
+
+	return slash ? slash + 1 : path;
+}

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "libjaco/base/assert.h"
+#include "libjaco/base/le.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/random.h"
 
@@ -29,15 +30,6 @@ static void sip_round(uint64_t v[static 4])
 	v[2] = rotate(v[2], 32);
 }
 
-static uint64_t load(const uint8_t *bytes, size_t n)
-{
-	uint64_t word = 0;
-
-	for (size_t i = 0; i < n; i++)
-		word |= (uint64_t)bytes[i] << (8 * i);
-	return word;
-}
-
 static void sip_word(uint64_t v[static 4], uint64_t word)
 {
 	v[3] ^= word;
@@ -54,8 +46,8 @@ uint64_t jaco_siphash(const uint64_t seed[static 2], const void *data, size_t n)
 	size_t at = 0;
 
 	for (; n - at >= 8; at += 8)
-		sip_word(v, load(bytes + at, 8));
-	sip_word(v, load(bytes + at, n - at) | (uint64_t)n << 56);
+		sip_word(v, jaco_le_get(bytes + at, 8));
+	sip_word(v, jaco_le_get(bytes + at, n - at) | (uint64_t)n << 56);
 	v[2] ^= 0xff;
 	for (int i = 0; i < 4; i++)
 		sip_round(v);

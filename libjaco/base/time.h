@@ -25,6 +25,11 @@ int64_t jaco_time_boot_ms(void);      /* the same clock when this machine was st
  * that. */
 int64_t jaco_time_skew_ms(uint64_t theirs_ms);
 
+static inline int64_t jaco_time_now_ms(void)
+{
+	return jaco_time_now().ns / JACO_MS;
+}
+
 static inline struct jaco_time jaco_time_add_ms(struct jaco_time t, int64_t ms)
 {
 	return (struct jaco_time){.ns = t.ns + ms * JACO_MS};

@@ -23,10 +23,7 @@ void jaco_changes_add(struct jaco_changes *changes, const char *deployment)
 		jaco_changes_add_all(changes);
 		return;
 	}
-	changes->v = jaco_grow(changes->v, &changes->cap, changes->n + 1, sizeof(*changes->v));
-	memmove(changes->v + at + 1, changes->v + at, (changes->n - at) * sizeof(*changes->v));
-	changes->v[at] = jaco_strdup(deployment);
-	changes->n++;
+	JACO_INSERT(changes->v, changes->n, changes->cap, at, jaco_strdup(deployment));
 }
 
 void jaco_changes_add_all(struct jaco_changes *changes)

@@ -312,14 +312,6 @@ static struct jaco_view_entry *view_new_entry(const struct view_draft *draft, co
 	return entry;
 }
 
-static void insert(struct jaco_view *view, size_t i, struct jaco_view_entry *entry)
-{
-	view->v = jaco_grow(view->v, &view->cap, view->n + 1, sizeof(*view->v));
-	memmove(view->v + i + 1, view->v + i, (view->n - i) * sizeof(*view->v));
-	view->v[i] = entry;
-	view->n++;
-}
-
 static void view_store(struct jaco_view *view, const struct view_draft *draft, const char *key,
 		       uint64_t revision)
 {
@@ -339,7 +331,7 @@ static void view_store(struct jaco_view *view, const struct view_draft *draft, c
 	if (old)
 		view->v[i] = entry;
 	else
-		insert(view, i, entry);
+		JACO_INSERT(view->v, view->n, view->cap, i, entry);
 	free_entry(old);
 }
 
@@ -494,7 +486,7 @@ static void carry_observed(struct jaco_view *view, struct jaco_view *next)
 
 		if (at < next->n && strcmp(next->v[at]->key, entry->key) == 0)
 			continue;
-		insert(next, at, entry);
+		JACO_INSERT(next->v, next->n, next->cap, at, entry);
 		entry->is_carried = true;
 		view->v[i] = NULL;
 	}

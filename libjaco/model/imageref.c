@@ -5,6 +5,7 @@
 
 #include <string.h>
 
+#include "libjaco/base/path.h"
 #include "libjaco/base/str.h"
 
 static bool is_component(const char *text, size_t n)
@@ -218,9 +219,7 @@ enum jaco_sent jaco_imageref_sent(const char *image)
 
 const char *jaco_imageref_content(const char *image)
 {
-	const char *slash = strrchr(image, '/');
-
-	return slash ? slash + 1 : image;
+	return jaco_path_name(image);
 }
 
 bool jaco_imageref_is_same_content(const char *a, const char *b)

@@ -70,10 +70,7 @@ uint64_t jaco_expected_saved(const struct jaco_expected *one)
 
 bool jaco_expected_has(const struct jaco_expected *one, const char *place)
 {
-	for (size_t i = 0; i < one->job->job->data.n; i++)
-		if (jaco_path_is_below(place, one->job->job->data.v[i]))
-			return true;
-	return false;
+	return jaco_path_is_below_any(place, one->job->job->data.v, one->job->job->data.n);
 }
 
 enum jaco_copy_state jaco_expected_check(const struct jaco_expected *one, const char **out_node)

@@ -8,13 +8,6 @@
 
 #define JOINED_BYTES 500
 
-void jaco_neighbours_add(struct wire_strs *names, const char *name, struct jaco_arena *arena)
-{
-	if (wire_strs_has(names, name))
-		return;
-	*JACO_ARENA_APPEND(arena, names->v, names->n) = jaco_arena_strdup(arena, name);
-}
-
 const char *jaco_neighbours_join(const struct wire_strs *names, struct jaco_arena *arena)
 {
 	const char *text = "";
@@ -55,9 +48,9 @@ struct wire_strs jaco_neighbours_list_names(const struct wire_deployment *deploy
 		const struct wire_service_network *link = neighbours_find_link(service, membership);
 
 		if (link)
-			jaco_neighbours_add(&names, service->name, arena);
+			wire_strs_add(&names, service->name, arena);
 		for (size_t k = 0; link && k < link->aliases.n; k++)
-			jaco_neighbours_add(&names, link->aliases.v[k], arena);
+			wire_strs_add(&names, link->aliases.v[k], arena);
 	}
 	return names;
 }
@@ -131,7 +124,7 @@ struct wire_strs jaco_neighbours_list_members(const struct jaco_neighbours *othe
 	for (size_t i = 0; i < others->n; i++)
 		if (!others->v[i]->deleting &&
 		    jaco_neighbours_find_membership(others->v[i], network))
-			jaco_neighbours_add(&names, others->v[i]->name, arena);
+			wire_strs_add(&names, others->v[i]->name, arena);
 	return names;
 }
 

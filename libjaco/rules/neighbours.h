@@ -39,6 +39,3 @@ const char *jaco_neighbours_find_login(const struct wire_route *route, const cha
 
 /* "shop, wiki", or "a, b, ... and 3 more" if that would not fit into a line of a plan. */
 const char *jaco_neighbours_join(const struct wire_strs *names, struct jaco_arena *arena);
-
-/* Add a copy of @name unless @names has it. */
-void jaco_neighbours_add(struct wire_strs *names, const char *name, struct jaco_arena *arena);

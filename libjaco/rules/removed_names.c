@@ -29,10 +29,10 @@ static struct wire_strs removed_list_names(const struct wire_service *service,
 {
 	struct wire_strs names = {.n = 0};
 
-	jaco_neighbours_add(&names, service->name, arena);
+	wire_strs_add(&names, service->name, arena);
 	for (size_t i = 0; i < service->networks.n; i++)
 		for (size_t k = 0; k < service->networks.v[i].aliases.n; k++)
-			jaco_neighbours_add(&names, service->networks.v[i].aliases.v[k], arena);
+			wire_strs_add(&names, service->networks.v[i].aliases.v[k], arena);
 	return names;
 }
 

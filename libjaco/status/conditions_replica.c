@@ -5,6 +5,7 @@
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"
 #include "libjaco/daemon/keys.h"
+#include "libjaco/rules/copies.h"
 #include "libjaco/rules/liveness.h"
 #include "libjaco/status/conditions.h"
 #include "libjaco/status/report.h"
@@ -80,12 +81,10 @@ static void replica_check_generation(struct jaco_conditions *list,
 static const struct wire_obs_gen *replica_find_seen(const struct jaco_view *view,
 						    const struct wire_replica *replica)
 {
-	size_t n = replica->generations.n;
-	const struct wire_replica_gen *gen = n ? &replica->generations.v[n - 1] : NULL;
+	const struct wire_obs_gen *seen;
+	const struct wire_replica_gen *gen = jaco_copies_find_container(view, replica, &seen);
 
-	return gen && !jaco_liveness_is_lost(view, gen->host)
-		       ? jaco_view_seen(view, replica->id, gen)
-		       : NULL;
+	return gen && !jaco_liveness_is_lost(view, gen->host) ? seen : NULL;
 }
 
 void jaco_conditions_replica_add(struct jaco_conditions *list, const char *deployment)

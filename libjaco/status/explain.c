@@ -122,12 +122,6 @@ static bool explain_as_deployment(const struct query *q, struct jaco_err *err)
 	return true;
 }
 
-static bool explain_is_ready(const struct wire_replica_row *row)
-{
-	return row->state == JACO_REPLICA_COMPLETED ||
-	       (row->state == JACO_REPLICA_RUNNING && row->healthy);
-}
-
 /* While one generation replaces another, explain the unhealthy one, or else the newer one. */
 static bool explain_as_replica(const struct query *q, struct jaco_err *err)
 {
@@ -139,12 +133,12 @@ static bool explain_as_replica(const struct query *q, struct jaco_err *err)
 
 	rows = jaco_report_replicas(q->view, NULL, NULL, q->arena, &n);
 	for (size_t i = 0; i < n; i++)
-		if (jaco_str_eq(rows[i].id, q->name) && (!found || explain_is_ready(found)))
+		if (jaco_str_eq(rows[i].id, q->name) && (!found || jaco_report_is_ready(found)))
 			found = &rows[i];
 	if (!found)
 		return false;
 	chain.deployment = found->deployment;
-	next = explain_is_ready(found) ? NULL : chain_replica(&chain, found);
+	next = jaco_report_is_ready(found) ? NULL : chain_replica(&chain, found);
 	if (next)
 		(void)chain_service(&chain, found->deployment, next);
 	*q->out = chain_finish(&chain, jaco_arena_printf(q->arena, "replica %s", found->id),

@@ -118,10 +118,9 @@ static void needs_add_words(struct wire_strs *names, const char *text, struct ja
 		size_t more = text[n] == '.' ? needs_measure_label(text + n + 1) : 0;
 
 		if (n && more)
-			jaco_neighbours_add(names, jaco_arena_strndup(arena, text, n + 1 + more),
-					    arena);
+			wire_strs_add(names, jaco_arena_strndup(arena, text, n + 1 + more), arena);
 		if (n)
-			jaco_neighbours_add(names, jaco_arena_strndup(arena, text, n), arena);
+			wire_strs_add(names, jaco_arena_strndup(arena, text, n), arena);
 		text += n ? n : 1;
 	}
 }
@@ -136,9 +135,9 @@ struct jaco_need *jaco_needs_list(const struct chain *chain, const struct wire_r
 	struct jaco_need *needs;
 
 	for (size_t at = 0; (query = jaco_needs_next_query(chain->view, row, &at));)
-		jaco_neighbours_add(&names, query->name, chain->arena);
+		wire_strs_add(&names, query->name, chain->arena);
 	for (size_t i = 0; own && i < own->depends_on.n; i++)
-		jaco_neighbours_add(&names, own->depends_on.v[i].service, chain->arena);
+		wire_strs_add(&names, own->depends_on.v[i].service, chain->arena);
 	needs_add_words(&names, errors, chain->arena);
 	needs = jaco_arena_alloc_n(chain->arena, names.n + 1, sizeof(*needs));
 	*out_n = 0;

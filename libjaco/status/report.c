@@ -209,7 +209,7 @@ int jaco_report_find(const struct jaco_view *view, const char *deployment, const
 	return 0;
 }
 
-static bool report_is_ready(const struct wire_replica_row *row)
+bool jaco_report_is_ready(const struct wire_replica_row *row)
 {
 	return row->state == JACO_REPLICA_COMPLETED ||
 	       (row->state == JACO_REPLICA_RUNNING && row->healthy);
@@ -286,12 +286,12 @@ struct jaco_report_progress jaco_report_service(const struct jaco_view *view,
 		if (rows[i].spec_hash && (!jaco_str_eq(rows[i].spec_hash, service->spec_hash) ||
 					  (record && rows[i].revision < record->born))) {
 			progress.old++;
-			progress.old_ready += report_is_ready(&rows[i]);
+			progress.old_ready += jaco_report_is_ready(&rows[i]);
 			continue;
 		}
 		live += report_is_live(&rows[i]);
 		progress.failed += report_is_stuck(&rows[i]);
-		if (report_is_ready(&rows[i]))
+		if (jaco_report_is_ready(&rows[i]))
 			progress.ready++;
 		else if (!progress.worst || !report_is_stuck(progress.worst))
 			progress.worst = &rows[i];

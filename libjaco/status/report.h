@@ -55,6 +55,9 @@ const char *jaco_report_state(const struct wire_replica_row *row, struct jaco_ar
 /* How long a replica of @service, which may be NULL, may not serve before that is reported. */
 int64_t jaco_report_patience(const struct wire_service *service);
 
+/* Has the replica completed, or is it running and healthy? */
+bool jaco_report_is_ready(const struct wire_replica_row *row);
+
 /* The command that rolls @deployment back.  It names its target, so a repetition changes nothing.
  * NULL: there is no revision to return to, or that one has failed. */
 const char *jaco_report_rollback(const struct wire_deployment *deployment,

@@ -201,12 +201,6 @@ static void requests_add_to_total(struct total *total, const struct wire_request
 		total->latest = counts;
 }
 
-static void requests_add_report(struct jaco_symptoms_reports *reports,
-				const struct wire_route_requests *route, struct jaco_arena *arena)
-{
-	*JACO_ARENA_APPEND(arena, reports->v, reports->n) = route;
-}
-
 static struct total *requests_sum_routes(const struct faults *faults, size_t *out_n)
 {
 	const struct jaco_view_entry *node;
@@ -232,7 +226,8 @@ static struct total *requests_sum_routes(const struct faults *faults, size_t *ou
 							   sizeof(*totals));
 				totals[at] = (struct total){.route = route};
 			}
-			requests_add_report(&totals[at].reports, route, faults->arena);
+			*JACO_ARENA_APPEND(faults->arena, totals[at].reports.v,
+					   totals[at].reports.n) = route;
 			if (report->file_limit && route->counts->refused)
 				totals[at].out_of_files =
 					((const struct wire_node *)node->msg)->host;

@@ -36,12 +36,12 @@ static json_t *time_to_json(uint64_t ms)
 	return json_string(text);
 }
 
-static json_t *strs_to_json(const struct wire_strs *strs)
+json_t *jaco_json_strings(const char *const *texts, size_t n)
 {
 	json_t *array = json_array();
 
-	for (size_t i = 0; i < strs->n; i++)
-		json_array_append_new(array, json_string(strs->v[i]));
+	for (size_t i = 0; i < n; i++)
+		json_array_append_new(array, json_string(texts[i]));
 	return array;
 }
 
@@ -87,7 +87,8 @@ static json_t *field_to_json(const struct jaco_field *field, const void *at)
 	case JACO_KIND_ENUM:
 		return json_string(jaco_enum_word(field->words, *(const int *)at));
 	case JACO_KIND_STRS:
-		return strs_to_json(at);
+		return jaco_json_strings(((const struct wire_strs *)at)->v,
+					 ((const struct wire_strs *)at)->n);
 	case JACO_KIND_DICT:
 		return dict_to_json(at);
 	case JACO_KIND_SUB:

@@ -13,8 +13,9 @@
 #include "libjaco/base/err.h"
 #include "libjaco/wire/codec.h"
 
-/* A new reference. */
+/* New references. */
 json_t *jaco_json_from_msg(const struct jaco_desc *desc, const void *msg);
+json_t *jaco_json_strings(const char *const *texts, size_t n);
 
 /* Fill @out_msg (desc->size bytes) from an object; memory from @arena.  Unknown keys are errors
  * here:

@@ -5,10 +5,6 @@
 
 #include "libjaco/base/assert.h"
 
-#define ADD(list, arena, ...)                                                                      \
-	((list)->v = jaco_arena_append(arena, (list)->v, (list)->n, sizeof(*(list)->v)),           \
-	 (list)->v[(list)->n++] = __VA_ARGS__)
-
 void jaco_txn_compare(struct wire_txn *txn, struct jaco_arena *arena, const char *key,
 		      uint64_t revision)
 {
@@ -17,8 +13,8 @@ void jaco_txn_compare(struct wire_txn *txn, struct jaco_arena *arena, const char
 	for (size_t i = 0; i < txn->compares.n; i++)
 		if (strcmp(txn->compares.v[i].key, key) == 0)
 			return;
-	ADD(&txn->compares, arena,
-	    (struct wire_compare){.key = jaco_arena_strdup(arena, key), .revision = revision});
+	*JACO_ARENA_APPEND(arena, txn->compares.v, txn->compares.n) =
+		(struct wire_compare){.key = jaco_arena_strdup(arena, key), .revision = revision};
 }
 
 int jaco_txn_put(struct wire_txn *txn, struct jaco_arena *arena, const char *key, uint64_t revision,
@@ -31,10 +27,9 @@ int jaco_txn_put(struct wire_txn *txn, struct jaco_arena *arena, const char *key
 		return jaco_err_wrap(err, "%s", key);
 	}
 	jaco_txn_compare(txn, arena, key, revision);
-	ADD(&txn->puts, arena,
-	    (struct wire_put){
-		    .key = jaco_arena_strdup(arena, key),
-		    .value = {.data = jaco_arena_memdup(arena, buf.data, buf.n), .n = buf.n}});
+	*JACO_ARENA_APPEND(arena, txn->puts.v, txn->puts.n) = (struct wire_put){
+		.key = jaco_arena_strdup(arena, key),
+		.value = {.data = jaco_arena_memdup(arena, buf.data, buf.n), .n = buf.n}};
 	return 0;
 }
 
@@ -42,5 +37,5 @@ void jaco_txn_delete(struct wire_txn *txn, struct jaco_arena *arena, const char 
 		     uint64_t revision)
 {
 	jaco_txn_compare(txn, arena, key, revision);
-	ADD(&txn->deletes, arena, jaco_arena_strdup(arena, key));
+	*JACO_ARENA_APPEND(arena, txn->deletes.v, txn->deletes.n) = jaco_arena_strdup(arena, key);
 }

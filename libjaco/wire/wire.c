@@ -97,6 +97,13 @@ bool wire_strs_has(const struct wire_strs *list, const char *text)
 	return jaco_str_is_in(text, list->v, list->n);
 }
 
+void wire_strs_add(struct wire_strs *list, const char *text, struct jaco_arena *arena)
+{
+	if (wire_strs_has(list, text))
+		return;
+	*JACO_ARENA_APPEND(arena, list->v, list->n) = jaco_arena_strdup(arena, text);
+}
+
 const char *wire_dict_get(const struct wire_dict *dict, const char *key)
 {
 	for (size_t i = 0; i < dict->n; i++)

@@ -66,6 +66,9 @@ struct wire_bin {
 const char *wire_dict_get(const struct wire_dict *dict, const char *key);
 bool wire_strs_has(const struct wire_strs *list, const char *text);
 
+/* Append a copy of @text, unless @list has it. */
+void wire_strs_add(struct wire_strs *list, const char *text, struct jaco_arena *arena);
+
 /* A method as both sides know it. */
 struct jaco_method {
 	const char *name;

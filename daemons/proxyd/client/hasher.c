@@ -108,7 +108,7 @@ static void keep(struct hasher *h, const uint8_t *digest)
 		if (set[i].until_ms < oldest->until_ms)
 			oldest = &set[i];
 	memcpy(oldest->digest, digest, JACO_SHA256_BYTES);
-	oldest->until_ms = jaco_time_now().ns / JACO_MS + KEPT_MS;
+	oldest->until_ms = jaco_time_now_ms() + KEPT_MS;
 }
 
 /* --- the line; all under the lock --- */

@@ -26,19 +26,14 @@ static struct {
 	struct ticket_key keys[2]; /* current, previous */
 } tickets = {.lock = PTHREAD_MUTEX_INITIALIZER};
 
-static int64_t ticket_now_ms(void)
-{
-	return jaco_time_now().ns / JACO_MS;
-}
-
 static void ticket_rotate_keys(void)
 {
 	if (tickets.keys[0].created_ms &&
-	    ticket_now_ms() - tickets.keys[0].created_ms < TICKET_LIFE_MS)
+	    jaco_time_now_ms() - tickets.keys[0].created_ms < TICKET_LIFE_MS)
 		return;
 	tickets.keys[1] = tickets.keys[0];
 	jaco_random_bytes(&tickets.keys[0], sizeof(tickets.keys[0]));
-	tickets.keys[0].created_ms = ticket_now_ms();
+	tickets.keys[0].created_ms = jaco_time_now_ms();
 }
 
 static bool ticket_init_crypto(const struct ticket_key *key, unsigned char *iv,

@@ -232,10 +232,7 @@ static void tls_store_put_name(struct tls_store *store, const char *text,
 		return;
 	}
 	(void)jaco_str_copy(name.name, sizeof(name.name), text);
-	store->names = jaco_grow(store->names, &store->cap_names, store->n_names + 1, sizeof(name));
-	memmove(&store->names[at + 1], &store->names[at], (store->n_names - at) * sizeof(name));
-	store->names[at] = name;
-	store->n_names++;
+	JACO_INSERT(store->names, store->n_names, store->cap_names, at, name);
 }
 
 /* A DNS name in lower case; false for names of other kinds. */

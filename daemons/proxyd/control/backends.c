@@ -9,6 +9,7 @@
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/keys.h"
+#include "libjaco/rules/liveness.h"
 #include "libjaco/wire/records.h"
 
 #define DRAIN_DEFAULT_MS 10000
@@ -17,13 +18,6 @@
 #define RECENT_MS        30000 /* hookd traces the new replicas of a deployment */
 
 /* --- one replica --- */
-
-static bool backends_is_reachable(const struct jaco_view *view, const char *host)
-{
-	const struct wire_obs_liveness *l = jaco_view_getf(view, "/obs/node/%s/liveness", host);
-
-	return !l || l->state != JACO_LIVENESS_UNREACHABLE;
-}
 
 /* The scheduler's desired state for @obs, or NULL. */
 static const struct wire_replica *backends_desired_replica(const struct jaco_view *view,
@@ -92,7 +86,7 @@ static struct backend backends_make(const struct backends_input *in,
 			    .host = obs->host,
 			    .generation = gen->generation,
 			    .revision = gen->revision,
-			    .is_healthy = gen->healthy && backends_is_reachable(view, obs->host)};
+			    .is_healthy = gen->healthy && !jaco_liveness_is_lost(view, obs->host)};
 
 	for (size_t i = 0; i < gen->addresses.n && !r.has_ip; i++) {
 		const struct wire_replica_address *at = &gen->addresses.v[i];
@@ -343,15 +337,6 @@ static void backends_remove(struct backends *backends, size_t at)
 		(--backends->n - at) * sizeof(struct backends_part *));
 }
 
-static void backends_insert(struct backends *backends, size_t at)
-{
-	backends->v = jaco_grow(backends->v, &backends->cap, backends->n + 1,
-				sizeof(struct backends_part *));
-	memmove(backends->v + at + 1, backends->v + at,
-		(backends->n++ - at) * sizeof(struct backends_part *));
-	backends->v[at] = jaco_alloc(sizeof(struct backends_part));
-}
-
 static void backends_update_one(struct backends *backends, const char *deployment,
 				const struct backends_input *in)
 {
@@ -359,7 +344,8 @@ static void backends_update_one(struct backends *backends, const char *deploymen
 	size_t at;
 
 	if (!backends_locate(backends, deployment, &at))
-		backends_insert(backends, at);
+		JACO_INSERT(backends->v, backends->n, backends->cap, at,
+			    jaco_alloc(sizeof(struct backends_part)));
 	part = backends->v[at];
 	if (part->round == backends->round)
 		return;

@@ -101,7 +101,7 @@ static bool idle_is_quiet(const struct idle_row *row)
 
 static void idle_update_rows(struct idle *idle, const struct tables *tables)
 {
-	int64_t now_ms = jaco_time_now().ns / JACO_MS;
+	int64_t now_ms = jaco_time_now_ms();
 	bool is_due = now_ms - idle->checked_ms >= IDLE_CHECK_MS;
 	struct queue *at = NULL;
 	struct queue_use use;

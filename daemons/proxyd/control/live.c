@@ -483,7 +483,7 @@ static bool live_may_abridge(const struct jaco_view *view)
 static void live_list_serving(struct live *live, struct wire_obs_ingress *out)
 {
 	if (!backends_list_serving(&live->backends, live_may_abridge(&live->daemon->view),
-				   jaco_time_now().ns / JACO_MS, &live->arena, out))
+				   jaco_time_now_ms(), &live->arena, out))
 		return;
 	for (size_t i = 0; i < live->backends.n; i++) {
 		const struct backends_part *part = live->backends.v[i];
@@ -522,7 +522,6 @@ static bool live_publish(struct live *live, const struct jaco_view *view,
 	out.quiet.v = quiet;
 	out.listeners.v = listeners;
 	out.listeners.n = ports_addresses(&live->proxy.ports, listeners, LISTENERS_MAX);
-	live->applied_revision = view->revision;
 	live_set_status(live, view->is_live);
 	return !live_send_report(live, &out) || is_draining;
 }
@@ -531,12 +530,12 @@ static void live_read_tables(struct live *live, struct jaco_view *view, struct t
 {
 	jaco_auto(jaco_changes) struct jaco_changes changes = jaco_changes_take(&view->changes);
 	const struct jaco_config *config = &live->daemon->config;
-	struct backends_input in = {
-		.view = view,
-		.host = live->daemon->host,
-		.foreign = jaco_nets_of_others(config->wg_interface, &live->arena),
-		.docker = jaco_nets_of_docker(&live->arena),
-		.now_ms = jaco_time_now().ns / JACO_MS};
+	struct backends_input in = {.view = view,
+				    .host = live->daemon->host,
+				    .foreign =
+					    jaco_nets_of_others(config->wg_interface, &live->arena),
+				    .docker = jaco_nets_of_docker(&live->arena),
+				    .now_ms = jaco_time_now_ms()};
 	struct jaco_err ignored = JACO_ERR_INIT;
 
 	(void)jaco_cidr_parse(config->ipam_pool, &in.range, &ignored);

@@ -31,8 +31,7 @@ struct live {
 	struct backends backends;
 	bool has_table;
 	uint8_t digest[JACO_SHA256_BYTES];
-	uint64_t generation;       /* of our own tables */
-	uint64_t applied_revision; /* of the store */
+	uint64_t generation; /* of our own tables */
 	size_t n_rejected;
 	uint8_t seal_key[JACO_SEAL_KEY_BYTES]; /* opens the keys of certificates in the store */
 	bool has_seal_key;

@@ -176,7 +176,7 @@ static void proxy_prune(struct proxy *proxy)
 void proxy_apply(struct proxy *proxy, const struct proxy_plan *plan)
 {
 	uintptr_t https_port = find_https_port(plan);
-	int64_t now_ms = jaco_time_now().ns / JACO_MS;
+	int64_t now_ms = jaco_time_now_ms();
 
 	proxy->generation = plan->table->generation;
 	proxy->n_routes = plan->table->n_routes;

@@ -267,7 +267,7 @@ static void requests_publish(struct requests *r, int64_t now_ms)
 static void requests_on_tick(struct jaco_timer *timer, void *ctx)
 {
 	struct requests *r = ctx;
-	int64_t now_ms = jaco_time_now().ns / JACO_MS;
+	int64_t now_ms = jaco_time_now_ms();
 	bool is_urgent = requests_update(r, now_ms);
 
 	if (!r->published_ms || is_urgent != r->was_urgent ||
@@ -298,7 +298,7 @@ void requests_follow(struct requests *requests, const struct tls_store *store)
 	if (requests->table == requests->ledger->table)
 		return;
 	requests->table = requests->ledger->table;
-	if (ledger_follow_certificates(requests->ledger, store, jaco_time_now().ns / JACO_MS) ||
+	if (ledger_follow_certificates(requests->ledger, store, jaco_time_now_ms()) ||
 	    !requests->ledger->n) /* no tick follows */
 		requests->published_ms = 0;
 	if (requests->was_urgent)

@@ -65,7 +65,7 @@ static int64_t routing_pause_end_ms(struct builder *b, const char *deployment, u
 		if (age_ms > -most_ms) /* else a clock is wrong */
 			left_ms = JACO_MAX(left_ms, most_ms - JACO_MAX(age_ms, 0));
 	}
-	return left_ms ? jaco_time_now().ns / JACO_MS + left_ms : 0;
+	return left_ms ? jaco_time_now_ms() + left_ms : 0;
 }
 
 static const uint32_t *routing_targets(struct builder *b, const char *deployment,

@@ -114,14 +114,6 @@ size_t auth_request_bound(size_t head_bytes, const struct route *route)
 	       LINES_BYTES;
 }
 
-static const struct http1_field *auth_request_find(const struct http1_head *head, const char *lower)
-{
-	for (size_t i = 0; i < head->n_fields; i++)
-		if (http1_is_named(&head->fields[i], lower))
-			return &head->fields[i];
-	return NULL;
-}
-
 static void auth_request_add_escaped(struct jaco_buf *out, struct http1_span text)
 {
 	for (uint32_t i = 0; i < text.n; i++) {
@@ -138,7 +130,7 @@ char *auth_request_sign_in(const struct http1_head *head, bool is_tls,
 			   const struct route_auth *auth)
 {
 	jaco_auto(jaco_buf) struct jaco_buf out = JACO_BUF_INIT;
-	const struct http1_field *accept = auth->sign_in ? auth_request_find(head, "accept") : NULL;
+	const struct http1_field *accept = auth->sign_in ? http1_find_named(head, "accept") : NULL;
 	const char *page = auth->sign_in, *asked;
 
 	if (!accept || head->method != HTTP1_M_GET ||
@@ -164,8 +156,8 @@ char *auth_request_sign_in(const struct http1_head *head, bool is_tls,
 void auth_request_redirect(struct http1_head *response, const char *location)
 {
 	if (response->status != 401 || response->n_fields == HTTP1_FIELDS_MAX ||
-	    auth_request_find(response, "www-authenticate") ||
-	    auth_request_find(response, "location"))
+	    http1_find_named(response, "www-authenticate") ||
+	    http1_find_named(response, "location"))
 		return;
 	response->status = 302;
 	response->reason = (struct http1_span){"Found", 5};

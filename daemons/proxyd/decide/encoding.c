@@ -9,15 +9,6 @@
 #include "daemons/proxyd/decide/grammar.h"
 #include "libjaco/base/str.h"
 
-static const struct http1_field *encoding_find_field(const struct http1_head *head,
-						     const char *lower)
-{
-	for (size_t i = 0; i < head->n_fields; i++)
-		if (http1_is_named(&head->fields[i], lower))
-			return &head->fields[i];
-	return NULL;
-}
-
 /* Case-insensitive substring search in the value; @field may be NULL. */
 static bool encoding_field_contains(const struct http1_field *field, const char *word)
 {
@@ -55,10 +46,10 @@ static bool encoding_is_text(const struct http1_field *type)
 bool encoding_suits(const struct http1_head *response)
 {
 	return response->status != 206 &&
-	       encoding_is_text(encoding_find_field(response, "content-type")) &&
-	       !encoding_find_field(response, "content-encoding") &&
-	       !encoding_find_field(response, "content-range") &&
-	       !encoding_field_contains(encoding_find_field(response, "cache-control"),
+	       encoding_is_text(http1_find_named(response, "content-type")) &&
+	       !http1_find_named(response, "content-encoding") &&
+	       !http1_find_named(response, "content-range") &&
+	       !encoding_field_contains(http1_find_named(response, "cache-control"),
 					"no-transform");
 }
 
@@ -84,7 +75,7 @@ static void encoding_add_field(struct http1_head *head, const char *name, const 
 /* A strong ETag identifies the application's exact bytes, and compression changes them. */
 static void encoding_weaken_etag(struct http1_head *head, char etag[static ENCODING_ETAG_BYTES])
 {
-	struct http1_field *field = (struct http1_field *)encoding_find_field(head, "etag");
+	struct http1_field *field = (struct http1_field *)http1_find_named(head, "etag");
 
 	if (!field || (field->value_n && field->value[0] == 'W'))
 		return;

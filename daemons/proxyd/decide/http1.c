@@ -168,6 +168,14 @@ const struct http1_field *http1_find(const struct http1_head *head, enum http1_f
 	return NULL;
 }
 
+const struct http1_field *http1_find_named(const struct http1_head *head, const char *lower)
+{
+	for (size_t i = 0; i < head->n_fields; i++)
+		if (http1_is_named(&head->fields[i], lower))
+			return &head->fields[i];
+	return NULL;
+}
+
 bool http1_is_named(const struct http1_field *field, const char *lower)
 {
 	size_t n = strlen(lower);

@@ -173,6 +173,7 @@ bool http1_is_nominated(const struct http1_head *head, const struct http1_field 
 
 /* The first field with that id, or NULL. */
 const struct http1_field *http1_find(const struct http1_head *head, enum http1_field_id id);
+const struct http1_field *http1_find_named(const struct http1_head *head, const char *lower);
 
 /* @lower: letters, digits and '-'. */
 bool http1_is_named(const struct http1_field *field, const char *lower);

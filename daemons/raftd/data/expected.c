@@ -10,15 +10,6 @@
 #include "libjaco/rules/expected.h"
 #include "libjaco/wire/records.h"
 
-/* Is @place one of @places, or inside one? */
-static bool expected_is_among(const char *place, const struct wire_strs *places)
-{
-	for (size_t i = 0; i < places->n; i++)
-		if (jaco_path_is_below(place, places->v[i]))
-			return true;
-	return false;
-}
-
 static void expected_write(struct draft *txn, const struct jaco_view *view,
 			   const struct wire_expected *record)
 {
@@ -42,7 +33,8 @@ static void expected_accept(struct draft *txn, const struct jaco_copies *copies,
 		bool is_affected = false;
 
 		for (size_t i = 0; i < one.job->job->data.n; i++)
-			is_affected |= expected_is_among(one.job->job->data.v[i], places);
+			is_affected |= jaco_path_is_below_any(one.job->job->data.v[i], places->v,
+							      places->n);
 		if (!one.record || !is_affected)
 			continue;
 		record = *one.record;
@@ -114,8 +106,9 @@ int expected_switch(struct draft *txn, const struct wire_deployment *deployment,
 
 		if (change->leaves_rest)
 			expected_leave_rest(&copies, &copy, change);
-		if (!expected_is_among(copy.place, &change->replaced) &&
-		    !(member && expected_is_among(copy.place, &change->places)))
+		if (!jaco_path_is_below_any(copy.place, change->replaced.v, change->replaced.n) &&
+		    !(member &&
+		      jaco_path_is_below_any(copy.place, change->places.v, change->places.n)))
 			copies.v[n++] = copy;
 	}
 	copies.n = n;

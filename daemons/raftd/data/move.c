@@ -26,17 +26,10 @@ struct move {
 	struct move_plan *out;
 };
 
-static void move_add(struct jaco_arena *arena, struct wire_strs *list, const char *text)
-{
-	if (wire_strs_has(list, text))
-		return;
-	*JACO_ARENA_APPEND(arena, list->v, list->n) = text;
-}
-
 static void move_ask(const struct move *move, const char *question)
 {
 	if (move->out->questions.n < QUESTIONS_MAX)
-		move_add(move->arena, &move->out->questions, question);
+		wire_strs_add(&move->out->questions, question, move->arena);
 }
 
 /* --- services --- */
@@ -54,8 +47,8 @@ static struct wire_strs move_list_hosts(const struct move *move, const char *dep
 	while (store_next(&move->raftd->node.store, prefix, key, &wire_replica_desc, move->arena,
 			  &replica, NULL, &ignored) > 0)
 		if (replica.generations.n > 0)
-			move_add(move->arena, &hosts,
-				 replica.generations.v[replica.generations.n - 1].host);
+			wire_strs_add(&hosts, replica.generations.v[replica.generations.n - 1].host,
+				      move->arena);
 	return hosts;
 }
 
@@ -274,7 +267,7 @@ static int move_check_directory(const struct move *move, const struct jaco_direc
 			return -(int)err->code;
 		move_ask_about_deployment(move, &other, directory->path);
 	}
-	move_add(move->arena, &move->out->volumes, directory->name);
+	wire_strs_add(&move->out->volumes, directory->name, move->arena);
 	return rc;
 }
 
@@ -321,7 +314,7 @@ static int move_check_volume(const struct move *move, const char *name, struct j
 	    !volume_is_on_node(move->raftd, move->arena, move->asked->from_node,
 			       volume->engine_name))
 		return move_check_absent(move, volume, err);
-	move_add(move->arena, &move->out->volumes, name);
+	wire_strs_add(&move->out->volumes, name, move->arena);
 	return move_ask_about_others(move, volume, err);
 }
 
@@ -379,7 +372,7 @@ int move_recheck(struct raftd *raftd, struct jaco_arena *arena, const struct wir
 	if (move_plan(raftd, arena, move, deployment, manifest, &now, err) < 0)
 		return -(int)err->code;
 	for (size_t i = 0; i < move->volumes.n; i++)
-		move_add(arena, &copied, move->volumes.v[i].name);
+		wire_strs_add(&copied, move->volumes.v[i].name, arena);
 	for (size_t i = 0; i < now.volumes.n; i++)
 		if (!wire_strs_has(&copied, now.volumes.v[i]))
 			return jaco_err_set(

@@ -347,10 +347,9 @@ static const char *address_owner(void *ctx, const char *address)
 
 static bool has_ipv6(const struct wire_deployment *deployment, const char *network)
 {
-	for (size_t i = 0; i < deployment->networks.n; i++)
-		if (strcmp(deployment->networks.v[i].name, network) == 0)
-			return deployment->networks.v[i].ipv6;
-	return false;
+	const struct wire_network *found = jaco_records_network(deployment, network);
+
+	return found && found->ipv6;
 }
 
 static const char *without_ipv6(void *ctx, const char *network)

@@ -13,14 +13,6 @@ struct name_plan {
 	struct plan_rows *rows;
 };
 
-static bool neighbours_is_member(const struct wire_deployment *deployment)
-{
-	for (size_t i = 0; deployment && i < deployment->networks.n; i++)
-		if (deployment->networks.v[i].shared)
-			return true;
-	return false;
-}
-
 static int neighbours_read(struct raftd *raftd, struct name_plan *plan, struct jaco_err *err)
 {
 	struct jaco_neighbours *others = &plan->others;
@@ -29,7 +21,7 @@ static int neighbours_read(struct raftd *raftd, struct name_plan *plan, struct j
 	RAFTD_FOREACH(raftd, jaco_keys_deployment(plan->arena, ""), wire_deployment, one,
 		      plan->arena, rc, err) {
 		if (one.deleting || jaco_str_eq(one.name, plan->now->name) ||
-		    !neighbours_is_member(&one))
+		    !jaco_view_is_shared(&one))
 			continue;
 		*JACO_ARENA_APPEND(plan->arena, others->v, others->n) =
 			jaco_arena_memdup(plan->arena, &one, sizeof(one));
@@ -90,7 +82,7 @@ static int neighbours_add_login(struct raftd *raftd, const struct name_plan *pla
 
 	RAFTD_FOREACH(raftd, "/route/", wire_route, route, &scratch, rc, err) {
 		if (jaco_str_eq(jaco_neighbours_find_login(&route, plan->now->name), service))
-			jaco_neighbours_add(&users, route.deployment, plan->arena);
+			wire_strs_add(&users, route.deployment, plan->arena);
 		jaco_arena_reset(&scratch);
 	}
 	if (users.n > 0)
@@ -109,7 +101,7 @@ int plan_neighbours_list(const struct apply *apply, struct plan_rows *rows, stru
 				 .now = apply->after,
 				 .rows = rows};
 
-	if ((neighbours_is_member(plan.old) || neighbours_is_member(plan.now)) &&
+	if ((jaco_view_is_shared(plan.old) || jaco_view_is_shared(plan.now)) &&
 	    neighbours_read(apply->raftd, &plan, err) < 0)
 		return jaco_err_pass(err);
 	for (size_t i = 0; i < plan.now->networks.n; i++)

@@ -248,7 +248,7 @@ static int sharing_decide_one(struct sharing *sharing, struct jaco_network *netw
 	if (rc <= 0)
 		return rc;
 	if (is_created)
-		jaco_neighbours_add(&sharing->created, c.name, arena);
+		wire_strs_add(&sharing->created, c.name, arena);
 	network->is_shared = true;
 	sharing_inherit_ipv6(&c);
 	sharing_warn_services(&c);

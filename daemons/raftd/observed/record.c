@@ -90,12 +90,7 @@ static struct record *insert(struct records *records, const char *key, const cha
 
 	record->key = jaco_strdup(key);
 	(void)jaco_str_copy(record->owner, sizeof(record->owner), owner);
-	records->items = jaco_grow(records->items, &records->cap, records->n + 1,
-				   sizeof(struct record *));
-	memmove(&records->items[at + 1], &records->items[at],
-		(records->n - at) * sizeof(struct record *));
-	records->items[at] = record;
-	records->n++;
+	JACO_INSERT(records->items, records->n, records->cap, at, record);
 	records->bytes += strlen(key);
 	get_owner(records, owner)->n++;
 	get_owner(records, owner)->bytes += strlen(key);

@@ -292,17 +292,17 @@ struct turn world_turn(const struct jaco_view *view, const char *deployment,
 	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
 	struct turn_replica *replicas = NULL;
 	char prefix[JACO_KEY_MAX];
-	size_t n = 0, cap = 0;
+	size_t n = 0;
 
-	replicas = jaco_arena_grow(&arena, replicas, &cap, 1, sizeof(*replicas));
-	replicas[n++] = (struct turn_replica){id, TURN_UNHEALTHY, since_ms};
+	*JACO_ARENA_APPEND(&arena, replicas, n) =
+		(struct turn_replica){id, TURN_UNHEALTHY, since_ms};
 	world_observed_prefix(prefix, deployment, service->name);
 	JACO_VIEW_FOREACH_RECORD(view, prefix, wire_obs_replica, replica) {
 		if (!jaco_str_eq(replica->deployment, deployment) ||
 		    !jaco_str_eq(replica->service, service->name) || jaco_str_eq(replica->id, id))
 			continue;
-		replicas = jaco_arena_grow(&arena, replicas, &cap, n + 1, sizeof(*replicas));
-		replicas[n++] = world_turn_of_replica(view, replica, now_ms);
+		*JACO_ARENA_APPEND(&arena, replicas, n) =
+			world_turn_of_replica(view, replica, now_ms);
 	}
 	return restart_order_of(replicas, n, id, service->rollout.patience_ms, now_ms);
 }

@@ -32,8 +32,7 @@ bool jaco_mounts_is_scratch(const char *target)
 
 bool jaco_mounts_is_named_like_file(const char *path)
 {
-	const char *slash = strrchr(path, '/');
-	const char *name = slash ? slash + 1 : path;
+	const char *name = jaco_path_name(path);
 	const char *dot = strrchr(name, '.');
 
 	return dot && dot > name && dot[1] && strcmp(dot, ".d") != 0 && strlen(dot) <= 9 &&

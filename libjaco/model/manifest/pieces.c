@@ -29,10 +29,8 @@ bool jaco_pieces_is_system(const char *place)
 					    "/var/lock",      "/var/log",
 					    "/var/run"};
 
-	for (size_t i = 0; i < JACO_ARRAY_SIZE(trees); i++)
-		if (jaco_path_is_below(place, trees[i]))
-			return true;
-	return jaco_str_eq(place, "/tmp") || jaco_str_eq(place, "/");
+	return jaco_path_is_below_any(place, trees, JACO_ARRAY_SIZE(trees)) ||
+	       jaco_str_eq(place, "/tmp") || jaco_str_eq(place, "/");
 }
 
 bool jaco_pieces_is_hidden(const char *path)

@@ -8,6 +8,7 @@
 #include "libjaco/base/buf.h"
 #include "libjaco/base/str.h"
 #include "libjaco/model/manifest/mounts.h"
+#include "libjaco/model/manifest/pieces.h"
 #include "libjaco/model/manifest/yaml/read.h"
 #include "libjaco/model/recipe/recipe.h"
 
@@ -273,11 +274,6 @@ bool jaco_initial_applies(const struct jaco_service *service)
 	return initial_find_check(service) != NULL;
 }
 
-static const char *initial_storage(const struct jaco_mount *mount)
-{
-	return mount->type == JACO_MOUNT_BIND ? mount->source : mount->engine_name;
-}
-
 /* Without a mount for it, the data is in the image's volume, which the next container inherits. */
 static bool initial_keeps_data(const struct jaco_service *before, const struct jaco_service *after)
 {
@@ -290,8 +286,8 @@ static bool initial_keeps_data(const struct jaco_service *before, const struct j
 			continue;
 		has_any = true;
 		for (size_t k = 0; k < before->n_mounts; k++)
-			if (jaco_str_eq(initial_storage(&before->mounts[k]),
-					initial_storage(mount)))
+			if (jaco_str_eq(jaco_pieces_place(&before->mounts[k]),
+					jaco_pieces_place(mount)))
 				return true;
 	}
 	return !has_any;

@@ -399,14 +399,6 @@ static struct jaco_strings list_written(struct jaco_client *client,
 	return out;
 }
 
-static bool is_written(const struct jaco_strings *written, const char *path)
-{
-	for (size_t i = 0; i < written->n; i++)
-		if (jaco_path_is_below(path, written->items[i]))
-			return true;
-	return false;
-}
-
 /* -- files that travel as an image ---------------------------------------------------------- */
 
 struct folding {
@@ -518,7 +510,8 @@ static void fold_source(struct folding *folding, const struct jaco_yaml_entry *s
 		return;
 	noted = jaco_client_add_source(client, service->key, item, source.path, source.target);
 	noted->is_written = !source.is_read_only && !source.is_script;
-	if (source.is_script || is_written(&folding->written, source.path))
+	if (source.is_script ||
+	    jaco_path_is_below_any(source.path, folding->written.items, folding->written.n))
 		return;
 	node = jaco_client_keep_imported(client, noted);
 	if (node && !is_pinned(client, service->key))
@@ -531,7 +524,7 @@ static void fold_reader(struct folding *folding, const struct jaco_yaml_entry *s
 	struct source source = read_source(folding->client, item);
 
 	if (source_of(item)->path == JACO_YAML_PATH_BESIDE && source.is_read_only &&
-	    !is_written(&folding->written, source.path) &&
+	    !jaco_path_is_below_any(source.path, folding->written.items, folding->written.n) &&
 	    !ship(folding->client, service->value, at, true))
 		send_as_image(folding, service, at);
 }

@@ -59,7 +59,7 @@ static void pasted_mount(struct jaco_client *client, struct jaco_yaml_node *item
 /* Files without an extension: ".env", and "Caddyfile" but not "profile". */
 static bool pasted_is_file(const char *path)
 {
-	const char *slash = strrchr(path, '/'), *name = slash ? slash + 1 : path;
+	const char *name = jaco_path_name(path);
 
 	return jaco_str_eq(name, ".env") ||
 	       (jaco_ascii_lower(*name) != *name && jaco_str_ends(name, "file"));

@@ -229,11 +229,10 @@ static void fill_services(struct jaco_read *read, const struct jaco_yaml_node *n
 		return;
 	overlay->services =
 		jaco_arena_alloc_n(read->arena, node->n + 1, sizeof(*overlay->services));
-	for (size_t i = 0; i < node->n; i++) {
+	for (const struct jaco_yaml_entry *entry = NULL; jaco_read_next(read, node, &entry);) {
 		struct overlay_service *service = &overlay->services[overlay->n_services];
-		const struct jaco_yaml_node *item = node->entries[i].value;
+		const struct jaco_yaml_node *item = entry->value;
 
-		jaco_read_push_item(read, node, i);
 		if (jaco_read_is_map(read, item)) {
 			service->pos = item->pos;
 			jaco_read_rows(read, item, jaco_overlay_service_rows, service,
@@ -244,7 +243,6 @@ static void fill_services(struct jaco_read *read, const struct jaco_yaml_node *n
 				jaco_read_error(read, item->pos, "add name: with a compose service",
 						"a service needs a name");
 		}
-		jaco_read_pop(read);
 	}
 }
 

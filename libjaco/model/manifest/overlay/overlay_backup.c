@@ -194,11 +194,8 @@ static void backup_fill_databases(struct jaco_read *read, const struct jaco_yaml
 {
 	if (jaco_read_is_unset(node) || !jaco_read_is_seq(read, node))
 		return;
-	for (size_t i = 0; i < node->n; i++) {
-		jaco_read_push_item(read, node, i);
-		backup_add_database(read, node->entries[i].value, out);
-		jaco_read_pop(read);
-	}
+	for (const struct jaco_yaml_entry *entry = NULL; jaco_read_next(read, node, &entry);)
+		backup_add_database(read, entry->value, out);
 }
 
 static void backup_fill_drill(struct jaco_read *read, const struct jaco_yaml_node *node, void *out)

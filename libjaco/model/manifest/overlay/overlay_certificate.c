@@ -67,11 +67,7 @@ void jaco_overlay_fill_certificates(struct jaco_read *read, const struct jaco_ya
 		return;
 	service->certificates =
 		jaco_arena_alloc_n(read->arena, node->n + 1, sizeof(*service->certificates));
-	for (size_t i = 0; i < node->n; i++) {
-		jaco_read_push_item(read, node, i);
-		service->n_certificates +=
-			certificate_read(read, node->entries[i].value,
-					 &service->certificates[service->n_certificates]);
-		jaco_read_pop(read);
-	}
+	for (const struct jaco_yaml_entry *entry = NULL; jaco_read_next(read, node, &entry);)
+		service->n_certificates += certificate_read(
+			read, entry->value, &service->certificates[service->n_certificates]);
 }

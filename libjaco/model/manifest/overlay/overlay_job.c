@@ -154,10 +154,7 @@ void jaco_overlay_fill_jobs(struct jaco_read *read, const struct jaco_yaml_node 
 	    !jaco_compose_check_services(read, node))
 		return;
 	overlay->jobs = jaco_arena_alloc_n(read->arena, node->n + 1, sizeof(*overlay->jobs));
-	for (size_t i = 0; i < node->n; i++) {
-		jaco_read_push_item(read, node, i);
-		if (jaco_read_is_map(read, node->entries[i].value))
-			job_read_entry(read, node->entries[i].value, out);
-		jaco_read_pop(read);
-	}
+	for (const struct jaco_yaml_entry *entry = NULL; jaco_read_next(read, node, &entry);)
+		if (jaco_read_is_map(read, entry->value))
+			job_read_entry(read, entry->value, out);
 }

@@ -244,12 +244,11 @@ static void fill_basic_auth(struct jaco_read *read, const struct jaco_yaml_node 
 		return;
 	route->basic_auth =
 		jaco_arena_alloc_n(read->arena, node->n + 1, sizeof(*route->basic_auth));
-	for (size_t i = 0; i < node->n; i++) {
-		const struct jaco_yaml_node *item = node->entries[i].value;
+	for (const struct jaco_yaml_entry *entry = NULL; jaco_read_next(read, node, &entry);) {
+		const struct jaco_yaml_node *item = entry->value;
 		struct jaco_basic_user *user = &route->basic_auth[route->n_basic_auth];
 		struct jaco_err err = JACO_ERR_INIT;
 
-		jaco_read_push_item(read, node, i);
 		if (jaco_read_is_map(read, item)) {
 			jaco_read_rows(read, item, user_rows, user, "a user");
 			if (!user->user || strchr(user->user, ':') || !user->password_hash ||
@@ -265,7 +264,6 @@ static void fill_basic_auth(struct jaco_read *read, const struct jaco_yaml_node 
 			else
 				route->n_basic_auth++;
 		}
-		jaco_read_pop(read);
 	}
 }
 
@@ -549,11 +547,10 @@ void jaco_overlay_fill_routes(struct jaco_read *read, const struct jaco_yaml_nod
 	}
 	overlay->routes = jaco_arena_alloc_n(read->arena, node->n + 1, sizeof(*overlay->routes));
 	overlay->tls_is_set = jaco_arena_alloc_n(read->arena, node->n + 1, sizeof(bool));
-	for (size_t i = 0; i < node->n; i++) {
-		const struct jaco_yaml_node *item = node->entries[i].value;
+	for (const struct jaco_yaml_entry *entry = NULL; jaco_read_next(read, node, &entry);) {
+		const struct jaco_yaml_node *item = entry->value;
 		struct route_form form = {.r = {.path = "/", .redirect_code = 308}};
 
-		jaco_read_push_item(read, node, i);
 		if (jaco_read_is_map(read, item)) {
 			form.r.pos = item->pos;
 			jaco_read_rows(read, item, jaco_overlay_route_rows, &form, "a route");
@@ -562,6 +559,5 @@ void jaco_overlay_fill_routes(struct jaco_read *read, const struct jaco_yaml_nod
 			if (form.r.domain)
 				overlay->routes[overlay->n_routes++] = form.r;
 		}
-		jaco_read_pop(read);
 	}
 }

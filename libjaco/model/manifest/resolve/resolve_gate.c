@@ -135,9 +135,8 @@ static bool is_gated_path(const char *path)
 	for (size_t i = 0; i < JACO_ARRAY_SIZE(sockets); i++)
 		if (jaco_str_ends(path, sockets[i])) /* a rootless engine's is somewhere else */
 			return true;
-	for (size_t i = 0; i < JACO_ARRAY_SIZE(trees); i++)
-		if (jaco_path_is_below(path, trees[i]))
-			return !jaco_str_starts(path, "/var/lib/jaco/files/");
+	if (jaco_path_is_below_any(path, trees, JACO_ARRAY_SIZE(trees)))
+		return !jaco_str_starts(path, "/var/lib/jaco/files/");
 	return false;
 }
 

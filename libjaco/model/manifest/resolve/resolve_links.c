@@ -223,11 +223,6 @@ static const struct compose_network *find_declared(const struct compose_doc *doc
 	return JACO_FIND(doc->networks, doc->n_networks, .n.name, name);
 }
 
-static struct jaco_network *find_used(struct jaco_manifest *manifest, const char *name)
-{
-	return JACO_FIND(manifest->networks, manifest->n_networks, .name, name);
-}
-
 static void use_network(struct resolve *resolve, const struct jaco_service *s,
 			const struct jaco_attachment *attachment)
 {
@@ -236,7 +231,7 @@ static void use_network(struct resolve *resolve, const struct jaco_service *s,
 		find_declared(resolve->compose, attachment->network);
 	struct jaco_network network = {.name = attachment->network, .pos = attachment->pos};
 
-	if (find_used(manifest, attachment->network))
+	if (JACO_FIND(manifest->networks, manifest->n_networks, .name, attachment->network))
 		return;
 	if (declared)
 		network = declared->n;
@@ -342,7 +337,8 @@ void jaco_resolve_networks(struct resolve *resolve)
 			attach_default(resolve, s);
 		for (size_t j = 0; j < s->n_attachments; j++) {
 			if (manifest->n_networks >= JACO_NETWORKS_PER_DEPLOYMENT &&
-			    !find_used(manifest, s->attachments[j].network)) {
+			    !JACO_FIND(manifest->networks, manifest->n_networks, .name,
+				       s->attachments[j].network)) {
 				jaco_resolve_error(resolve, JACO_LIMIT_EXCEEDED,
 						   s->attachments[j].pos, s->name, "networks",
 						   "use fewer networks",

@@ -10,9 +10,7 @@
 
 void jaco_strings_add(struct jaco_arena *arena, struct jaco_strings *list, const char *text)
 {
-	list->items = jaco_arena_append(arena, list->items, list->n, sizeof(*list->items));
-
-	list->items[list->n++] = text;
+	*JACO_ARENA_APPEND(arena, list->items, list->n) = text;
 }
 
 void jaco_strings_sort(struct jaco_strings *list, bool is_unique)
