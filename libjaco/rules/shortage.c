@@ -10,13 +10,12 @@
 const struct wire_obs_pressure *jaco_shortage_find(const struct jaco_view *view, const char *host)
 {
 	const struct wire_obs_pressure *own = jaco_view_getf(view, "/obs/node/%s/pressure", host);
-	const struct jaco_view_entry *entry;
 
 	if (!own || own->short_of)
 		return own;
-	JACO_VIEW_FOREACH(view, "/node/", entry) {
+	JACO_VIEW_FOREACH_RECORD(view, "/node/", wire_node, node) {
 		const struct wire_obs_pressure *other =
-			jaco_liveness_topic(view, entry->key + strlen("/node/"), "pressure");
+			jaco_liveness_topic(view, node->host, "pressure");
 
 		if (other && other->short_of && own->kernel &&
 		    jaco_str_eq(other->kernel, own->kernel))

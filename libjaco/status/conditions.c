@@ -14,8 +14,8 @@ static void conditions_check_versions(struct jaco_conditions *list)
 	jaco_auto(jaco_buf) struct jaco_buf old = JACO_BUF_INIT;
 	uint32_t newest = 0;
 
-	JACO_VIEW_FOREACH_RECORD(list->view, "/node/", wire_node, record)
-		newest = JACO_MAX(newest, record->knows);
+	JACO_VIEW_FOREACH_RECORD(list->view, "/node/", wire_node, node)
+		newest = JACO_MAX(newest, node->knows);
 	JACO_VIEW_FOREACH_RECORD(list->view, "/node/", wire_node, node)
 		if (node->knows < newest)
 			jaco_buf_printf(&old, "%s%s", old.n ? ", " : "", node->host);
@@ -35,10 +35,9 @@ struct jaco_conditions jaco_conditions_list(const struct jaco_view *view,
 	jaco_conditions_item_alarms(&list, NULL);
 	if (!deployment)
 		conditions_check_versions(&list);
-	JACO_VIEW_FOREACH(view, "/node/", entry)
-		if (!deployment || jaco_conditions_item_has_replicas(
-					   view, entry->key + strlen("/node/"), deployment))
-			jaco_conditions_node_add(&list, entry->key + strlen("/node/"));
+	JACO_VIEW_FOREACH_RECORD(view, "/node/", wire_node, node)
+		if (!deployment || jaco_conditions_item_has_replicas(view, node->host, deployment))
+			jaco_conditions_node_add(&list, node->host);
 	jaco_conditions_certificate_add(&list, deployment);
 	if (!deployment && !(facts && facts->scope.n)) {
 		jaco_conditions_dashboard_add(&list);

@@ -124,10 +124,8 @@ static void certificate_check_file(struct jaco_conditions *list, const char *hos
 
 void jaco_conditions_certificate_add(struct jaco_conditions *list, const char *deployment)
 {
-	const struct jaco_view_entry *entry;
-
-	JACO_VIEW_FOREACH(list->view, "/node/", entry) {
-		const char *host = entry->key + strlen("/node/");
+	JACO_VIEW_FOREACH_RECORD(list->view, "/node/", wire_node, node) {
+		const char *host = node->host;
 		const struct wire_obs_certs *certs = jaco_liveness_topic(list->view, host, "certs");
 		const struct wire_obs_ingress *ingress =
 			jaco_liveness_topic(list->view, host, "ingress");

@@ -72,12 +72,11 @@ static const struct wire_tcproute *silent_find_published(const struct silent *s,
 
 static uint64_t silent_count_bounces(const struct silent *s, uint32_t port)
 {
-	const struct jaco_view_entry *node;
 	uint64_t n = 0;
 
-	JACO_VIEW_FOREACH(s->list->view, "/node/", node) {
-		const struct wire_obs_requests *report = jaco_liveness_topic(
-			s->list->view, node->key + strlen("/node/"), "requests");
+	JACO_VIEW_FOREACH_RECORD(s->list->view, "/node/", wire_node, node) {
+		const struct wire_obs_requests *report =
+			jaco_liveness_topic(s->list->view, node->host, "requests");
 
 		for (size_t i = 0; report && i < report->replicas.n; i++) {
 			const struct wire_replica_requests *one = &report->replicas.v[i];

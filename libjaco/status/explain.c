@@ -73,10 +73,9 @@ static bool explain_is_global(const struct query *q, const char *deployment, con
 static void explain_add_overloaded(const struct query *q)
 {
 	struct jaco_conditions list = {.view = q->view, .arena = q->arena};
-	const struct jaco_view_entry *entry;
 
-	JACO_VIEW_FOREACH(q->view, "/node/", entry)
-		jaco_conditions_overload_add(&list, entry->key + strlen("/node/"));
+	JACO_VIEW_FOREACH_RECORD(q->view, "/node/", wire_node, node)
+		jaco_conditions_overload_add(&list, node->host);
 	for (size_t i = 0; i < list.n && q->out->chain.n < CHAIN_LINKS_MAX; i++) {
 		struct wire_explain_link *link = &q->out->chain.v[q->out->chain.n++];
 

@@ -72,11 +72,10 @@ static bool outside_is_cause(const struct chain *chain, const struct wire_replic
 bool chain_node_network(struct chain *chain, const struct wire_replica_row *row)
 {
 	struct jaco_conditions list = chain_conditions(chain);
-	const struct jaco_view_entry *node;
 	size_t n_nodes = 0;
 
-	JACO_VIEW_FOREACH(chain->view, "/node/", node) {
-		jaco_conditions_node_add(&list, node->key + strlen("/node/"));
+	JACO_VIEW_FOREACH_RECORD(chain->view, "/node/", wire_node, node) {
+		jaco_conditions_node_add(&list, node->host);
 		n_nodes++;
 	}
 	for (size_t i = 0; i < list.n; i++) {

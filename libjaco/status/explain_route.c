@@ -11,12 +11,10 @@
 /* Explain a node that serves no requests, or whose firewall blocks them. */
 static bool chain_blocked_ingress(struct chain *chain, const struct wire_route *route)
 {
-	const struct jaco_view_entry *entry;
-
-	JACO_VIEW_FOREACH(chain->view, "/node/", entry) {
+	JACO_VIEW_FOREACH_RECORD(chain->view, "/node/", wire_node, node) {
 		struct jaco_conditions list = chain_conditions(chain);
 
-		jaco_conditions_node_add(&list, entry->key + strlen("/node/"));
+		jaco_conditions_node_add(&list, node->host);
 		for (size_t i = 0; i < list.n; i++) {
 			bool is_unused = list.v[i].port == 443 && route->tls == JACO_TLS_OFF;
 

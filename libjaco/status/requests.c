@@ -46,11 +46,10 @@ struct total {
 	const struct wire_request_counts *latest; /* of the node with the last failure */
 };
 
-/* The report of @node, a /node/ entry; NULL if it has none, or that is stale. */
+/* The report of @host; NULL if it has none, or that is stale. */
 static const struct wire_obs_requests *requests_of_node(const struct jaco_view *view,
-							const struct jaco_view_entry *node)
+							const char *host)
 {
-	const char *host = node->key + strlen("/node/");
 	const struct wire_obs_requests *report = jaco_liveness_topic(view, host, "requests");
 
 	return report && !jaco_conditions_node_silent(view, host, "proxyd") ? report : NULL;
@@ -78,10 +77,8 @@ static bool requests_has_failing_path(const struct wire_route_requests *route)
 bool jaco_requests_suspect(const struct jaco_view *view, const char *deployment,
 			   const char *service)
 {
-	const struct jaco_view_entry *node;
-
-	JACO_VIEW_FOREACH(view, "/node/", node) {
-		const struct wire_obs_requests *report = requests_of_node(view, node);
+	JACO_VIEW_FOREACH_RECORD(view, "/node/", wire_node, node) {
+		const struct wire_obs_requests *report = requests_of_node(view, node->host);
 
 		for (size_t i = 0; report && i < report->routes.n; i++) {
 			const struct wire_route_requests *route = &report->routes.v[i];
@@ -112,10 +109,9 @@ struct jaco_requests_replica jaco_requests_of_replica(const struct jaco_view *vi
 						      uint32_t generation)
 {
 	struct jaco_requests_replica found = {.has_failed = false};
-	const struct jaco_view_entry *node;
 
-	JACO_VIEW_FOREACH(view, "/node/", node) {
-		const struct wire_obs_requests *report = requests_of_node(view, node);
+	JACO_VIEW_FOREACH_RECORD(view, "/node/", wire_node, node) {
+		const struct wire_obs_requests *report = requests_of_node(view, node->host);
 
 		for (size_t i = 0; report && i < report->replicas.n; i++) {
 			const struct wire_replica_requests *one = &report->replicas.v[i];
@@ -203,12 +199,11 @@ static void requests_add_to_total(struct total *total, const struct wire_request
 
 static struct total *requests_sum_routes(const struct faults *faults, size_t *out_n)
 {
-	const struct jaco_view_entry *node;
 	struct total *totals = NULL;
 
 	*out_n = 0;
-	JACO_VIEW_FOREACH(faults->view, "/node/", node) {
-		const struct wire_obs_requests *report = requests_of_node(faults->view, node);
+	JACO_VIEW_FOREACH_RECORD(faults->view, "/node/", wire_node, node) {
+		const struct wire_obs_requests *report = requests_of_node(faults->view, node->host);
 
 		for (size_t i = 0; report && i < report->routes.n; i++) {
 			const struct wire_route_requests *route = &report->routes.v[i];
@@ -229,8 +224,7 @@ static struct total *requests_sum_routes(const struct faults *faults, size_t *ou
 			*JACO_ARENA_APPEND(faults->arena, totals[at].reports.v,
 					   totals[at].reports.n) = route;
 			if (report->file_limit && route->counts->refused)
-				totals[at].out_of_files =
-					((const struct wire_node *)node->msg)->host;
+				totals[at].out_of_files = node->host;
 			requests_add_to_total(&totals[at], route->counts,
 					      requests_has_recovered(faults, route));
 		}
@@ -303,8 +297,6 @@ static const char *requests_describe(const struct total *total, const char *name
 /* Does a route or published port of @service accept connections? */
 static bool requests_is_listening(const struct faults *faults, const char *service)
 {
-	const struct jaco_view_entry *node;
-
 	for (size_t i = 0; i < faults->n_totals; i++) {
 		const struct total *total = &faults->totals[i];
 
@@ -312,8 +304,8 @@ static bool requests_is_listening(const struct faults *faults, const char *servi
 		    (total->route->domain ? total->requests > total->failed : total->has_accepted))
 			return true;
 	}
-	JACO_VIEW_FOREACH(faults->view, "/node/", node) {
-		const struct wire_obs_requests *report = requests_of_node(faults->view, node);
+	JACO_VIEW_FOREACH_RECORD(faults->view, "/node/", wire_node, node) {
+		const struct wire_obs_requests *report = requests_of_node(faults->view, node->host);
 
 		for (size_t i = 0; report && i < report->replicas.n; i++) {
 			const struct wire_replica_requests *one = &report->replicas.v[i];
@@ -367,11 +359,10 @@ static void requests_find_routes(struct faults *faults)
 /* The only replica of @service with responses near @ms, while others serve. */
 static const char *requests_find_slow(const struct faults *faults, const char *service, uint32_t ms)
 {
-	const struct jaco_view_entry *node;
 	const char *slow = NULL, *quick = NULL;
 
-	JACO_VIEW_FOREACH(faults->view, "/node/", node) {
-		const struct wire_obs_requests *report = requests_of_node(faults->view, node);
+	JACO_VIEW_FOREACH_RECORD(faults->view, "/node/", wire_node, node) {
+		const struct wire_obs_requests *report = requests_of_node(faults->view, node->host);
 
 		for (size_t i = 0; report && i < report->replicas.n; i++) {
 			const struct wire_replica_requests *one = &report->replicas.v[i];
@@ -519,15 +510,14 @@ struct jaco_requests_fault *jaco_requests_faults(const struct jaco_view *view,
 	struct faults faults = {.view = view,
 				.deployment = jaco_keys_find_deployment(view, deployment),
 				.arena = arena};
-	const struct jaco_view_entry *node;
 
 	*out_n = 0;
 	if (!faults.deployment || faults.deployment->stopped || faults.deployment->deleting)
 		return NULL;
 	faults.totals = requests_sum_routes(&faults, &faults.n_totals);
 	requests_find_routes(&faults);
-	JACO_VIEW_FOREACH(view, "/node/", node) {
-		const struct wire_obs_requests *report = requests_of_node(view, node);
+	JACO_VIEW_FOREACH_RECORD(view, "/node/", wire_node, node) {
+		const struct wire_obs_requests *report = requests_of_node(view, node->host);
 
 		for (size_t i = 0; report && i < report->replicas.n &&
 				   requests_is_failing_replica(&report->replicas.v[i]);
