@@ -116,6 +116,13 @@ struct raftd {
 		     ((rc) = store_next(&(raftd)->node.store, prefix, key_, &type##_desc, arena,   \
 					&(record), NULL, err)) > 0;)
 
+/* The same where an error only ends the loop. */
+#define RAFTD_FOREACH_READABLE(raftd, prefix, type, record, arena)                                 \
+	for (char key_[JACO_KEY_MAX + 1] = "", *once_ = key_; once_; once_ = NULL)                 \
+		for (struct type record;                                                           \
+		     store_next(&(raftd)->node.store, prefix, key_, &type##_desc, arena,           \
+				&(record), NULL, &JACO_ERR_INIT) > 0;)
+
 /* Open what is on disk; make sockets.  @raftd is zeroed but for its lock_fd, which is -1.
  * Errors: INTERNAL - damaged store, INVALID configuration, CONFLICT - another raftd runs on this
  * directory. */

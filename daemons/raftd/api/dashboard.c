@@ -196,13 +196,11 @@ static int dashboard_check_unconfigured(struct draft *txn, struct jaco_err *err)
 {
 	jaco_auto(jaco_buf) struct jaco_buf hosts = JACO_BUF_BOUND(512);
 	struct node *self = &txn->raftd->node;
-	char key[JACO_KEY_MAX + 1] = "";
 	struct wire_obs_daemons report;
-	struct wire_node node;
 	int rc;
 
-	while ((rc = store_next(&self->store, jaco_keys_node(txn->arena, ""), key, &wire_node_desc,
-				txn->arena, &node, NULL, err)) > 0)
+	RAFTD_FOREACH(txn->raftd, jaco_keys_node(txn->arena, ""), wire_node, node, txn->arena, rc,
+		      err)
 		if (!node.lost &&
 		    read_observed(&self->records, node.host, "daemons", &wire_obs_daemons_desc,
 				  txn->arena, &report) &&

@@ -33,13 +33,10 @@ int directory_find_node(struct raftd *raftd, struct jaco_arena *arena, const cha
 {
 	const char *prefix = jaco_arena_printf(arena, "/replica/%s/%s/", deployment, service);
 	struct store *store = &raftd->node.store;
-	char key[JACO_KEY_MAX + 1] = "";
-	struct wire_replica replica;
 	struct wire_counter counter;
 	int rc;
 
-	while ((rc = store_next(store, prefix, key, &wire_replica_desc, arena, &replica, NULL,
-				err)) > 0)
+	RAFTD_FOREACH(raftd, prefix, wire_replica, replica, arena, rc, err)
 		if (replica.generations.n > 0) {
 			*out = replica.generations.v[replica.generations.n - 1].host;
 			return 0;

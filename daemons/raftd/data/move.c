@@ -39,13 +39,9 @@ static struct wire_strs move_list_hosts(const struct move *move, const char *dep
 					const char *service)
 {
 	const char *prefix = jaco_arena_printf(move->arena, "/replica/%s/%s/", deployment, service);
-	struct jaco_err ignored = JACO_ERR_INIT;
 	struct wire_strs hosts = {.n = 0};
-	char key[JACO_KEY_MAX + 1] = "";
-	struct wire_replica replica;
 
-	while (store_next(&move->raftd->node.store, prefix, key, &wire_replica_desc, move->arena,
-			  &replica, NULL, &ignored) > 0)
+	RAFTD_FOREACH_READABLE(move->raftd, prefix, wire_replica, replica, move->arena)
 		if (replica.generations.n > 0)
 			wire_strs_add(&hosts, replica.generations.v[replica.generations.n - 1].host,
 				      move->arena);

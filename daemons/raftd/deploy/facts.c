@@ -207,12 +207,8 @@ static const enum jaco_tls_mode *domain_tls(void *ctx, const char *domain)
 {
 	struct facts *facts = ctx;
 	const char *prefix = jaco_arena_printf(facts->arena, "/route/%s/", domain);
-	char key[JACO_KEY_MAX + 1] = "";
-	struct wire_route route;
-	struct jaco_err err = JACO_ERR_INIT;
 
-	while (store_next(&facts->raftd->node.store, prefix, key, &wire_route_desc, facts->arena,
-			  &route, NULL, &err) > 0) {
+	RAFTD_FOREACH_READABLE(facts->raftd, prefix, wire_route, route, facts->arena) {
 		if (!other(facts, route.deployment))
 			continue;
 		facts->tls = route.tls;
@@ -302,14 +298,10 @@ static bool allows_forward_auth(void *ctx, const struct jaco_manifest *manifest,
 {
 	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
 	struct facts *facts = ctx;
-	struct jaco_err ignored = JACO_ERR_INIT;
-	char key[JACO_KEY_MAX + 1] = "";
-	struct wire_route route;
 
 	if (auth_is_in_scope(facts, auth))
 		return true;
-	while (store_next(&facts->raftd->node.store, "/route/", key, &wire_route_desc, &arena,
-			  &route, NULL, &ignored) > 0)
+	RAFTD_FOREACH_READABLE(facts->raftd, "/route/", wire_route, route, &arena)
 		if (route.forward_auth && auth_is_within(auth, route.forward_auth) &&
 		    (jaco_str_eq(route.deployment, manifest->deployment) ||
 		     jaco_str_eq(route.deployment, manifest->preview_of)))
@@ -330,15 +322,11 @@ static const char *address_owner(void *ctx, const char *address)
 {
 	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
 	struct facts *facts = ctx;
-	struct jaco_err ignored = JACO_ERR_INIT;
-	char key[JACO_KEY_MAX + 1] = "";
 	struct jaco_netmatch_ip ip;
-	struct wire_subnet subnet;
 
 	if (!jaco_netmatch_ip_parse(address, &ip))
 		return NULL;
-	while (store_next(&facts->raftd->node.store, "/subnet/", key, &wire_subnet_desc, &arena,
-			  &subnet, NULL, &ignored) > 0)
+	RAFTD_FOREACH_READABLE(facts->raftd, "/subnet/", wire_subnet, subnet, &arena)
 		if (other(facts, subnet.deployment) &&
 		    (is_in_subnet(subnet.cidr, &ip) || is_in_subnet(subnet.cidr6, &ip)))
 			return jaco_arena_strdup(facts->arena, subnet.deployment);
@@ -360,16 +348,13 @@ static const char *without_ipv6(void *ctx, const char *network)
 	const char *prefix =
 		jaco_arena_printf(facts->arena, "/subnet/%s/%s/", facts->deployment, network);
 	struct jaco_err ignored = JACO_ERR_INIT;
-	char key[JACO_KEY_MAX + 1] = "";
 	struct wire_deployment deployment;
-	struct wire_subnet subnet;
 
 	if (store_get(store, own, &wire_deployment_desc, facts->arena, &deployment, NULL,
 		      &ignored) <= 0 ||
 	    has_ipv6(&deployment, network))
 		return NULL;
-	while (store_next(store, prefix, key, &wire_subnet_desc, facts->arena, &subnet, NULL,
-			  &ignored) > 0)
+	RAFTD_FOREACH_READABLE(facts->raftd, prefix, wire_subnet, subnet, facts->arena)
 		if (!subnet.cidr6)
 			return subnet.host;
 	return NULL;

@@ -190,13 +190,9 @@ int api_authorize(void *ctx, struct jaco_call *call, struct jaco_err *err)
 /* Every replica's record names its host once per generation; count the newest. */
 uint32_t api_count_replicas(struct raftd *raftd, struct jaco_arena *arena, const char *host)
 {
-	char key[JACO_KEY_MAX + 1] = "";
-	struct wire_replica replica;
-	struct jaco_err err = JACO_ERR_INIT;
 	uint32_t n = 0;
 
-	while (store_next(&raftd->node.store, "/replica/", key, &wire_replica_desc, arena, &replica,
-			  NULL, &err) > 0)
+	RAFTD_FOREACH_READABLE(raftd, "/replica/", wire_replica, replica, arena)
 		if (!replica.done && replica.generations.n > 0 &&
 		    strcmp(replica.generations.v[replica.generations.n - 1].host, host) == 0)
 			n++;

@@ -138,9 +138,7 @@ bool deploy_is_release_held(struct raftd *raftd, struct jaco_call *call,
 	const char *prefix = jaco_keys_replica(
 		call->arena, jaco_arena_printf(call->arena, "%s/%s/", name, service->name));
 	struct jaco_err ignored = JACO_ERR_INIT;
-	char key[JACO_KEY_MAX + 1] = "";
 	struct wire_rollout rollout;
-	struct wire_replica replica;
 
 	if (service->one_shot ||
 	    store_get(&raftd->node.store, deploy_rollout_key(call->arena, name, service->name),
@@ -148,8 +146,7 @@ bool deploy_is_release_held(struct raftd *raftd, struct jaco_call *call,
 	    rollout.state != JACO_ROLLOUT_PAUSED || !rollout.migrated ||
 	    rollout.to_revision != deployment->revision)
 		return false;
-	while (store_next(&raftd->node.store, prefix, key, &wire_replica_desc, call->arena,
-			  &replica, NULL, &ignored) > 0)
+	RAFTD_FOREACH_READABLE(raftd, prefix, wire_replica, replica, call->arena)
 		if (replica.generations.n > 0 &&
 		    !jaco_str_eq(replica.generations.v[0].spec_hash, service->spec_hash))
 			return true;

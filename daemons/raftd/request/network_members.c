@@ -28,8 +28,6 @@ int network_members_read(struct raftd *raftd, const char *name, const char *exce
 {
 	jaco_auto(jaco_arena) struct jaco_arena scratch = JACO_ARENA_INIT;
 	struct store *store = &raftd->node.store;
-	char key[JACO_KEY_MAX + 1] = "";
-	struct wire_deployment deployment;
 	struct wire_shared_network record;
 	int rc;
 
@@ -37,8 +35,7 @@ int network_members_read(struct raftd *raftd, const char *name, const char *exce
 	if (store_get(store, jaco_keys_network(arena, name), &wire_shared_network_desc, &scratch,
 		      &record, &out->created, err) < 0)
 		return jaco_err_pass(err);
-	while ((rc = store_next(store, "/deployment/", key, &wire_deployment_desc, &scratch,
-				&deployment, NULL, err)) > 0) {
+	RAFTD_FOREACH(raftd, "/deployment/", wire_deployment, deployment, &scratch, rc, err) {
 		if (!deployment.deleting && !jaco_str_eq(deployment.name, except))
 			members_add(out, &deployment, name, arena);
 		jaco_arena_reset(&scratch);
