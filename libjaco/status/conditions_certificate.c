@@ -2,8 +2,6 @@
  *
  * conditions_certificate.c - detects certificates that are missing, expire soon, or cannot be
  * served by a node. */
-#include <string.h>
-
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"
 #include "libjaco/daemon/keys.h"

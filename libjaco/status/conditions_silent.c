@@ -2,8 +2,6 @@
  *
  * conditions_silent.c - detects the faults of healthy replicas that no HTTP request shows: a
  * published port that no longer answers, and a name that a replica keeps asking for in vain. */
-#include <string.h>
-
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/keys.h"
 #include "libjaco/rules/liveness.h"

@@ -2,8 +2,6 @@
  *
  * explain_outside.c - finds the causes of failing requests that are outside their deployment: in
  * the network of a replica's node, or in a neighbour. */
-#include <string.h>
-
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"
 #include "libjaco/daemon/keys.h"

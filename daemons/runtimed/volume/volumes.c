@@ -1,9 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "daemons/runtimed/volume/volumes.h"
 
-#include <stdlib.h>
-#include <string.h>
-
 #include "daemons/runtimed/helper/copier.h"
 #include "daemons/runtimed/slot/slot.h"
 #include "daemons/runtimed/volume/unpack.h"

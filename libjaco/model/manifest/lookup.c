@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * lookup.c - finds the networks, volumes and directories of a manifest by name. */
-#include <string.h>
-
 #include "libjaco/base/str.h"
 #include "libjaco/model/manifest/manifest.h"
 

@@ -2,8 +2,6 @@
  *
  * resolve_job.c - turns each job into a service that serves no requests.  It inherits image,
  * networks, volumes and environment from the service that it names. */
-#include <string.h>
-
 #include "libjaco/base/str.h"
 #include "libjaco/model/manifest/resolve/resolve.h"
 
