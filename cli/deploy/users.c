@@ -11,13 +11,10 @@ static void users_warn_networks(const struct jaco_view *view, const struct wire_
 				struct jaco_arena *arena)
 {
 	struct jaco_neighbours others = {.n = 0};
-	const struct jaco_view_entry *entry;
 
-	JACO_VIEW_FOREACH(view, "/deployment/", entry) {
-		if (entry->msg == own)
-			continue;
-		*JACO_ARENA_APPEND(arena, others.v, others.n) = entry->msg;
-	}
+	JACO_VIEW_FOREACH_RECORD(view, "/deployment/", wire_deployment, other)
+		if (other != own)
+			*JACO_ARENA_APPEND(arena, others.v, others.n) = other;
 	for (size_t i = 0; i < own->networks.n; i++) {
 		const char *network = own->networks.v[i].shared;
 		struct wire_strs members, names;

@@ -85,21 +85,14 @@ static struct wire_mesh_row make_path(const struct jaco_view *view, const char *
 struct wire_mesh_row *report_mesh(const struct jaco_view *view, struct jaco_arena *arena,
 				  size_t *out_n)
 {
-	const struct jaco_view_entry *from, *to;
 	struct wire_mesh_row *rows = NULL;
 
 	*out_n = 0;
-	JACO_VIEW_FOREACH(view, "/node/", from) {
-		for (size_t i = jaco_view_lower(view, "/node/"); jaco_view_below(view, i, "/node/");
-		     i++) {
-			to = view->v[i];
-			if (to == from)
-				continue;
-			*JACO_ARENA_APPEND(arena, rows, *out_n) =
-				make_path(view, ((const struct wire_node *)from->msg)->host,
-					  ((const struct wire_node *)to->msg)->host, arena);
-		}
-	}
+	JACO_VIEW_FOREACH_RECORD(view, "/node/", wire_node, from)
+		JACO_VIEW_FOREACH_RECORD(view, "/node/", wire_node, to)
+			if (to != from)
+				*JACO_ARENA_APPEND(arena, rows, *out_n) =
+					make_path(view, from->host, to->host, arena);
 	return rows;
 }
 

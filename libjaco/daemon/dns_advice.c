@@ -34,13 +34,12 @@ static bool dns_advice_find_public(const struct wire_node *node, int family,
 const char *jaco_dns_advice_addresses(const struct jaco_view *view, int family,
 				      struct jaco_arena *arena)
 {
-	const struct jaco_view_entry *entry;
 	char address[JACO_ADDR_TEXT_BYTES];
 	const char *list = NULL;
 	size_t n = 0;
 
-	JACO_VIEW_FOREACH(view, jaco_keys_node(arena, ""), entry)
-		if (n < SHOWN_NODES && dns_advice_find_public(entry->msg, family, address))
+	JACO_VIEW_FOREACH_RECORD(view, jaco_keys_node(arena, ""), wire_node, node)
+		if (n < SHOWN_NODES && dns_advice_find_public(node, family, address))
 			list = n++ ? jaco_arena_printf(arena, "%s, %s", list, address)
 				   : jaco_arena_strdup(arena, address);
 	return list;

@@ -209,13 +209,12 @@ static bool standby_is_failing(const struct jaco_view *view, const struct wire_s
 	const char *name = jaco_arena_printf(&arena, "%s/%s", record->deployment, record->service);
 	const char *prefix = jaco_keys_replica(&arena, jaco_arena_printf(&arena, "%s/", name));
 	const struct wire_rollout *rollout = jaco_keys_find_rollout(view, name);
-	const struct jaco_view_entry *entry;
 
 	if (rollout && rollout->state != JACO_ROLLOUT_COMPLETED &&
 	    rollout->state != JACO_ROLLOUT_ROLLED_BACK)
 		return false;
-	JACO_VIEW_FOREACH(view, prefix, entry)
-		if (standby_replica_fails(view, record, entry->msg))
+	JACO_VIEW_FOREACH_RECORD(view, prefix, wire_replica, replica)
+		if (standby_replica_fails(view, record, replica))
 			return true;
 	return false;
 }

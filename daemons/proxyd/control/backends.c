@@ -291,14 +291,12 @@ static void backends_pack(struct backends_part *part)
 
 static void backends_read(const struct backends_input *in, struct backends_part *part)
 {
-	const struct jaco_view_entry *entry;
 	char prefix[JACO_KEY_MAX];
 
 	(void)jaco_str_format(prefix, sizeof(prefix), "/obs/replica/%s-", part->deployment);
-	JACO_VIEW_FOREACH(in->view, prefix, entry)
-		if (jaco_str_eq(((const struct wire_obs_replica *)entry->msg)->deployment,
-				part->deployment))
-			backends_add_replica(in, part, entry->msg);
+	JACO_VIEW_FOREACH_RECORD(in->view, prefix, wire_obs_replica, seen)
+		if (jaco_str_eq(seen->deployment, part->deployment))
+			backends_add_replica(in, part, seen);
 	if (part->n_serving)
 		qsort(part->serving, part->n_serving, sizeof(*part->serving), backends_compare);
 	backends_drop_unhealthy(part);
@@ -310,8 +308,8 @@ static void backends_read(const struct backends_input *in, struct backends_part 
 		service->digest = backends_hash(service->digest, &part->serving[i]);
 	}
 	(void)jaco_str_format(prefix, sizeof(prefix), "/replica/%s/", part->deployment);
-	JACO_VIEW_FOREACH(in->view, prefix, entry)
-		backends_add_desired(part, entry->msg);
+	JACO_VIEW_FOREACH_RECORD(in->view, prefix, wire_replica, replica)
+		backends_add_desired(part, replica);
 	for (size_t i = 0; i < part->n_services; i++) {
 		part->services[i].digest += part->services[i].is_staying;
 		part->services[i].digest += part->services[i].is_wanted;

@@ -93,11 +93,10 @@ static bool move_has_anonymous(const struct move *move, const char *service)
 	const char *prefix = jaco_copies_replicas(&move->copies, service);
 	const struct jaco_copies_member *member =
 		jaco_copies_member(&move->copies, move->asked->from_node);
-	const struct jaco_view_entry *entry;
 	const struct wire_obs_gen *seen;
 
-	JACO_VIEW_FOREACH(move->copies.view, prefix, entry) {
-		(void)jaco_copies_find_container(move->copies.view, entry->msg, &seen);
+	JACO_VIEW_FOREACH_RECORD(move->copies.view, prefix, wire_replica, replica) {
+		(void)jaco_copies_find_container(move->copies.view, replica, &seen);
 		if (seen && seen->keeps_data && seen->volumes.n == 0) /* an older version */
 			return true;
 		for (size_t i = 0; member && seen && i < seen->volumes.n; i++) {

@@ -64,12 +64,11 @@ static const struct wire_obs_gen *upgrade_find_container(const struct apply *app
 {
 	const char *prefix = jaco_copies_replicas(&apply->copies, service);
 	const struct wire_service *record = deploy_service(&apply->old, service);
-	const struct jaco_view_entry *entry;
 	const struct wire_obs_gen *seen;
 
-	JACO_VIEW_FOREACH(apply->copies.view, prefix, entry) {
+	JACO_VIEW_FOREACH_RECORD(apply->copies.view, prefix, wire_replica, replica) {
 		const struct wire_replica_gen *gen =
-			jaco_copies_find_container(apply->copies.view, entry->msg, &seen);
+			jaco_copies_find_container(apply->copies.view, replica, &seen);
 
 		if (seen && seen->container_id &&
 		    (is_any || (record && jaco_str_eq(gen->spec_hash, record->spec_hash))))
