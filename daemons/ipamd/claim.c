@@ -153,11 +153,8 @@ static struct pool_need demand_estimate(const struct jaco_view *view, const char
 					const char *network, const char *host, unsigned bits)
 {
 	const struct wire_deployment *record = jaco_keys_find_deployment(view, deployment);
-	struct pool_need need = {.bits = bits};
-	const struct jaco_view_entry *entry;
+	struct pool_need need = {.bits = bits, .n_members = jaco_view_count(view, "/node/")};
 
-	JACO_VIEW_FOREACH(view, "/node/", entry)
-		need.n_members += entry->desc == &wire_node_desc;
 	for (size_t i = 0; record && i < record->services.n; i++) {
 		const struct wire_service *service = &record->services.v[i];
 		size_t placed = demand_count_placed(view, deployment, service->name, host);

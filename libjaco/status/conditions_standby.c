@@ -172,12 +172,8 @@ static void standby_add_lag(const struct standby_check *check)
 static void standby_add_fence(const struct standby_check *check)
 {
 	const char *prefix = jaco_keys_node(check->list->arena, "");
-	const struct jaco_view_entry *entry;
-	size_t n_members = 0;
 
-	JACO_VIEW_FOREACH(check->list->view, prefix, entry)
-		n_members += entry->msg != NULL;
-	if (jaco_loss_can_fence(n_members))
+	if (jaco_loss_can_fence(jaco_view_count(check->list->view, prefix)))
 		(void)standby_add(check, JACO_CONDITIONS_STANDBY_FRAGILE, NULL,
 				  "a service with a standby runs only with a majority");
 }
