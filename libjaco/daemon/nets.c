@@ -12,7 +12,7 @@
 #include "libjaco/base/str.h"
 #include "libjaco/io/sock.h"
 
-static uint32_t nets_ipv4_of(const struct sockaddr *sa)
+uint32_t jaco_nets_ipv4_of(const struct sockaddr *sa)
 {
 	struct sockaddr_in in4;
 
@@ -46,7 +46,7 @@ bool jaco_nets_find_interface(const struct sockaddr *addr, char *out_name)
 	if (addr->sa_family != AF_INET || nets_query(fd, &all, &n) < 0)
 		return false;
 	for (size_t i = 0; i < n; i++)
-		if (nets_ipv4_of(&all[i].ifr_addr) == nets_ipv4_of(addr))
+		if (jaco_nets_ipv4_of(&all[i].ifr_addr) == jaco_nets_ipv4_of(addr))
 			return jaco_str_copy(out_name, IF_NAMESIZE, all[i].ifr_name);
 	return false;
 }
@@ -71,7 +71,7 @@ static int nets_read(const char *mesh, bool only_docker, struct jaco_arena *aren
 		return jaco_err_errno(err, "SIOCGIFCONF");
 	out->v = jaco_arena_alloc_n(arena, n + 1, sizeof(*out->v));
 	for (size_t i = 0; i < n; i++) {
-		struct jaco_cidr net = {.addr = nets_ipv4_of(&all[i].ifr_addr), .bits = 32};
+		struct jaco_cidr net = {.addr = jaco_nets_ipv4_of(&all[i].ifr_addr), .bits = 32};
 
 		if (mesh && (jaco_str_starts(all[i].ifr_name, "jaco-") ||
 			     jaco_str_eq(all[i].ifr_name, mesh) || net.addr >> 24 == 127))
@@ -79,7 +79,8 @@ static int nets_read(const char *mesh, bool only_docker, struct jaco_arena *aren
 		if (only_docker && !nets_is_docker_bridge(all[i].ifr_name))
 			continue;
 		if (ioctl(fd, SIOCGIFNETMASK, &all[i]) == 0)
-			net.bits = (uint8_t)__builtin_popcount(nets_ipv4_of(&all[i].ifr_netmask));
+			net.bits =
+				(uint8_t)__builtin_popcount(jaco_nets_ipv4_of(&all[i].ifr_netmask));
 		out->v[out->n++] = net;
 	}
 	return 0;

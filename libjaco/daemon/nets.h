@@ -31,6 +31,9 @@ bool jaco_nets_are_ipv6_only(void);
 
 struct sockaddr;
 
+/* The address of @sa, which is of AF_INET, in host order. */
+uint32_t jaco_nets_ipv4_of(const struct sockaddr *sa);
+
 /* Find the interface with the IPv4 address @addr; @out_name has IF_NAMESIZE bytes.  Unlike
  * getifaddrs(3), this does not read the link of every container. */
 bool jaco_nets_find_interface(const struct sockaddr *addr, char *out_name);

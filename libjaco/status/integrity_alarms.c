@@ -5,14 +5,6 @@
 
 #define ANSWER_MS 5000
 
-static bool doubts_are_equal(struct wire_strs a, struct wire_strs b)
-{
-	for (size_t i = 0; a.n == b.n && i < a.n; i++)
-		if (!jaco_str_eq(a.v[i], b.v[i]))
-			return false;
-	return a.n == b.n;
-}
-
 static void doubts_on_reply(void *ctx, const void *out, const struct jaco_err *err)
 {
 	const struct wire_cluster_info *info = out;
@@ -21,8 +13,9 @@ static void doubts_on_reply(void *ctx, const void *out, const struct jaco_err *e
 	struct jaco_doubts *doubts = ctx;
 
 	doubts->asking = NULL;
-	if (!info || (doubts->has_reply && doubts_are_equal(doubts->cluster.alarms, info->alarms) &&
-		      !doubts->cluster.removed == !info->removed))
+	if (!info ||
+	    (doubts->has_reply && wire_strs_equal(&doubts->cluster.alarms, &info->alarms) &&
+	     !doubts->cluster.removed == !info->removed))
 		return;
 	doubts->has_reply = true;
 	jaco_arena_reset(&doubts->arena);

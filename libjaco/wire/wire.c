@@ -97,6 +97,14 @@ bool wire_strs_has(const struct wire_strs *list, const char *text)
 	return jaco_str_is_in(text, list->v, list->n);
 }
 
+bool wire_strs_equal(const struct wire_strs *a, const struct wire_strs *b)
+{
+	for (size_t i = 0; a->n == b->n && i < a->n; i++)
+		if (!jaco_str_eq(a->v[i], b->v[i]))
+			return false;
+	return a->n == b->n;
+}
+
 void wire_strs_add(struct wire_strs *list, const char *text, struct jaco_arena *arena)
 {
 	if (wire_strs_has(list, text))

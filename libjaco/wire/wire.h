@@ -65,6 +65,7 @@ struct wire_bin {
 /* The value of @key in @dict, or NULL. */
 const char *wire_dict_get(const struct wire_dict *dict, const char *key);
 bool wire_strs_has(const struct wire_strs *list, const char *text);
+bool wire_strs_equal(const struct wire_strs *a, const struct wire_strs *b);
 
 /* Append a copy of @text, unless @list has it. */
 void wire_strs_add(struct wire_strs *list, const char *text, struct jaco_arena *arena);

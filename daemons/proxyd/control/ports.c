@@ -68,14 +68,6 @@ uint64_t ports_id(enum listen_kind kind, const char *address)
 
 /* --- addresses --- */
 
-static uint32_t ipv4_of(const struct sockaddr *sa)
-{
-	struct sockaddr_in in4;
-
-	memcpy(&in4, sa, sizeof(in4));
-	return ntohl(in4.sin_addr.s_addr);
-}
-
 /* What is missing there would be let go of. */
 static bool know_local(struct pass *pass)
 {
@@ -105,7 +97,8 @@ static bool has_ip(const uint32_t *list, size_t n, uint32_t ip)
 
 static bool is_everywhere(const struct ports_entry *entry)
 {
-	return entry->addr.sa.sa_family == AF_INET && ipv4_of(&entry->addr.sa) == INADDR_ANY;
+	return entry->addr.sa.sa_family == AF_INET &&
+	       jaco_nets_ipv4_of(&entry->addr.sa) == INADDR_ANY;
 }
 
 /* Is the port at that address for another listener of ours, or for jaco-dnsd?  The kernel would
@@ -121,7 +114,7 @@ static bool is_for_another(const struct ports *ports, const struct pass *pass,
 
 		if (other->is_wanted && (other->spec.kind == LISTEN_UDP) == is_udp &&
 		    other->addr.sa.sa_family == AF_INET && jaco_addr_port(&other->addr) == port &&
-		    ipv4_of(&other->addr.sa) == ip)
+		    jaco_nets_ipv4_of(&other->addr.sa) == ip)
 			return true;
 	}
 	return port == DNS_PORT && has_ip(pass->gateways, pass->n_gateways, ip);

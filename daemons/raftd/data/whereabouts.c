@@ -7,6 +7,7 @@
 #include "daemons/raftd/store/read.h"
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/keys.h"
+#include "libjaco/daemon/subview.h"
 
 struct whereabouts {
 	struct raftd *raftd;
@@ -114,12 +115,6 @@ static void whereabouts_add_container(const struct whereabouts *all,
 			&wire_obs_replica_desc);
 }
 
-static int whereabouts_compare(const void *a, const void *b)
-{
-	return strcmp((*(struct jaco_view_entry *const *)a)->key,
-		      (*(struct jaco_view_entry *const *)b)->key);
-}
-
 int whereabouts_read(struct raftd *raftd, const struct wire_deployment *deployment,
 		     const struct wire_apply *req, struct jaco_arena *arena,
 		     struct jaco_copies *out, struct jaco_err *err)
@@ -149,7 +144,7 @@ int whereabouts_read(struct raftd *raftd, const struct wire_deployment *deployme
 		else if (view->v[i]->desc == &wire_replica_desc)
 			whereabouts_add_container(&all, view->v[i]->msg);
 	if (view->n > 1)
-		qsort(view->v, view->n, sizeof(*view->v), whereabouts_compare);
+		qsort(view->v, view->n, sizeof(*view->v), jaco_subview_compare);
 	*out = jaco_copies_read(view, deployment, arena);
 	jaco_copies_read_members(out);
 	return 0;

@@ -74,14 +74,6 @@ static int switch_choose(struct switching *sw, struct jaco_err *err)
 	return sw->manifest ? 0 : -(int)err->code;
 }
 
-static bool switch_is_same_list(const struct wire_strs *a, const struct wire_strs *b)
-{
-	for (size_t i = 0; i < a->n && i < b->n; i++)
-		if (!jaco_str_eq(a->v[i], b->v[i]))
-			return false;
-	return a->n == b->n;
-}
-
 static bool switch_moves_directory(const struct switching *sw, const struct wire_service *service)
 {
 	for (size_t i = 0; i < service->directories.n; i++)
@@ -141,7 +133,7 @@ static void switch_update_services(struct switching *sw)
 			service->standby = now->standby;
 		if (now && now->job && service->job)
 			service->job->data = now->job->data;
-		if (now && !switch_is_same_list(&service->volumes, &now->volumes)) {
+		if (now && !wire_strs_equal(&service->volumes, &now->volumes)) {
 			service->volumes = now->volumes;
 			service->spec_hash = now->spec_hash;
 		}
