@@ -1,13 +1,19 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * chat.h - escapes the mentions and links in a message, which may quote a container's output.
+ * chat.h - builds the request body that the service behind a URL expects.
  *
- * Pure.  A URL does not say which chat service it belongs to, so one form must be safe in all of
- * them.  Only what could be markup changes, so that commands can still be copied. */
+ * Pure.  A message may quote a container's output, so its mentions and links are escaped.  Only
+ * what could be markup changes, so that commands can still be copied. */
 #pragma once
+
+#include <jansson.h>
 
 #include "libjaco/base/buf.h"
 
-/* Append @text.  "<!channel>" and "<url|label>" get HTML entities; "@here" and "[label](url)" get
- * a zero-width space.  A bare URL stays, since it shows where it leads. */
-void chat_escape(struct jaco_buf *out, const char *text);
+/* Append @text.  "@here" and "[label](url)" get a zero-width space.  So do "<!channel>" and
+ * "<url|label>", unless they get HTML entities.  A bare URL stays: it shows where it leads. */
+void chat_escape(struct jaco_buf *out, const char *text, bool use_entities);
+
+/* The body for @url, which may be @event, a hook_call, after changes.  A string is plain text.
+ * @origin is jaco_config_shown() of @url.  The caller owns the result. */
+json_t *chat_body(const char *origin, const char *url, json_t *event);

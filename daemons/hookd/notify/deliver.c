@@ -12,11 +12,10 @@
 #include "libjaco/base/buf.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/time.h"
+#include "libjaco/daemon/config.h"
 #include "libjaco/io/life.h"
 #include "libjaco/io/proc.h"
 #include "libjaco/wire/print.h"
-
-#define ANSWER_MAX 4096
 
 struct delivery {
 	struct jaco_life life;
@@ -64,22 +63,28 @@ static void delivery_on_reply(void *ctx, const struct jaco_http_reply *reply,
 		return;
 	}
 	jaco_err_set(&refusal, JACO_UNAVAILABLE, "it returned status %d", reply->status);
+	if (*reply->body)
+		jaco_err_detail(&refusal, "reply", "%s", reply->body);
 	delivery_finish(delivery, &refusal);
 }
 
 static void delivery_post(struct delivery *delivery, struct jaco_http *http, const char *url,
 			  const struct wire_hook_call *call)
 {
-	static const char *const headers[] = {"Content-Type: application/json", "User-Agent: jaco",
-					      NULL};
-	json_t *json = jaco_json_from_msg(&wire_hook_call_desc, call);
-	jaco_auto(jaco_buf) struct jaco_buf body = JACO_BUF_INIT, text = JACO_BUF_INIT;
+	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
+	jaco_auto(jaco_buf) struct jaco_buf body = JACO_BUF_INIT;
+	json_t *event = jaco_json_from_msg(&wire_hook_call_desc, call);
+	json_t *json = chat_body(jaco_config_shown(url, &arena), url, event);
+	const char *headers[] = {"Content-Type: application/json", "User-Agent: jaco", NULL};
 
-	/* Chats show only this field; scripts need the others unchanged. */
-	chat_escape(&text, call->text);
-	json_string_set_nocheck(json_object_get(json, "text"), jaco_buf_str(&text));
-	jaco_json_print_compact(&body, json);
+	if (json_is_string(json)) {
+		headers[0] = "Content-Type: text/plain; charset=utf-8";
+		jaco_buf_add_str(&body, json_string_value(json));
+	} else {
+		jaco_json_print_compact(&body, json);
+	}
 	json_decref(json);
+	json_decref(event);
 	delivery->post = jaco_http_start(http,
 					 &(struct jaco_http_request){.method = "POST",
 								     .url = url,
@@ -87,7 +92,6 @@ static void delivery_post(struct delivery *delivery, struct jaco_http *http, con
 								     .body = body.data,
 								     .body_bytes = body.n,
 								     .timeout_ms = DELIVER_MS,
-								     .body_max = ANSWER_MAX,
 								     .use_env_proxy = true},
 					 delivery_on_reply, delivery);
 }
@@ -102,19 +106,15 @@ static void delivery_on_exit(struct jaco_proc *proc, int status, void *ctx)
 	if (jaco_life_is_over(&delivery->life))
 		return;
 	jaco_timer_disarm(&delivery->timer);
-	if (WIFEXITED(status) && WEXITSTATUS(status) == 0) {
-		delivery_finish(delivery, NULL);
-		return;
-	}
 	if (WIFEXITED(status) && WEXITSTATUS(status) == 127)
 		jaco_err_set(&err, JACO_UNAVAILABLE, "jaco-hookd cannot run it");
-	else if (WIFEXITED(status))
-		jaco_err_set(&err, JACO_UNAVAILABLE, "it exited with status %d",
-			     WEXITSTATUS(status));
-	else
+	else if (!WIFEXITED(status))
 		jaco_err_set(&err, JACO_UNAVAILABLE, "it was killed by signal %d",
 			     WTERMSIG(status));
-	delivery_finish(delivery, &err);
+	else if (WEXITSTATUS(status) != 0)
+		jaco_err_set(&err, JACO_UNAVAILABLE, "it exited with status %d",
+			     WEXITSTATUS(status));
+	delivery_finish(delivery, err.code ? &err : NULL);
 }
 
 static void delivery_on_timer(struct jaco_timer *timer, void *ctx)

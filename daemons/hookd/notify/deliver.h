@@ -12,7 +12,8 @@
 
 struct delivery;
 
-/* @err is NULL on success: a 2xx response or exit status 0. */
+/* @err is NULL on success: a 2xx response or exit status 0.  Its detail `reply` is the start of a
+ * refusal, which may quote the secret URL. */
 typedef void delivery_fn(void *ctx, const struct jaco_err *err);
 
 /* @hook is an http:// or https:// URL, or the path of a program.  Unless the delivery is cancelled,
