@@ -82,6 +82,9 @@ CLI_RUN(get_certs);
 CLI_RUN(get_rollouts);
 /* explain_print.c */
 CLI_RUN(explain_run);
+CLI_RUN(hooks_add);
+CLI_RUN(hooks_list);
+CLI_RUN(hooks_remove);
 CLI_RUN(hooks_test);
 /* dashboard/dashboard.c */
 CLI_RUN(dashboard_run);

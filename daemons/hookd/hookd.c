@@ -11,6 +11,7 @@
 #include "libjaco/base/log.h"
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"
+#include "libjaco/io/fs.h"
 #include "libjaco/io/life.h"
 
 #include "libjaco/status/legacy.h"
@@ -24,6 +25,41 @@ const struct jaco_service_row hookd_methods[] = {
 #include "libjaco/wire/def/hookd.def"
 	{NULL, NULL}};
 #include "libjaco/wire/pass_end.h"
+
+#define RAFTD_MS 5000
+
+/* --- the cluster's hooks --- */
+
+/* A removed node drops them, since it would report the members as lost. */
+static void hookd_set_shared(struct hookd *hookd, const struct wire_hook_list *list)
+{
+	jaco_auto(jaco_buf) struct jaco_buf urls = JACO_BUF_SECRET(0);
+	struct jaco_daemon *daemon = hookd->daemon;
+	bool is_removed = jaco_view_getf(&daemon->view, "/obs/node/%s/membership", daemon->host);
+	struct jaco_err err = JACO_ERR_INIT;
+
+	for (size_t i = 0; !is_removed && i < list->items.n && list->items.v[i].url; i++)
+		jaco_buf_add(&urls, list->items.v[i].url, strlen(list->items.v[i].url) + 1);
+	if (urls.n == hookd->shared.n &&
+	    !memcmp(jaco_buf_str(&urls), jaco_buf_str(&hookd->shared), urls.n))
+		return;
+	jaco_buf_reset(&hookd->shared);
+	jaco_buf_add(&hookd->shared, jaco_buf_str(&urls), urls.n);
+	notify_close(hookd);
+	notify_open(hookd);
+	jaco_view_poke(&daemon->view);
+	if (jaco_fs_replace(hookd->cache, jaco_buf_str(&urls), urls.n, 0600, &err) < 0)
+		JACO_LOG_FAILURE(JACO_LOG_WARNING, "cannot save the hooks", &err);
+}
+
+static void hookd_on_shared(void *ctx, const void *list, const struct jaco_err *err)
+{
+	struct hookd *hookd = ctx;
+
+	hookd->asking = NULL;
+	if (!err)
+		hookd_set_shared(hookd, list);
+}
 
 /* --- choosing the caller --- */
 
@@ -219,7 +255,7 @@ static void hookd_set_status(struct hookd *hookd)
 	if (fault.code)
 		jaco_daemon_set_status(hookd->daemon, "degraded", "%s", fault.text);
 	else if (!hookd->n_hooks)
-		jaco_daemon_set_status(hookd->daemon, "ready", "no hooks in jacod.yaml");
+		jaco_daemon_set_status(hookd->daemon, "ready", "no hooks");
 	else
 		jaco_daemon_set_status(hookd->daemon, "ready", "%s calls",
 				       caller ? caller : "nobody");
@@ -298,6 +334,9 @@ void hookd_on_view(struct jaco_view *view, void *ctx)
 	struct hookd *hookd = ctx;
 	struct jaco_time now = jaco_loop_now(view->loop);
 
+	if (view->is_live && !hookd->asking) /* the local raftd answers without a majority */
+		hookd->asking = jaco_client_call(&hookd->daemon->raftd, &wire_raftd_hooks_list,
+						 NULL, RAFTD_MS, hookd_on_shared, hookd);
 	traces_update(&hookd->traces);
 	journal_schedule_check(&hookd->journal);
 	if (jaco_time_diff_ms(now, hookd->last_check) < hookd->daemon->spec->debounce_ms) {
@@ -313,6 +352,8 @@ void hookd_on_view(struct jaco_view *view, void *ctx)
 /* --- hooks.test --- */
 
 struct test {
+	struct hookd *hookd;
+	struct jaco_pending *asking;
 	struct jaco_call *call;
 	struct jaco_time begun;
 	struct wire_hook_results results;
@@ -338,13 +379,15 @@ static void hookd_on_test_result(void *ctx, const struct jaco_err *err)
 {
 	struct probe *probe = ctx;
 	struct test *test = probe->test;
+	const char *reply = err ? jaco_err_get_detail(err, "reply") : NULL;
 
 	probe->delivery = NULL;
 	JACO_SET(probe->result, hook_result, told, err == NULL);
 	JACO_SET(probe->result, hook_result, ms,
 		 (uint32_t)jaco_time_diff_ms(jaco_time_now(), test->begun));
 	if (err)
-		probe->result->message = jaco_arena_strdup(test->call->arena, err->text);
+		probe->result->message = jaco_arena_printf(test->call->arena, "%s%s%s", err->text,
+							   reply ? ": " : "", reply ? reply : "");
 	else
 		hookd_retry_now(probe->hook);
 	if (--test->n_awaited)
@@ -356,13 +399,17 @@ static void hookd_on_test_cancel(struct jaco_call *call, void *ctx)
 {
 	struct test *test = ctx;
 
+	jaco_client_cancel(test->asking);
 	for (size_t i = 0; i < test->results.results.n; i++)
 		delivery_cancel(test->probes[i].delivery);
 }
 
-int hookd_on_test(struct hookd *hookd, struct jaco_call *call, const struct wire_nothing *req,
-		  struct jaco_err *err)
+/* Without an answer from raftd, test the hooks that are known. */
+static void hookd_start_test(void *ctx, const void *list, const struct jaco_err *why)
 {
+	struct test *test = ctx;
+	struct hookd *hookd = test->hookd;
+	struct jaco_call *call = test->call;
 	const struct wire_cluster_meta *meta =
 		jaco_view_getf(&hookd->daemon->view, "/cluster/meta");
 	struct wire_hook_call what = {.event = "test",
@@ -373,19 +420,21 @@ int hookd_on_test(struct hookd *hookd, struct jaco_call *call, const struct wire
 								hookd->daemon->host),
 				      .cluster = meta ? meta->name : NULL,
 				      .node = hookd->daemon->host};
-	struct test *test;
+	struct jaco_err err = JACO_ERR_INIT;
 
-	if (!hookd->n_hooks)
-		return jaco_err_set(err, JACO_VALIDATION_FAILED,
-				    "jacod.yaml of %s has no hooks: command or url, see "
-				    "jacod.yaml(5)",
-				    hookd->daemon->host);
-	test = jaco_arena_alloc(call->arena, sizeof(*test));
-	*test = (struct test){.call = call, .begun = jaco_time_now(), .n_awaited = hookd->n_hooks};
-	test->results.results.n = hookd->n_hooks;
+	test->asking = NULL;
+	if (!why)
+		hookd_set_shared(hookd, list);
+	if (!hookd->n_hooks) {
+		(void)jaco_err_set(&err, JACO_VALIDATION_FAILED,
+				   "%s has no hooks. Run: jaco hooks add", hookd->daemon->host);
+		jaco_call_fail(call, &err);
+		return;
+	}
+	test->begun = jaco_time_now();
+	test->n_awaited = test->results.results.n = hookd->n_hooks;
 	test->results.results.v =
 		jaco_arena_alloc_n(call->arena, hookd->n_hooks, sizeof(*test->results.results.v));
-	jaco_call_on_cancel(call, hookd_on_test_cancel, test);
 	for (size_t i = 0; i < hookd->n_hooks; i++) {
 		struct probe *probe = &test->probes[i];
 
@@ -398,6 +447,18 @@ int hookd_on_test(struct hookd *hookd, struct jaco_call *call, const struct wire
 			delivery_start(&hookd->daemon->loop, hookd->http, hookd->hooks[i].name,
 				       &what, hookd_on_test_result, probe);
 	}
+}
+
+/* Ask raftd first: a hook may have been added since the last pass. */
+int hookd_on_test(struct hookd *hookd, struct jaco_call *call, const struct wire_nothing *req,
+		  struct jaco_err *err)
+{
+	struct test *test = jaco_arena_alloc(call->arena, sizeof(*test));
+
+	*test = (struct test){.hookd = hookd, .call = call};
+	test->asking = jaco_client_call(&hookd->daemon->raftd, &wire_raftd_hooks_list, NULL,
+					RAFTD_MS, hookd_start_test, test);
+	jaco_call_on_cancel(call, hookd_on_test_cancel, test);
 	return 0;
 }
 
@@ -420,6 +481,8 @@ int hookd_on_load_history(struct hookd *hookd, struct jaco_call *call,
 int hookd_open(struct hookd *hookd, struct jaco_daemon *daemon, struct jaco_err *err)
 {
 	hookd->daemon = daemon;
+	(void)jaco_str_format(hookd->cache, sizeof(hookd->cache), "%s/hooks", daemon->cache_dir);
+	(void)jaco_fs_read(hookd->cache, JACO_HOOKS_MAX * JACO_CONFIG_URL, &hookd->shared, NULL);
 	jaco_doubts_init(&hookd->doubts, &daemon->raftd, hookd_on_doubts, hookd);
 	hookd->http = jaco_http_new(&daemon->loop);
 	jaco_timer_init(&daemon->loop, &hookd->wake, hookd_on_wake, hookd);
@@ -451,7 +514,9 @@ void hookd_cleanup(struct hookd *hookd)
 	if (!hookd->daemon)
 		return;
 	jaco_doubts_fini(&hookd->doubts);
+	jaco_client_cancel(hookd->asking);
 	notify_close(hookd);
+	jaco_buf_fini(&hookd->shared);
 	traces_close(&hookd->traces);
 	meter_close(&hookd->meter);
 	journal_close(&hookd->journal);

@@ -20,7 +20,7 @@
 #include "libjaco/daemon/daemon.h"
 #include "libjaco/status/integrity_alarms.h"
 
-#define HOOKD_HOOKS_MAX (JACO_CONFIG_LIST + 1)
+#define HOOKD_HOOKS_MAX (JACO_CONFIG_LIST + 1 + JACO_HOOKS_MAX)
 #define HOOK_ID_BYTES   9
 
 /* One queued notification for a hook. */
@@ -53,6 +53,9 @@ struct hookd {
 	struct jaco_http *http;
 	struct hook hooks[HOOKD_HOOKS_MAX];
 	size_t n_hooks;
+	struct jaco_buf shared;      /* the cluster's hooks: URLs, each with its NUL */
+	struct jaco_pending *asking; /* for those; NULL: no request is in progress */
+	char cache[JACO_PATH_MAX];   /* file with @shared, to report a raftd that does not start */
 	struct jaco_timer wake;
 	struct jaco_doubts doubts;
 	struct survey survey;
@@ -66,7 +69,7 @@ struct hookd {
 	uint64_t n_sent, n_failures;
 };
 
-#define HOOKD_INIT ((struct hookd){.daemon = NULL})
+#define HOOKD_INIT ((struct hookd){.shared = {.is_secret = true}})
 
 extern const struct jaco_service_row hookd_methods[];
 
@@ -84,7 +87,7 @@ void hookd_facts(void *self, struct jaco_arena *arena, struct wire_daemon_status
 
 /* --- notify.c --- */
 
-/* Set up the configured hooks.  Notifications in progress before a reload are started again. */
+/* Set up the hooks of jacod.yaml and of the cluster.  Notifications in progress start again. */
 void notify_open(struct hookd *hookd);
 void notify_close(struct hookd *hookd);
 

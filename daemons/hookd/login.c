@@ -20,8 +20,6 @@
 #define MESSAGE_MAX  300                 /* bytes of the command's error message */
 #define WORDS_MAX    (JACO_TEXT_MAX / 2) /* each word takes at least two bytes */
 
-static void login_on_wake(struct jaco_timer *timer, void *ctx);
-
 static void login_kill(struct login *login)
 {
 	if (login->proc.pid > 0)
@@ -197,15 +195,14 @@ static void login_on_due(void *ctx, const void *reply, const struct jaco_err *wh
 
 static void login_on_wake(struct jaco_timer *timer, void *ctx)
 {
-	static const struct wire_nothing nothing;
 	struct login *login = ctx;
 
 	if (login->proc.pid > 0) {
 		login->is_timed_out = true;
 		login_kill(login);
 	} else if (!login->rpc) {
-		login->rpc = jaco_client_call(&login->daemon->raftd, &wire_raftd_registry_due,
-					      &nothing, CALL_MS, login_on_due, login);
+		login->rpc = jaco_client_call(&login->daemon->raftd, &wire_raftd_registry_due, NULL,
+					      CALL_MS, login_on_due, login);
 	}
 }
 

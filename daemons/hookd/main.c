@@ -4,9 +4,9 @@
  *   asks     raftd: everything that jaco status shows (watch); runtimed and proxyd: their load
  *   answers  `status.report`, `hooks.test`, `events.list`, `load.history` on
  *            /run/jaco/hookd/hookd.sock
- *   touches  the URLs and the command under hooks: in jacod.yaml      needs no capability
+ *   touches  the hooks of the cluster and of jacod.yaml               needs no capability
  *   keeps    recent state changes and faults (journal.c) and a week of load (load_file.h); sent
- *            notifications are on the observed plane
+ *            notifications are on the observed plane, and the cluster's hooks in its cache
  *   decides  in decide.c                                              start reading there
  */
 #include "daemons/hookd/hookd.h"

@@ -15,6 +15,7 @@
 #define JACO_PATH_MAX       1024 /* route path or file path in a manifest */
 #define JACO_ADDR_MAX       64   /* "[v6]:port" or host:port with a short host */
 #define JACO_CIDR_MAX       50
+#define JACO_HOOKS_MAX      10   /* of jaco hooks add */
 #define JACO_TEXT_MAX       1024 /* one human sentence on the wire */
 #define JACO_HASH_MAX       64   /* SHA-256 in hex */
 

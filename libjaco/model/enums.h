@@ -143,7 +143,7 @@ int jaco_enum_find(const struct jaco_enum *set, const char *word);
 	W(AUDIT, DASHBOARD_PUBLISH, "dashboard_publish")                                           \
 	W(AUDIT, DASHBOARD_UNPUBLISH, "dashboard_unpublish")                                       \
 	W(AUDIT, CERTIFICATE_REMOVED, "certificate_removed")                                       \
-	W(AUDIT, CLUSTER_DOMAIN, "cluster_domain")
+	W(AUDIT, CLUSTER_DOMAIN, "cluster_domain") W(AUDIT, HOOKS, "hooks")
 
 #define W(set, constant, word) JACO_##set##_##constant,
 #define X(id, prefix)                                                                              \

@@ -4,7 +4,6 @@ import collections
 import contextlib
 import itertools
 import random
-import shlex
 import subprocess
 import threading
 import time
@@ -40,8 +39,7 @@ class Hours:
         self.reports.jaco("apply --wait")
         self.reports.shows("First title")
         cluster.wait_until_well()
-        cluster.jaco("server exec -- " + shlex.quote(
-            'echo "hooks: {url: [https://%s/ops]}" >>/etc/jaco/jacod.yaml && systemctl reload jaco-hookd' % CHAT))
+        cluster.jaco("hooks add https://%s/ops" % CHAT)
         wait_for("a test of the hooks", lambda: cluster.servers[0].run("jaco hooks test") and cluster.world.alerts())
 
     # --- clients ---

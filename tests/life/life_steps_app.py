@@ -312,6 +312,16 @@ def run_wiki(act):
     act.insist("jaco delete wiki --yes --wait", act.finds_nothing)
 
 
+@step(weight=0.3)
+def add_hook(act):
+    """These servers have no chat, so the hook is removed before its failures are a fault."""
+    company = act.company
+    act.insist("jaco hooks add http://127.0.0.1:9/secret")
+    act.expect("the hook", lambda: company.get("hooks list"))
+    act.insist("jaco hooks remove 1", act.finds_nothing)
+    act.expect("the removal of the hook", lambda: not company.get("hooks list"))
+
+
 @step(applies=is_running)
 def copy_file(act):
     name = act.company.clients.new_name()

@@ -233,12 +233,17 @@ void notify_queue_due(struct hook *hook, int64_t now_ms, int64_t *next_ms)
 
 /* --- all hooks --- */
 
+/* A URL that is configured twice is called once. */
 static void notify_add_hook(struct hookd *hookd, const char *name)
 {
-	struct hook *hook = &hookd->hooks[hookd->n_hooks++];
+	struct hook *hook = &hookd->hooks[hookd->n_hooks];
 	int64_t settle_ms = hookd->daemon->config.hooks_settle;
 	char digest[JACO_SHA256_TEXT_BYTES];
 
+	for (size_t i = 0; i < hookd->n_hooks; i++)
+		if (jaco_str_eq(hookd->hooks[i].name, name))
+			return;
+	hookd->n_hooks++;
 	*hook = (struct hook){.hookd = hookd,
 			      .name = name,
 			      .decide = {.settle_ms = settle_ms},
@@ -257,6 +262,9 @@ void notify_open(struct hookd *hookd)
 		notify_add_hook(hookd, config->hooks_command);
 	for (size_t i = 0; i < config->hooks_url.n; i++)
 		notify_add_hook(hookd, jaco_config_url(&config->hooks_url, i));
+	for (size_t at = 0; at < hookd->shared.n && hookd->n_hooks < HOOKD_HOOKS_MAX;
+	     at += strlen(hookd->shared.data + at) + 1)
+		notify_add_hook(hookd, hookd->shared.data + at);
 }
 
 void notify_close(struct hookd *hookd)

@@ -7,7 +7,6 @@
 #include "daemons/raftd/request/deployment.h"
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"
-#include "libjaco/crypto/seal.h"
 #include "libjaco/model/manifest/service.h"
 
 #define KEY "/secret/backup"
@@ -34,7 +33,6 @@ static int storage_check(const struct wire_backup_storage *storage, struct jaco_
 int raftd_on_backup_setup(struct raftd *raftd, struct jaco_call *call,
 			  const struct wire_backup_storage *req, struct jaco_err *err)
 {
-	jaco_auto(jaco_buf) struct jaco_buf packed = JACO_BUF_SECRET(0), sealed = JACO_BUF_INIT;
 	struct wire_sealed record = {.updated = (uint64_t)jaco_time_wall_ms()};
 	struct draft txn = api_begin(raftd, call);
 
@@ -43,19 +41,17 @@ int raftd_on_backup_setup(struct raftd *raftd, struct jaco_call *call,
 		draft_delete(&txn, KEY);
 		return api_commit(&txn, call, NULL, api_reply_changed, NULL, err);
 	}
-	if (storage_check(req, err) < 0 ||
-	    jaco_pack(&packed, &wire_backup_storage_desc, req, err) < 0 ||
-	    jaco_seal_close(raftd->seal_key, KEY, packed.data, packed.n, &sealed, err) < 0)
+	if (storage_check(req, err) < 0 || api_seal(raftd, KEY, &wire_backup_storage_desc, req,
+						    call->arena, &record.data, err) < 0)
 		return -(int)err->code;
-	record.data = (struct wire_bin){sealed.data, sealed.n};
 	draft_put(&txn, KEY, &wire_sealed_desc, &record);
 	return api_commit(&txn, call, NULL, api_reply_changed, NULL, err);
 }
 
-static int storage_find(struct raftd *raftd, struct jaco_arena *arena, struct wire_sealed *out,
-			struct jaco_err *err)
+static int storage_read(struct raftd *raftd, struct jaco_arena *arena,
+			struct wire_backup_storage *out, struct jaco_err *err)
 {
-	int rc = store_get(&raftd->node.store, KEY, &wire_sealed_desc, arena, out, NULL, err);
+	int rc = api_get_sealed(raftd, KEY, &wire_backup_storage_desc, arena, out, NULL, err);
 
 	return rc != 0 ? rc
 		       : jaco_err_set(err, JACO_PATH_NOT_FOUND,
@@ -69,27 +65,15 @@ int storage_require(struct raftd *raftd, struct jaco_arena *arena,
 {
 	const char *name = job->name;
 	const struct wire_service *backup;
-	struct wire_sealed record;
+	struct wire_backup_storage storage;
 
 	if (jaco_str_starts(name, JACO_DRILL_JOB))
 		name = jaco_arena_printf(arena, JACO_BACKUP_JOB "%s",
 					 name + strlen(JACO_DRILL_JOB));
 	backup = deploy_service(deployment, name);
 	return backup && backup->job && backup->job->backup
-		       ? storage_find(raftd, arena, &record, err)
+		       ? storage_read(raftd, arena, &storage, err)
 		       : 0;
-}
-
-static int storage_read(struct raftd *raftd, struct jaco_arena *arena,
-			struct wire_backup_storage *out, struct jaco_err *err)
-{
-	jaco_auto(jaco_buf) struct jaco_buf packed = JACO_BUF_SECRET(0);
-	struct wire_sealed record;
-
-	if (storage_find(raftd, arena, &record, err) < 0 ||
-	    jaco_seal_open(raftd->seal_key, KEY, record.data.data, record.data.n, &packed, err) < 0)
-		return -(int)err->code;
-	return jaco_unpack(&wire_backup_storage_desc, packed.data, packed.n, arena, out, err);
 }
 
 /* S3 signs its requests, and sends no secret. */

@@ -11,7 +11,6 @@
 #include "daemons/raftd/request/api.h"
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"
-#include "libjaco/crypto/seal.h"
 #include "libjaco/model/imageref.h"
 #include "libjaco/wire/faults.h"
 
@@ -34,15 +33,10 @@ static int registry_seal(struct raftd *raftd, struct jaco_arena *arena, const ch
 			 const char *user, const char *password, struct wire_bin *out,
 			 struct jaco_err *err)
 {
-	jaco_auto(jaco_buf) struct jaco_buf packed = JACO_BUF_SECRET(0), sealed = JACO_BUF_INIT;
 	const struct wire_registry_secret secret = {
 		.registry = key + sizeof(PREFIX) - 1, .user = user, .password = password};
 
-	if (jaco_pack(&packed, &wire_registry_secret_desc, &secret, err) < 0 ||
-	    jaco_seal_close(raftd->seal_key, key, packed.data, packed.n, &sealed, err) < 0)
-		return -(int)err->code;
-	*out = (struct wire_bin){jaco_arena_memdup(arena, sealed.data, sealed.n), sealed.n};
-	return 0;
+	return api_seal(raftd, key, &wire_registry_secret_desc, &secret, arena, out, err);
 }
 
 /* Who sets one runs programs on the nodes, as containers with all rights could. */
@@ -168,15 +162,9 @@ int raftd_on_registry_secrets(struct raftd *raftd, struct jaco_call *call,
 	while (secrets.items.n < ITEMS_MAX &&
 	       (rc = store_next(&raftd->node.store, PREFIX, key, &wire_sealed_desc, call->arena,
 				&record, NULL, err)) > 0) {
-		jaco_auto(jaco_buf) struct jaco_buf packed = JACO_BUF_SECRET(0);
-
-		rc = jaco_seal_open(raftd->seal_key, key, record.data.data, record.data.n, &packed,
-				    err);
-		if (rc >= 0)
-			rc = jaco_unpack(&wire_registry_secret_desc, packed.data, packed.n,
-					 call->arena, &secrets.items.v[secrets.items.n], err);
-		if (rc < 0)
-			return jaco_err_wrap(err, "%s", key);
+		if (api_get_sealed(raftd, key, &wire_registry_secret_desc, call->arena,
+				   &secrets.items.v[secrets.items.n], NULL, err) < 0)
+			return jaco_err_pass(err);
 		/* one that was never renewed has none yet */
 		secrets.items.n += !record.command || *secrets.items.v[secrets.items.n].password;
 	}

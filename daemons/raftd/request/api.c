@@ -9,6 +9,7 @@
 
 #include "libjaco/base/digest.h"
 #include "libjaco/base/log.h"
+#include "libjaco/crypto/seal.h"
 #include "libjaco/daemon/keys.h"
 
 /* A write of a remote person depends on the token first of all: see remote.h. */
@@ -155,6 +156,34 @@ int api_commit(struct draft *txn, struct jaco_call *call, const void *req,
 		return -(int)err->code;
 	jaco_call_on_cancel(call, on_cancel, commit);
 	return 0;
+}
+
+int api_seal(struct raftd *raftd, const char *key, const struct jaco_desc *desc, const void *msg,
+	     struct jaco_arena *arena, struct wire_bin *out, struct jaco_err *err)
+{
+	jaco_auto(jaco_buf) struct jaco_buf packed = JACO_BUF_SECRET(0), sealed = JACO_BUF_INIT;
+
+	if (jaco_pack(&packed, desc, msg, err) < 0 ||
+	    jaco_seal_close(raftd->seal_key, key, packed.data, packed.n, &sealed, err) < 0)
+		return jaco_err_pass(err);
+	*out = (struct wire_bin){jaco_arena_memdup(arena, sealed.data, sealed.n), sealed.n};
+	return 0;
+}
+
+int api_get_sealed(struct raftd *raftd, const char *key, const struct jaco_desc *desc,
+		   struct jaco_arena *arena, void *out, uint64_t *out_revision,
+		   struct jaco_err *err)
+{
+	jaco_auto(jaco_buf) struct jaco_buf packed = JACO_BUF_SECRET(0);
+	struct wire_sealed record;
+	int rc = store_get(&raftd->node.store, key, &wire_sealed_desc, arena, &record, out_revision,
+			   err);
+
+	if (rc > 0 && (jaco_seal_open(raftd->seal_key, key, record.data.data, record.data.n,
+				      &packed, err) < 0 ||
+		       jaco_unpack(desc, packed.data, packed.n, arena, out, err) < 0))
+		return jaco_err_wrap(err, "%s", key);
+	return rc;
 }
 
 void api_reply_changed(struct raftd *raftd, struct jaco_call *call, uint64_t revision, void *ctx)

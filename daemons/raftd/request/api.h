@@ -38,6 +38,15 @@ int api_commit(struct draft *txn, struct jaco_call *call, const void *req,
 /* on_committed for methods that answer {revision}. */
 void api_reply_changed(struct raftd *raftd, struct jaco_call *call, uint64_t revision, void *ctx);
 
+/* Pack and seal @msg as the data of the record at @key. */
+int api_seal(struct raftd *raftd, const char *key, const struct jaco_desc *desc, const void *msg,
+	     struct jaco_arena *arena, struct wire_bin *out, struct jaco_err *err);
+
+/* Like store_get(), for a message that api_seal() has sealed. */
+int api_get_sealed(struct raftd *raftd, const char *key, const struct jaco_desc *desc,
+		   struct jaco_arena *arena, void *out, uint64_t *out_revision,
+		   struct jaco_err *err);
+
 /* Replicas that are wanted on @host: every record names its host once per generation; the newest
  * counts.  Completed replicas and job runs do not, since a drain leaves them. */
 uint32_t api_count_replicas(struct raftd *raftd, struct jaco_arena *arena, const char *host);

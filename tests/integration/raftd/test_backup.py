@@ -81,6 +81,7 @@ def test_under_write_load_it_restores_to_its_revision_elsewhere(three, person, t
         compose=b"{services: {s: {image: 'x:1', secrets: [key]}}, secrets: {key: {content: hunter2}}}"))
     for node in three.nodes:
         led(lambda: node.rpc().call("node.label", host=node.name, set={"disk": "ssd"}))
+    led(lambda: three.nodes[0].rpc().call("hooks.change", url="https://chat.test/ops"))
     token = issue(three.nodes[0], "survivor%d" % sealed)
     path, how = str(tmp_path / "b.bak"), []
     if sealed:
@@ -122,6 +123,7 @@ def test_under_write_load_it_restores_to_its_revision_elsewhere(three, person, t
             {"generation": 1, "host": "phoenix", "revision": 1, "spec_hash": "x", "intent": "run"}]})}])["succeeded"]
     assert node.rpc("runtimed").call("deploy.secrets", deployment="safe", revision=1, service="s") == {
         "items": [{"name": "key", "content": b"hunter2"}]}
+    assert node.rpc("hookd").call("hooks.list")["items"][0]["url"] == "https://chat.test/ops"
     assert Remote(node, token).welcome["identity"] == "survivor%d" % sealed
     node.kill()
     node.start()

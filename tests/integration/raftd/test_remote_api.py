@@ -39,6 +39,7 @@ COMMANDS = {
     "token issue": ["--name", "bootstrap"], "token revoke": ["nobody"], "token list": [],
     "registry login": ["r.example", "-u", "me", "--password-stdin"], "registry logout": ["nowhere"],
     "registry list": [], "audit": ["--type", "cluster_init"], "rpc": ["hello"], "hooks test": [],
+    "hooks add": ["no URL"], "hooks list": [], "hooks remove": ["1"],
     "daemons": [], "version": ["-o", "json"],
     "context add": None, "context import": None, "context use": None, "context list": None,
     "context remove": None, "doctor": None, "supervise": None, "completion": None,

@@ -37,6 +37,7 @@ static const struct {
 	{JACO_FEATURE_DOMAIN, 39},        {JACO_FEATURE_EXCHANGE, 40},
 	{JACO_FEATURE_SURVEY, 40},        {JACO_FEATURE_OMIT, 41},
 	{JACO_FEATURE_ROAMING, 41},       {JACO_FEATURE_PROTECT, 42},
+	{JACO_FEATURE_HOOKS, 43},
 };
 
 static void put_node(struct jaco_view *view, const char *host, uint32_t level)
