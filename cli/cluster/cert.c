@@ -84,9 +84,7 @@ int cert_dns(struct cli *cli, struct jaco_err *err)
 	if (out_message(cli, &wire_cert_records_desc, &got))
 		return 0;
 	if (got.server) {
-		out_say(cli,
-			"no record is needed: JACO sets the records of %s at %s itself "
-			"(acme_dns_server)",
+		out_say(cli, "no record is needed: JACO sets the records of %s at %s itself",
 			req.domain, got.server);
 		return 0;
 	}

@@ -87,7 +87,8 @@ static void domain_print_delegation(struct cli *cli, const char *name,
 		domain_print_records(
 			cli, "Delete these records at your DNS provider:", delegation->stale);
 		domain_print_records(
-			cli, "Create these records at your DNS provider:", delegation->missing);
+			cli, "Create these records at your DNS provider (DNS only, not proxied):",
+			delegation->missing);
 		out_say(cli, "Firewalls must allow UDP and TCP port 53 from everyone.");
 		out_say(cli, "To check the records, run: jaco cluster domain %s", name);
 		break;
@@ -95,7 +96,7 @@ static void domain_print_delegation(struct cli *cli, const char *name,
 	case JACO_DELEGATION_UNKNOWN:
 		out_say(cli, "the nodes could not check the delegation of %s", name);
 		domain_print_records(
-			cli, "It needs these records at your DNS provider:", delegation->needed);
+			cli, "It needs these records (DNS only, not proxied):", delegation->needed);
 		break;
 	case JACO_DELEGATION_UNRESOLVED:
 	case JACO_DELEGATION_OK:

@@ -84,7 +84,7 @@ const certificateTable = (title, rows) => table(title, ["Domain", "State", "Expi
 
 // Valid certificates are collapsed behind a summary line.
 function certificates() {
-  const rows = model.certs.filter((cert) => matches(cert.domain) && (seesCluster() || model.status.routes?.some((route) => route.domain === cert.domain)))
+  const rows = model.certs.filter((cert) => cert.state !== "none" && matches(cert.domain) && (seesCluster() || model.status.routes?.some((route) => route.domain === cert.domain)))
     .sort((a, b) => a.not_after.localeCompare(b.not_after));
   const valid = rows.filter((cert) => cert.state === "valid" && !cert.message);
   const others = rows.filter((cert) => !valid.includes(cert));

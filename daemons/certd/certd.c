@@ -248,16 +248,12 @@ static void certd_report_explanation(struct pass *pass, const struct plan_domain
 
 static void certd_report_unobtainable(struct pass *pass, const char *domain)
 {
-	const struct wire_cert_use *use = pass_find_use(pass, domain);
-	const char *why = "public authorities issue none for this domain";
+	const char *why = jaco_authority_refusal(&pass->certd->daemon->config, domain);
 	struct jaco_err fault;
 
-	if (!pass->certd->daemon->config.acme_enabled)
-		why = "acme_enabled is off";
-	else if (use && !use->acme)
-		why = "its deployment has acme: off";
 	(void)jaco_faults_set(&fault, JACO_FAULTS_CERT_UNOBTAINABLE,
-			      JACO_VALUES("domain", domain, "reason", why));
+			      JACO_VALUES("domain", domain, "reason",
+					  why ? why : "its deployment has acme: off"));
 	certd_report(pass, domain, "waiting", &fault, 0, 0);
 }
 
@@ -332,10 +328,8 @@ static void certd_check_domain(struct pass *pass, const struct wire_route *route
 /* All routes of a domain are adjacent and have the same TLS mode. */
 static bool certd_is_managed(const struct pass *pass, const struct wire_route *route)
 {
-	const struct jaco_config *config = &pass->certd->daemon->config;
-
-	return config->acme_enabled && route->tls == JACO_TLS_AUTO &&
-	       jaco_authority_certifies(config, route->domain);
+	return route->tls == JACO_TLS_AUTO &&
+	       !jaco_authority_refusal(&pass->certd->daemon->config, route->domain);
 }
 
 /* End unwanted orders that are still in their precheck.  An order with a lease runs to its end. */

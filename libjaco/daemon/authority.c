@@ -33,7 +33,11 @@ bool jaco_authority_is_inside(const struct jaco_config *config)
 	return true;
 }
 
-bool jaco_authority_certifies(const struct jaco_config *config, const char *domain)
+const char *jaco_authority_refusal(const struct jaco_config *config, const char *domain)
 {
-	return jaco_authority_is_inside(config) || jaco_name_is_public(domain);
+	if (!config->acme_enabled)
+		return "acme_enabled is off";
+	return jaco_authority_is_inside(config) || jaco_name_is_public(domain)
+		       ? NULL
+		       : "public authorities issue no certificates for reserved names";
 }

@@ -12,5 +12,5 @@
  * can reach private addresses. */
 bool jaco_authority_is_inside(const struct jaco_config *config);
 
-/* False for reserved and internal names, which are never sent to a public authority. */
-bool jaco_authority_certifies(const struct jaco_config *config, const char *domain);
+/* Why JACO requests no certificate for @domain; NULL if it does. */
+const char *jaco_authority_refusal(const struct jaco_config *config, const char *domain);

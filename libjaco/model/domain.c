@@ -6,30 +6,8 @@
 #include "libjaco/base/digest.h"
 #include "libjaco/base/str.h"
 #include "libjaco/model/manifest/manifest.h"
-#include "libjaco/model/name.h"
 
-/* These leave room for the names of the servers and the challenges. */
-#define ZONE_MAX  180
-#define LABEL_MAX 30
-#define HOST_MAX  32
-
-int jaco_domain_check(const char *zone, struct jaco_err *err)
-{
-	if (jaco_name_check_domain(zone, false, err) < 0)
-		return jaco_err_pass(err);
-	if (strchr(zone, '.') == strrchr(zone, '.'))
-		return jaco_err_set(err, JACO_VALIDATION_FAILED,
-				    "cannot serve %s: the cluster needs a subdomain that has no "
-				    "other use, such as edge.example.com",
-				    zone);
-	if (strlen(zone) > ZONE_MAX || strcspn(zone, ".") > LABEL_MAX)
-		return jaco_err_set(
-			err, JACO_VALIDATION_FAILED,
-			"the name is too long: use at most %d characters, and %d before "
-			"the first dot",
-			ZONE_MAX, LABEL_MAX);
-	return 0;
-}
+#define HOST_MAX 32
 
 bool jaco_domain_contains(const char *zone, const char *name)
 {
@@ -70,6 +48,8 @@ const char *jaco_domain_challenge_target(const char *zone, const char *domain,
 	const char *name = jaco_domain_challenge_name(domain, arena);
 	char digest[JACO_SHA256_TEXT_BYTES];
 
+	if (jaco_domain_contains(zone, name))
+		return name;
 	jaco_sha256_text(name, strlen(name), digest);
 	return jaco_arena_printf(arena, "%.32s.%s", digest, zone);
 }

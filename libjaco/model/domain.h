@@ -6,16 +6,12 @@
 #include <stdbool.h>
 
 #include "libjaco/base/arena.h"
-#include "libjaco/base/err.h"
 
 struct jaco_port;
 
 #define JACO_DOMAIN_PORT    53
 #define JACO_DOMAIN_TTL_S   10 /* of addresses and negative answers */
 #define JACO_DOMAIN_SERVERS 3  /* nodes that the delegation names */
-
-/* Can @zone be delegated to a cluster?  Errors: VALIDATION_FAILED. */
-int jaco_domain_check(const char *zone, struct jaco_err *err);
 
 /* Is @name the @zone or a name below it? */
 bool jaco_domain_contains(const char *zone, const char *name);
@@ -27,7 +23,8 @@ bool jaco_domain_conflicts(const struct jaco_port *port);
 const char *jaco_domain_server(const char *zone, const char *host, struct jaco_arena *arena);
 
 /* The two ends of the CNAME record that validates @domain, which may be a wildcard.  Each domain
- * has a target of its own, so that an order for one never validates another. */
+ * has a target of its own, so that an order for one never validates another.  In @zone, the two
+ * are equal and no record is needed. */
 const char *jaco_domain_challenge_name(const char *domain, struct jaco_arena *arena);
 const char *jaco_domain_challenge_target(const char *zone, const char *domain,
 					 struct jaco_arena *arena);

@@ -17,15 +17,22 @@ bool chain_cert(struct chain *chain, const char *domain)
 	return false;
 }
 
-/* Also true if the list of certificates is unknown. */
-static bool cert_is_issued(const struct chain *chain, const char *domain)
+static void cert_explain_missing(struct chain *chain, const char *domain)
 {
 	const struct wire_cert_list *certs = chain->facts ? chain->facts->certs : NULL;
+	const struct wire_cert_row *row = NULL;
 
 	for (size_t i = 0; certs && i < certs->items.n; i++)
-		if (jaco_str_eq(certs->items.v[i].domain, domain) && certs->items.v[i].not_after)
-			return true;
-	return !certs;
+		if (jaco_str_eq(certs->items.v[i].domain, domain))
+			row = &certs->items.v[i];
+	if (row && row->message && jaco_str_eq(row->state, "none")) {
+		chain_add(chain, 0, "%s is served over HTTP only: %s", domain, row->message);
+		chain_remedy(chain, "cert_none",
+			     "use a domain of your own with ACME, or import a certificate");
+	} else if (certs && !(row && row->not_after)) {
+		chain_add(chain, 0, "the certificate of %s is being ordered", domain);
+		chain_pass(chain, "cert_ordering");
+	}
 }
 
 struct wire_explanation explain_cert(struct chain *chain, const char *domain,
@@ -39,10 +46,8 @@ struct wire_explanation explain_cert(struct chain *chain, const char *domain,
 			  domain);
 		chain_remedy(chain, "tls_off",
 			     "remove tls: off from them in jaco.yaml, then run `jaco apply`");
-	} else if (!chain_cert(chain, domain) && route->tls == JACO_TLS_AUTO &&
-		   !cert_is_issued(chain, domain)) {
-		chain_add(chain, 0, "the certificate of %s is being ordered", domain);
-		chain_pass(chain, "cert_ordering");
+	} else if (!chain_cert(chain, domain) && route->tls == JACO_TLS_AUTO) {
+		cert_explain_missing(chain, domain);
 	}
 	return chain_finish(chain, jaco_arena_printf(chain->arena, "certificate %s", domain), well);
 }

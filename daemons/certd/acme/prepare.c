@@ -272,7 +272,8 @@ static void prepare_on_cname(void *ctx, const char *const *texts, size_t n,
 	order->precheck.txt = NULL;
 	if (!zone) {
 		order_wait(order, 0, prepare_begin);
-	} else if (!jaco_str_is_in(target, texts, n)) {
+	} else if (!jaco_str_is_in(target, texts, n) &&
+		   !jaco_str_eq(target, jaco_domain_challenge_name(order->domain, &arena))) {
 		if (!why.code)
 			(void)jaco_faults_set(
 				&why, JACO_FAULTS_CNAME_MISSING,

@@ -39,15 +39,27 @@ void reply_add_address(struct reply_zone *zone, const char *address)
 		zone->n_addresses++;
 }
 
+/* Where the zone's name begins in the @n bytes of @name; SIZE_MAX if that is in another zone. */
+static size_t reply_find_zone(const struct reply_zone *zone, const uint8_t *name, size_t n)
+{
+	size_t at = 0;
+
+	while (n - at > zone->name_n && name[at])
+		at += name[at] + 1u;
+	return n - at == zone->name_n && packet_name_equals(zone->name, name + at, zone->name_n)
+		       ? at
+		       : SIZE_MAX;
+}
+
 void reply_add_challenge(struct reply_zone *zone, const char *name, const char *authorization)
 {
 	uint8_t wire[PACKET_NAME_MAX + PACKET_SLACK], digest[JACO_SHA256_BYTES];
-	size_t n = packet_name_from_text(name, wire);
+	size_t n = packet_name_from_text(name, wire), at = reply_find_zone(zone, wire, n);
 
-	if (zone->n_texts == REPLY_TEXTS_MAX || n == 0 || n != wire[0] + 1u + zone->name_n ||
-	    memcmp(wire + wire[0] + 1, zone->name, zone->name_n) != 0)
+	if (zone->n_texts == REPLY_TEXTS_MAX || at == 0 || at > REPLY_LABELS_BYTES)
 		return;
-	memcpy(zone->texts[zone->n_texts].label, wire, wire[0] + 1u);
+	zone->texts[zone->n_texts].n = at;
+	memcpy(zone->texts[zone->n_texts].labels, wire, at);
 	jaco_sha256(authorization, strlen(authorization), digest);
 	jaco_base64url_encode(zone->texts[zone->n_texts++].value, digest, sizeof(digest));
 }
@@ -130,12 +142,10 @@ static void reply_put_addresses(struct reply *reply, unsigned type, uint32_t tur
 }
 
 /* ANY gets one record (RFC 8482 section 4.1). */
-static void reply_put_apex(struct reply *reply, unsigned type, uint32_t turn)
+static void reply_put_apex(struct reply *reply, unsigned type)
 {
 	uint8_t data[66];
 
-	if (type == PACKET_TYPE_A || type == PACKET_TYPE_AAAA)
-		reply_put_addresses(reply, type, turn);
 	if (type == PACKET_TYPE_SOA || type == PACKET_TYPE_ANY)
 		reply_put_soa(reply, ANSWERS_AT);
 	for (size_t i = 0; type == PACKET_TYPE_NS && i < reply->zone->n_servers; i++)
@@ -143,58 +153,46 @@ static void reply_put_apex(struct reply *reply, unsigned type, uint32_t turn)
 			  reply_write_sibling(reply, reply->zone->servers[i], data));
 }
 
-/* Returns whether the name exists.  The TTL is 0, since the next order has another value. */
-static bool reply_put_texts(struct reply *reply, unsigned type)
+/* The TTL is 0, since the next order has another value. */
+static void reply_put_texts(struct reply *reply, unsigned type)
 {
 	size_t n = reply->zone_at - PACKET_HEADER_BYTES;
-	bool exists = false;
 
 	for (size_t i = 0; i < reply->zone->n_texts; i++) {
 		const struct reply_text *text = &reply->zone->texts[i];
 		uint8_t data[1 + sizeof(text->value)];
 
-		if (text->label[0] + 1u != n ||
-		    !packet_name_equals(text->label, reply->msg + PACKET_HEADER_BYTES, n))
+		if (text->n != n ||
+		    !packet_name_equals(text->labels, reply->msg + PACKET_HEADER_BYTES, n))
 			continue;
-		exists = true;
 		data[0] = (uint8_t)strlen(text->value);
 		memcpy(data + 1, text->value, sizeof(text->value));
 		if (type == TYPE_TXT || type == PACKET_TYPE_ANY)
 			reply_put(reply, ANSWERS_AT, TYPE_TXT, 0, data, data[0] + 1u);
 	}
-	return exists;
 }
 
 /* --- queries --- */
 
-/* Where the zone's name begins in the question; 0 if that is about another zone. */
-static size_t reply_find_zone(const struct reply_zone *zone, const uint8_t *msg,
-			      const struct packet_query *query)
-{
-	size_t at = PACKET_HEADER_BYTES, end = at + query->name_n;
-
-	while (end - at > zone->name_n && msg[at])
-		at += msg[at] + 1u;
-	return end - at == zone->name_n && packet_name_equals(zone->name, msg + at, zone->name_n)
-		       ? at
-		       : 0;
-}
-
+/* Every name in the zone has the nodes' addresses, so any route below it resolves at once. */
 static size_t reply_answer(struct reply *reply, const struct packet_query *query, uint32_t turn)
 {
 	uint8_t *msg = reply->msg;
+	size_t at = reply_find_zone(reply->zone, msg + PACKET_HEADER_BYTES, query->name_n);
 
 	if (query->has_edns && query->edns_version)
 		return packet_error(msg, query, PACKET_BADVERS);
-	reply->zone_at = reply_find_zone(reply->zone, msg, query);
-	if (!reply->zone_at || query->class != PACKET_CLASS_IN || query->type == PACKET_TYPE_AXFR ||
+	if (at == SIZE_MAX || query->class != PACKET_CLASS_IN || query->type == PACKET_TYPE_AXFR ||
 	    query->type == PACKET_TYPE_IXFR)
 		return packet_error(msg, query, PACKET_REFUSED);
 	packet_reply_header(msg, PACKET_NOERROR, true, 1);
-	if (reply->zone_at == PACKET_HEADER_BYTES)
-		reply_put_apex(reply, query->type, turn);
-	else if (!reply_put_texts(reply, query->type))
-		msg[3] |= PACKET_NXDOMAIN;
+	reply->zone_at = PACKET_HEADER_BYTES + at;
+	if (query->type == PACKET_TYPE_A || query->type == PACKET_TYPE_AAAA)
+		reply_put_addresses(reply, query->type, turn);
+	else if (at == 0)
+		reply_put_apex(reply, query->type);
+	else
+		reply_put_texts(reply, query->type);
 	if (packet_get16(msg + ANSWERS_AT) == 0)
 		reply_put_soa(reply, AUTHORITY_AT);
 	if (reply->is_truncated) {

@@ -12,12 +12,14 @@
 
 #define REPLY_BYTES      (PACKET_UDP_LIMIT + PACKET_SLACK)
 #define REPLY_TEXTS_MAX  1024 /* as many as certd has orders */
+#define REPLY_LABELS_BYTES 128
 #define REPLY_SOURCES    1024
 #define REPLY_BURST      100 /* full UDP replies to one network */
 #define REPLY_PER_SECOND 20
 
 struct reply_text {
-	uint8_t label[64 + PACKET_SLACK]; /* of its name, with the length first */
+	uint8_t labels[REPLY_LABELS_BYTES + PACKET_SLACK]; /* of its name, without the zone's */
+	size_t n;
 	char value[48];
 };
 

@@ -164,6 +164,27 @@ static void cert_list_files(struct raftd *raftd, struct cert_lister *l)
 	}
 }
 
+/* Add the routes that certd ignores.  They are no fault, so no node reports them. */
+static int cert_list_ignored(struct raftd *raftd, struct cert_lister *l, struct jaco_err *err)
+{
+	char key[JACO_KEY_MAX + 1] = "";
+	struct wire_cert_wait wait = {.state = "none"};
+	struct wire_route route;
+	int rc;
+
+	while ((rc = store_next(&raftd->node.store, jaco_keys_route(l->arena, ""), key,
+				&wire_route_desc, l->arena, &route, NULL, err)) > 0) {
+		wait.domain = route.domain;
+		wait.message = jaco_authority_refusal(&raftd->node.daemon->config, route.domain);
+		for (size_t i = 0; wait.message && i < l->list.items.n; i++)
+			if (jaco_name_domains_overlap(l->list.items.v[i].domain, route.domain))
+				wait.message = NULL;
+		if (wait.message && route.tls == JACO_TLS_AUTO)
+			cert_add_pending(l, &wait);
+	}
+	return rc;
+}
+
 int raftd_on_cert_list(struct raftd *raftd, struct jaco_call *call, const struct wire_nothing *req,
 		       struct jaco_err *err)
 {
@@ -173,6 +194,8 @@ int raftd_on_cert_list(struct raftd *raftd, struct jaco_call *call, const struct
 		return -(int)err->code;
 	cert_list_pending(raftd, &l);
 	cert_list_files(raftd, &l);
+	if (cert_list_ignored(raftd, &l, err) < 0)
+		return jaco_err_pass(err);
 	JACO_SORT(l.list.items.v, l.list.items.n, domain);
 	jaco_call_reply(call, raftd_cert_list, &l.list);
 	return 0;
@@ -230,10 +253,8 @@ static int cert_check_route(struct raftd *raftd, const char *domain, struct jaco
 static int cert_check_authority(const struct jaco_config *config, const char *domain,
 				struct jaco_err *err)
 {
-	const char *why = !config->acme_enabled ? "acme_enabled is off" : NULL;
+	const char *why = jaco_authority_refusal(config, domain);
 
-	if (!why && !jaco_authority_certifies(config, domain))
-		why = "public authorities issue no certificates for reserved names";
 	if (!why)
 		return 0;
 	return jaco_err_set(err, JACO_VALIDATION_FAILED,
@@ -528,15 +549,13 @@ static bool cert_uses_dns01(struct txt_query *r)
 }
 
 /* The message is for older clients, which do not support the `server` field. */
-static struct wire_cert_records cert_dns01_reply(const struct txt_query *r)
+static struct wire_cert_records cert_dns01_reply(const struct txt_query *r, const char *server)
 {
-	const char *server = r->raftd->node.daemon->config.acme_dns_server;
-
 	return (struct wire_cert_records){
 		.server = server,
 		.message = jaco_arena_printf(r->arena,
 					     "no record is needed: JACO sets the records of %s at "
-					     "%s itself (acme_dns_server)",
+					     "%s itself",
 					     r->domain, server)};
 }
 
@@ -558,6 +577,8 @@ static int cert_find_cname(struct txt_query *r, struct jaco_err *err)
 		.cname = cname,
 		.message = jaco_arena_printf(r->arena, "create this record, once: %s. CNAME %s.",
 					     cname->name, cname->value)};
+	if (jaco_str_eq(cname->name, cname->value))
+		r->out = cert_dns01_reply(r, zone.name);
 	return 1;
 }
 
@@ -604,18 +625,19 @@ int raftd_on_cert_dns(struct raftd *raftd, struct jaco_call *call, const struct 
 		      struct jaco_err *err)
 {
 	struct txt_query r = {.raftd = raftd, .arena = call->arena, .domain = req->domain};
+	const struct jaco_config *config = &raftd->node.daemon->config;
 
 	if (jaco_name_check_domain(req->domain, true, err) < 0 || cert_find_contact(&r, err) < 0 ||
 	    cert_find_txt_records(&r, err) < 0)
 		return -(int)err->code;
-	if (raftd->node.daemon->config.acme_enabled && cert_uses_dns01(&r))
-		r.out = cert_dns01_reply(&r);
-	else if (raftd->node.daemon->config.acme_enabled && cert_find_cname(&r, err) < 0)
-		return jaco_err_pass(err);
-	else if (!r.out.items.n && !r.out.message && raftd->node.daemon->config.acme_enabled)
-		return cert_request_account(&r, call, req, err);
-	if (!raftd->node.daemon->config.acme_enabled)
+	if (!config->acme_enabled)
 		r.out.message = "acme_enabled is off: JACO requests no certificates";
+	else if (cert_uses_dns01(&r))
+		r.out = cert_dns01_reply(&r, config->acme_dns_server);
+	else if (cert_find_cname(&r, err) < 0)
+		return jaco_err_pass(err);
+	else if (!r.out.items.n && !r.out.message)
+		return cert_request_account(&r, call, req, err);
 	jaco_call_reply(call, raftd_cert_dns, &r.out);
 	return 0;
 }

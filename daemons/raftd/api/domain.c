@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * domain.c - serves cluster.domain, which turns the public zone on and off. */
+#include <libpsl.h>
+#include <string.h>
+
 #include "daemons/raftd/deploy/feature_gate.h"
 #include "daemons/raftd/raftd.h"
 #include "daemons/raftd/request/api.h"
@@ -9,6 +12,10 @@
 #include "libjaco/model/domain.h"
 #include "libjaco/model/name.h"
 #include "libjaco/wire/records.h"
+
+/* These leave room for the names of the servers and the challenges. */
+#define ZONE_MAX  180
+#define LABEL_MAX 30
 
 static int domain_check_ports(struct draft *txn, const char *name, struct jaco_err *err)
 {
@@ -25,10 +32,35 @@ static int domain_check_ports(struct draft *txn, const char *name, struct jaco_e
 	return rc;
 }
 
+/* The delegation would hide all other records of the name, such as those for mail. */
+static int domain_check_new(struct draft *txn, const char *name, struct jaco_err *err)
+{
+	const char *registered = psl_registrable_domain(psl_builtin(), name);
+	char key[JACO_KEY_MAX + 1] = "";
+	struct wire_route route;
+	int rc = store_next(&txn->raftd->node.store,
+			    jaco_keys_route(txn->arena, jaco_arena_printf(txn->arena, "%s/", name)),
+			    key, &wire_route_desc, txn->arena, &route, NULL, err);
+
+	if (rc > 0 || !registered || jaco_str_eq(registered, name))
+		return jaco_err_set(err, JACO_VALIDATION_FAILED,
+				    "cannot serve %s: it %s. Use a subdomain that has no other "
+				    "use, such as edge.%s",
+				    name, rc > 0 ? "has a route" : "is a registered domain",
+				    registered ? registered : "example.com");
+	if (strlen(name) > ZONE_MAX || strcspn(name, ".") > LABEL_MAX)
+		return jaco_err_set(err, JACO_VALIDATION_FAILED,
+				    "the name is too long: use at most %d characters, and %d "
+				    "before the first dot",
+				    ZONE_MAX, LABEL_MAX);
+	return rc;
+}
+
 static int domain_check_name(struct draft *txn, const char *name, const char *current,
 			     struct jaco_err *err)
 {
-	if (jaco_domain_check(name, err) < 0 ||
+	if (jaco_name_check_domain(name, false, err) < 0 ||
+	    (!jaco_str_eq(current, name) && domain_check_new(txn, name, err) < 0) ||
 	    feature_gate_require(txn->raftd, txn->arena, JACO_FEATURE_DOMAIN, err) < 0)
 		return jaco_err_pass(err);
 	if (current && !jaco_str_eq(current, name))

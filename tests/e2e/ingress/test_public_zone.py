@@ -70,13 +70,16 @@ def test_the_printed_records_delegate_the_name(world):
 
 
 def test_one_cname_validates_a_wildcard_and_a_name_without_port_80(world):
-    node, domains = world.nodes[0], ["*.apps." + PARENT, "apps." + PARENT]
+    """Names in the zone need none."""
+    node, domains = world.nodes[0], ["*.apps." + PARENT, "apps." + PARENT, "*.team." + ZONE]
+    assert "no record is needed" in node.jaco("cert", "dns", domains[2])
     world.provider.enter(node.jaco("cert", "dns", domains[0]))
     world.write("compose.yaml", "services: {web: {image: 'web:1'}}")
     world.write("jaco.yaml", json.dumps({"deployment": "shop", "routes": [
         {"domain": domain, "service": "web", "port": 80, "tls": "auto"} for domain in domains]}))
     node.jaco("apply", world.dir + "/jaco.yaml", "--no-wait")
-    wait_for("the certificates", lambda: [row["state"] for row in node.get("cert list")] == ["valid"] * 2)
+    wait_for("the certificates", lambda: [row["state"] for row in node.get("cert list")] == ["valid"] * 3)
+    assert set(world.provider.dig(GATEWAY, "a.team." + ZONE)) == {node.address for node in world.nodes}
 
 
 def test_a_removed_node_has_left_the_caches_and_its_records_are_stale(world):

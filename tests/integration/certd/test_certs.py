@@ -522,7 +522,7 @@ def test_nothing_is_ordered_when_acme_is_disabled(lab):
     assert "acme_enabled is off" in answer
     node.raftd.process.send_signal(signal.SIGHUP)
     wait(lambda: "acme_enabled is off. To use your own certificate" in jaco(node, "cert", "renew", SHOP).stderr)
-    assert lab.certs() == {}
+    assert [(row["state"], row["message"]) for row in lab.certs().values()] == [("none", "acme_enabled is off")]
 
 
 @lab_of(n=1)

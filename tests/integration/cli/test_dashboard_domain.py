@@ -239,7 +239,7 @@ def test_status_says_why_a_domain_is_not_served(site):
     site.process.send_signal(signal.SIGHUP)
     wait(lambda: "`jaco cert import jaco.internal " in site.jaco("status"))
     told = find(site.jaco("status", "-o", "json"), "cert_waiting", name="jaco.internal")
-    assert "public authorities issue none for this domain" in told["cause"]
+    assert "no certificates for reserved names" in told["cause"]
 
 
 def test_publish_overrides_jacod_yaml_and_unpublish_ends_it(site, tmp_path):

@@ -7,7 +7,7 @@ import socket
 
 import pytest
 
-from dnslib import AAAA, DNSD, LIMIT, NOERROR, NS, NXDOMAIN, REFUSED, SOA, TXT, query
+from dnslib import AAAA, DNSD, LIMIT, NOERROR, NS, REFUSED, SOA, TXT, query
 from lab_manager import ServiceManager
 from lab_public_zone import ADDRESS, ZONE, PublicZone
 from ports import free_port
@@ -35,8 +35,11 @@ def test_it_serves_its_zone_and_nothing_else(zone):
     got = zone.ask_udp(query(ZONE.upper(), edns=1232))
     assert got.aa and got.addresses == [ADDRESS] and got.answers[0].ttl == 10 and not got.flags & RECURSION_AVAILABLE
     assert zone.ask(qtype=NS).answers[0].data.startswith(b"\7n1-edge")
-    for got, rcode in (zone.ask(qtype=AAAA), NOERROR), (zone.ask("www." + ZONE), NXDOMAIN):
-        assert (got.rcode, got.answers, got.authority[0].type, got.authority[0].name) == (rcode, [], SOA, ZONE)
+    for got in zone.ask(qtype=AAAA), zone.ask("www." + ZONE, NS), zone.ask("www." + ZONE, TXT):
+        assert (got.rcode, got.answers, got.authority[0].type, got.authority[0].name) == (NOERROR, [], SOA, ZONE)
+    for name in "app." + ZONE, "a.b.c." + ZONE:
+        got = zone.ask(name)
+        assert got.aa and got.addresses == [ADDRESS] and got.answers[0].name == name
     for name in "example.com", "n1-" + ZONE, "web.shop.jaco.internal", "":
         assert zone.ask(name).rcode == REFUSED
     assert zone.ask(qtype=AXFR).rcode == REFUSED
@@ -44,10 +47,11 @@ def test_it_serves_its_zone_and_nothing_else(zone):
 
 def test_it_serves_the_challenges_of_its_zone(zone):
     revision = zone.store.change({"/acme/challenge/" + answer: {"answer": answer, "created": 1, "name": name}
-                                  for answer, name in (("ours", "a." + ZONE), ("theirs", "a.example.org"))})
+                                  for answer, name in (("ours", "a.b." + ZONE), ("theirs", "a.b.example.org"))})
     zone.store.wait(lambda: zone.report().get("generation", 0) >= revision)
-    assert [record.data[1:] for record in zone.ask("a." + ZONE, TXT).answers] == [
+    assert [record.data[1:] for record in zone.ask("a.b." + ZONE, TXT).answers] == [
         base64.urlsafe_b64encode(hashlib.sha256(b"ours").digest()).rstrip(b"=")]
+    assert not zone.ask("a." + ZONE, TXT).answers and not zone.ask("b." + ZONE, TXT).answers
 
 
 def test_a_busy_client_gets_no_more_bytes_than_it_sends(zone):

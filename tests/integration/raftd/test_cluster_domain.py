@@ -2,7 +2,7 @@
 """The public zone is state of the cluster: who may set it, and what it excludes."""
 import pytest
 
-from lab_raftds import audit, cluster, fails  # noqa: F401
+from lab_raftds import audit, cluster, fails, jaco  # noqa: F401
 from lab_remote import Remote, issue
 
 ZONE = "edge.example.com"
@@ -29,6 +29,27 @@ def test_a_name_is_replaced_only_after_off(node):
         call("cluster.domain", off=True)
     assert [event["payload"] for event in audit(node, "cluster_domain")] == [
         {"domain": ZONE, "state": state} for state in ("on", "off")]
+
+
+def test_a_name_with_another_use_is_refused(node):
+    rpc = node.rpc()
+    for name in "example.com", "example.co.uk", "co.uk", "acme.duckdns.org":
+        fails("validation_failed", "is a registered domain", rpc.call, "cluster.domain", name=name)
+    apply(rpc, domain="shop.example.co.uk")
+    fails("validation_failed", "has a route", rpc.call, "cluster.domain", name="shop.example.co.uk")
+    for domain in "app.edge.example.co.uk", "edge.example.co.uk":   # the second time, it only checks the records
+        apply(rpc, domain=domain)
+        rpc.call("cluster.domain", name="edge.example.co.uk")
+
+
+def test_commands_say_why_a_reserved_name_has_no_certificate(node):
+    apply(node.rpc())
+    row, = node.rpc().call("cert.list")["items"]
+    assert (row["domain"], row["state"]) == ("shop.example.com", "none") and "reserved names" in row["message"]
+    assert row["message"] in jaco(node, "cert", "list")
+    assert row["message"] in jaco(node, "explain", "cert", "shop.example.com")
+    apply(node.rpc(), domain="shop.myexample.com")
+    assert node.rpc().call("cert.list") == {}
 
 
 def test_port_53_has_one_owner(node):

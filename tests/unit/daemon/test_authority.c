@@ -12,7 +12,7 @@ static bool is_inside_at(const char *directory, const char *bundle)
 	config.acme_ca.n = 1;
 	(void)jaco_str_copy(config.acme_ca.v[0], sizeof(config.acme_ca.v[0]), directory);
 	(void)jaco_str_copy(config.acme_ca_bundle, sizeof(config.acme_ca_bundle), bundle);
-	JT_EQ(jaco_authority_certifies(&config, "nas.local"), jaco_authority_is_inside(&config));
+	JT_EQ(!jaco_authority_refusal(&config, "nas.local"), jaco_authority_is_inside(&config));
 	return jaco_authority_is_inside(&config);
 }
 
@@ -38,8 +38,8 @@ JT_CASE(private_names_are_not_ordered_from_a_public_ca)
 	jaco_config_init(&config);
 
 	for (size_t i = 0; i < JACO_ARRAY_SIZE(inside); i++)
-		JT_FALSE(jaco_authority_certifies(&config, inside[i]));
-	JT_TRUE(jaco_authority_certifies(&config, "myexample.com"));
+		JT_TRUE(jaco_authority_refusal(&config, inside[i]) != NULL);
+	JT_TRUE(!jaco_authority_refusal(&config, "myexample.com"));
 }
 
 JT_MAIN(JT_RUN(private_ca_is_distinguished_from_a_public_one),
