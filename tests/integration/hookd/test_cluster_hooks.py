@@ -83,6 +83,7 @@ def test_a_url_is_stored_sealed_and_shown_to_nobody(cluster, hookd, chat, person
 
     jaco(node, "hooks", "remove", "1")
     jaco(node, "hooks", "remove", "1", code=66)
+    assert json.loads(jaco(node, "hooks", "list", "-o", "json")) == []
     jaco(node, "hooks", "test", code=65)
     assert [list(event["payload"]) for event in audit(node, "hooks")] == [["add"], ["add"], ["remove"]]
 
