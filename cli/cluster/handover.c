@@ -21,6 +21,7 @@
 #define NO_QUORUM_MS  5000    /* longer than an election */
 #define REQUESTS_MS   10000   /* for those of replicas that stay */
 #define SETTLE_MS     2000    /* until every node has acted on the last change */
+#define REFUSED_MS    30000   /* for a turn that no absent node explains */
 #define DOUBTFUL_MS   60000   /* for a state that may never come */
 #define PROTECTION_MS 3600000 /* for replicas that start, and standbys that are copied */
 
@@ -395,14 +396,14 @@ static int handover_check_turn(const struct jaco_view *view, void *ctx, struct j
 		}
 		is_next |= node != self && jaco_planned_is_rebooting(view, node->host);
 	}
-	if (is_next && (handover_age_ms(handover->busy) < SETTLE_MS ||
-			!handover_check_protection(view, ctx, err)))
+	if (is_next && (!handover_check_protection(view, ctx, err) ||
+			handover_age_ms(handover->busy) < SETTLE_MS))
 		return 0;
 	if (cli_call(handover->cli, &wire_raftd_cluster_status, NULL, &info, err) < 0 ||
 	    !info.quorum)
 		return handover_age_ms(handover->busy) > NO_QUORUM_MS;
-	return cli_call(handover->cli, &wire_raftd_node_handover, &req, NULL, err) !=
-	       -JACO_CONFLICT;
+	return cli_call(handover->cli, &wire_raftd_node_handover, &req, NULL, err) >= 0 ||
+	       handover_age_ms(handover->busy) > REFUSED_MS;
 }
 
 /* The node goes down whatever happens here. */

@@ -12,7 +12,8 @@
 #include "cli/connect/target.h"
 #include "libjaco/base/str.h"
 
-#define STRANGER_MS 5000 /* for a server whose node is unknown */
+#define ASK_MS      5000 /* for a server whose node is unknown */
+#define ASK_LOST_MS 1500 /* the same, if it may be one that the cluster has lost */
 
 /* --- the list --- */
 
@@ -72,13 +73,18 @@ void fleet_drop(struct fleet *fleet, size_t i)
 
 void fleet_publish(struct cli *cli, const char *host)
 {
+	const char *address = ssh_resolve(host, &cli->arena),
+		   *name = ssh_name(address, &cli->arena);
 	struct jaco_err ignored = JACO_ERR_INIT;
 
+	if (jaco_str_eq(name, "localhost") || jaco_str_eq(name, "::1") ||
+	    jaco_str_starts(name, "127."))
+		return; /* a tunnel of this machine */
 	(void)ssh_run(host,
 		      jaco_arena_printf(&cli->arena,
 					"jaco --context local rpc node.address '{\"ssh\": \"%s\"}' "
 					">/dev/null",
-					ssh_resolve(host, &cli->arena)),
+					address),
 		      -1, NULL, &ignored);
 }
 
@@ -91,6 +97,18 @@ static size_t fleet_find_node(const struct fleet *fleet, const struct member_nod
 	return fleet->context.n_servers;
 }
 
+/* False: JACO does not respond on @host, or it is in no cluster. */
+static bool fleet_ask(struct cli *cli, const struct fleet *fleet, const char *host,
+		      struct member *out_member)
+{
+	int64_t limit_ms = ASK_MS;
+
+	for (size_t i = 0; i < fleet->cluster.n_nodes; i++)
+		if (fleet->cluster.nodes[i].is_lost)
+			limit_ms = ASK_LOST_MS;
+	return member_ask_first(&host, 1, limit_ms, &cli->arena, out_member);
+}
+
 /* Find the node of server @i by its address, or else ask the server.  @out_user: the user of this
  * machine, if the cluster has another one for that node. */
 static int fleet_identify(struct cli *cli, struct fleet *fleet, size_t i, const char **out_user,
@@ -100,7 +118,7 @@ static int fleet_identify(struct cli *cli, struct fleet *fleet, size_t i, const 
 	const struct member_node *node = member_match_node(&fleet->cluster, address);
 	struct member member;
 
-	if (!node && member_ask_first(&host, 1, STRANGER_MS, &cli->arena, &member)) {
+	if (!node && fleet_ask(cli, fleet, host, &member)) {
 		if (!jaco_str_eq(member.cluster, fleet->cluster.cluster)) {
 			jaco_err_set(err, JACO_CONFLICT,
 				     "%s and node %s belong to different clusters", host,
@@ -123,52 +141,63 @@ static int fleet_identify(struct cli *cli, struct fleet *fleet, size_t i, const 
 	return 0;
 }
 
-/* Add the members that have no server.  Returns the number of those without an address.  Only a
- * machine without a list guesses one: a node that joined by hand may be behind NAT. */
-static size_t fleet_add_members(struct cli *cli, struct fleet *fleet, const char *user,
-				const struct member_node **out_unlisted)
+/* The address of @node for this machine, or NULL.  Only a machine without a list guesses one: a
+ * node that joined by hand may be behind NAT.  With @needs_proof, the node must answer there. */
+static const char *fleet_find_address(struct cli *cli, const struct fleet *fleet,
+				      const struct member_node *node, const char *user,
+				      bool needs_proof)
 {
-	size_t n = 0;
+	const char *host = node->ssh;
+	struct member member;
 
-	for (size_t i = 0; i < fleet->cluster.n_nodes; i++) {
-		const struct member_node *node = &fleet->cluster.nodes[i];
-		const char *host = node->ssh;
-
-		if (fleet_find_node(fleet, node) < fleet->context.n_servers)
-			continue;
-		if (!host && fleet->is_unsaved)
-			host = jaco_arena_printf(&cli->arena, "root@%s", node->address);
-		if (host && user)
-			host = jaco_arena_printf(&cli->arena, "%s%s", user, ssh_strip_user(host));
-		if (host && ssh_is_host(host)) {
-			fleet_add(cli, fleet, host, node);
-			continue;
-		}
-		*out_unlisted = node;
-		n++;
-	}
-	return n;
+	if (!host && fleet->is_unsaved)
+		host = jaco_arena_printf(&cli->arena, "root@%s", node->address);
+	if (host && user)
+		host = jaco_arena_printf(&cli->arena, "%s%s", user, ssh_strip_user(host));
+	if (!host || !ssh_is_host(host))
+		return NULL;
+	fleet_open(&(struct fanout_host){.host = host, .is_lost = node->is_lost}, 1);
+	if (node->is_lost || !fleet_ask(cli, fleet, host, &member))
+		return needs_proof ? NULL : host;
+	/* from here, a private address may lead to another machine */
+	return jaco_str_eq(member.cluster, fleet->cluster.cluster) &&
+			       jaco_str_eq(member.host, node->name)
+		       ? host
+		       : NULL;
 }
 
-/* Make the list that of the members.  A server without a node may be that of a member without an
- * address, or one that a minority does not know yet; otherwise it has left. */
+/* Make the list that of the members.  A stranger, which is a server without a node, may be that of
+ * a member without an address, or one that a minority does not know yet; otherwise it has left.  If
+ * half are strangers, the server that answered may have joined another cluster. */
 static int fleet_correct(struct cli *cli, struct fleet *fleet, struct jaco_err *err)
 {
 	const struct member_node *unlisted = NULL;
-	size_t n_unlisted, n_strangers = 0;
-	const char *user = NULL;
+	size_t n_unlisted = 0, n_strangers = 0;
+	const char *user = NULL, *host;
+	bool is_trusted;
 
 	for (size_t i = 0; i < fleet->context.n_servers; i++) {
 		if (fleet_identify(cli, fleet, i, &user, err) < 0)
 			return jaco_err_pass(err);
 		n_strangers += !fleet->nodes[i];
 	}
-	n_unlisted = fleet_add_members(cli, fleet, user, &unlisted);
-	if (n_unlisted == 1 && n_strangers == 1 && unlisted->is_lost)
+	is_trusted = !n_strangers || 2 * n_strangers < fleet->context.n_servers;
+	for (size_t i = 0; i < fleet->cluster.n_nodes; i++) {
+		const struct member_node *node = &fleet->cluster.nodes[i];
+
+		if (fleet_find_node(fleet, node) < fleet->context.n_servers)
+			continue;
+		host = is_trusted ? fleet_find_address(cli, fleet, node, user, n_strangers) : NULL;
+		if (host)
+			fleet_add(cli, fleet, host, node);
+		unlisted = host ? unlisted : node;
+		n_unlisted += !host;
+	}
+	if (n_unlisted == 1 && n_strangers == 1 && unlisted->is_lost && !unlisted->ssh)
 		fleet->nodes[fleet_find_node(fleet, NULL)] = unlisted;
 	for (size_t i = fleet->context.n_servers; i-- > 0;)
 		if (fleet->nodes[i] ? fleet_find_node(fleet, fleet->nodes[i]) != i
-				    : !n_unlisted && fleet->cluster.has_quorum)
+				    : !n_unlisted && fleet->cluster.has_quorum && is_trusted)
 			fleet_drop(fleet, i);
 	return 0;
 }
@@ -184,7 +213,7 @@ static bool fleet_ask_servers(struct cli *cli, struct fleet *fleet)
 		return true;
 	for (size_t i = 0; i < n && isatty(STDIN_FILENO); i++) { /* ssh may need to prompt */
 		fleet_open(&(struct fanout_host){.host = hosts[i]}, 1);
-		if (member_ask_first(&hosts[i], 1, STRANGER_MS, &cli->arena, &fleet->cluster))
+		if (member_ask_first(&hosts[i], 1, ASK_MS, &cli->arena, &fleet->cluster))
 			return true;
 	}
 	return false;
@@ -264,7 +293,8 @@ int fleet_choose(struct cli *cli, struct fleet *fleet, struct fanout_host *membe
 	for (size_t i = 0; !cli_opt(cli, "on") && i < fleet->cluster.n_nodes; i++)
 		if (fleet_find_node(fleet, &fleet->cluster.nodes[i]) == fleet->context.n_servers)
 			fprintf(stderr,
-				"Warning: %s is left out, because its SSH address is unknown. To "
+				"Warning: %s is left out, because this machine has no address for "
+				"it. To "
 				"set it, run: jaco server add root@HOST\n",
 				fleet->cluster.nodes[i].name);
 	for (size_t i = 0; cli_opt_nth(cli, "on", i); i++) {

@@ -221,10 +221,17 @@ static int manage_force_remove(struct cli *cli, const struct fleet *fleet, size_
 	if (!fleet->cluster.host)
 		return jaco_err_set(err, JACO_UNAVAILABLE, "no server of %s is responding",
 				    fleet->context.name);
-	if (!fleet->nodes[at] && fleet->context.n_servers <= fleet->cluster.n_nodes)
-		return jaco_err_set(err, JACO_CONFLICT,
-				    "the node of %s is unknown. Run: jaco node remove NODE --force",
-				    host);
+	for (size_t i = 0; !fleet->nodes[at] && i < fleet->cluster.n_nodes; i++) {
+		const char *node = fleet->cluster.nodes[i].name;
+
+		if (fleet->cluster.nodes[i].is_lost &&
+		    fleet_find(fleet, node) == fleet->context.n_servers)
+			return jaco_err_set(
+				err, JACO_CONFLICT,
+				"%s may be the node %s. If so, first run: jaco node remove %s "
+				"--force",
+				host, node, node);
+	}
 	if (fleet->nodes[at] && server_remove_lost(manage_find_other_member(fleet, at),
 						   fleet->nodes[at]->name, false, err) < 0)
 		return -(int)err->code;
@@ -253,7 +260,19 @@ static int manage_stop_jaco(const char *host, bool is_purge, struct jaco_err *er
 		       -1, NULL, err);
 }
 
-/* A server that an interrupted run has removed from the cluster is only in the context. */
+/* Is @host a server that the cluster has removed, and that a user would call @name? */
+static bool manage_is_former(struct cli *cli, const struct fleet *fleet, const char *host,
+			     const char *name)
+{
+	struct jaco_err ignored = JACO_ERR_INIT;
+	struct member member = {.host = NULL};
+
+	return member_peek(host, &cli->arena, &member, &ignored) >= 0 && member.former &&
+	       jaco_str_eq(member.former, fleet->cluster.cluster) &&
+	       (host == name || jaco_str_eq(member.host, name));
+}
+
+/* A server that has left the cluster is no longer in the list, but may still have JACO. */
 static int manage_find_server(struct cli *cli, struct fleet *fleet, const char *name,
 			      struct jaco_err *err)
 {
@@ -262,16 +281,14 @@ static int manage_find_server(struct cli *cli, struct fleet *fleet, const char *
 
 	for (size_t i = 0; stored && context_is_ssh(stored) && i < stored->n_servers; i++) {
 		const char *host = stored->servers[i] + strlen(SSH_SCHEME);
-		struct jaco_err ignored = JACO_ERR_INIT;
-		struct member member = {.host = NULL};
 
-		if (at < fleet->context.n_servers || fleet_find(fleet, host) < at)
-			continue;
-		if (ssh_is_same(host, name) || ssh_is_same(ssh_strip_user(host), name) ||
-		    (member_peek(host, &cli->arena, &member, &ignored) >= 0 &&
-		     jaco_str_eq(member.host, name)))
+		if (at == fleet->context.n_servers && fleet_find(fleet, host) == at &&
+		    (ssh_is_same(host, name) || ssh_is_same(ssh_strip_user(host), name) ||
+		     manage_is_former(cli, fleet, host, name)))
 			fleet_add(cli, fleet, host, NULL);
 	}
+	if (at == fleet->context.n_servers && manage_is_former(cli, fleet, name, name))
+		fleet_add(cli, fleet, name, NULL);
 	return at < fleet->context.n_servers ? (int)at : fleet_refuse_name(name, err);
 }
 

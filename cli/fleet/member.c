@@ -59,8 +59,9 @@ static bool member_read_node(json_t *row, struct jaco_arena *arena, struct membe
 /* A removed node still reports its last cluster, but no longer belongs to it. */
 static void member_read_cluster(const json_t *info, struct jaco_arena *arena, struct member *out)
 {
-	if (!json_is_true(json_object_get(info, "initialised")) ||
-	    json_is_string(json_object_get(info, "removed")))
+	if (json_is_string(json_object_get(info, "removed")))
+		out->former = member_copy_string(info, "cluster_id", arena);
+	if (!json_is_true(json_object_get(info, "initialised")) || out->former)
 		return;
 	out->cluster = member_copy_string(info, "cluster_id", arena);
 	out->name = member_copy_string(info, "name", arena);
@@ -118,10 +119,12 @@ const struct member_node *member_match_node(const struct member *member, const c
 	for (size_t i = 0; i < member->n_nodes; i++) {
 		const struct member_node *node = &member->nodes[i];
 
-		if (node->ssh && ssh_is_same(ssh_strip_user(node->ssh), address))
-			return node;
-		if (ssh_is_same(node->address, address) || jaco_str_eq(node->name, address))
-			found = node;
+		if (!(node->ssh && ssh_is_same(ssh_strip_user(node->ssh), address)) &&
+		    !ssh_is_same(node->address, address) && !jaco_str_eq(node->name, address))
+			continue;
+		if (found)
+			return NULL;
+		found = node;
 	}
 	return found;
 }

@@ -21,6 +21,7 @@ struct member_node {
 struct member {
 	const char *host;    /* node name; NULL: JACO is not installed */
 	const char *cluster; /* id; NULL: not in a cluster, or removed */
+	const char *former;  /* id of the cluster that has removed it; or NULL */
 	const char *name;    /* the cluster's name */
 	const char *family;  /* "ipv4" or "ipv6", of its cluster_addr; "-": unknown */
 	size_t n_members;    /* in that cluster, including this one */
@@ -34,7 +35,8 @@ struct member {
 int member_read(const char *text, struct jaco_arena *arena, struct member *out_member,
 		struct jaco_err *err);
 
-/* The node of @member's cluster with that name, or with that SSH address; NULL if there is none. */
+/* The node of @member's cluster with that name, or with that SSH address; NULL unless there is
+ * exactly one. */
 const struct member_node *member_find_node(const struct member *member, const char *name);
 const struct member_node *member_match_node(const struct member *member, const char *address);
 

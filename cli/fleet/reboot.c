@@ -129,7 +129,8 @@ static int reboot_install(struct cli *cli, const struct reboot *reboot, const ch
 	fanout_print(*needs ? "installing" : "is up to date");
 	if (!*needs || reboot_run_action(cli, host, "install", NULL, err) >= 0)
 		return jaco_str_eq(needs, "handover");
-	(void)ssh_run(host, "jaco node handover --end --no-wait", -1, NULL, &ignored);
+	if (err->code != JACO_UNAVAILABLE) /* after a broken connection, apt still runs */
+		(void)ssh_run(host, "jaco node handover --end --no-wait", -1, NULL, &ignored);
 	return jaco_err_wrap(err, "cannot install the packages");
 }
 

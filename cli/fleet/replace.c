@@ -33,7 +33,7 @@ static const char configure_script[] =
 static void replace_add_variables(struct jaco_buf *text, const struct member_node *old,
 				  const char *was)
 {
-	jaco_buf_printf(text, "old=%s was=", old->name);
+	jaco_buf_add_str(text, "was=");
 	ssh_add_quoted(text, was);
 	jaco_buf_add_str(text, "\nset --");
 	for (size_t i = 0; i < old->n_labels; i++) {
@@ -76,35 +76,24 @@ static void replace_inherit(const struct replace *replace, const char *old_host,
 		strstr(old->settings, "cluster_addr:") && jaco_str_eq(before, old->address);
 }
 
-/* Is @host the node @old of a cluster? */
-static bool replace_is_node(struct cli *cli, const char *host, const struct member_node *old)
-{
-	struct jaco_err ignored = JACO_ERR_INIT;
-	struct member member = {.host = NULL};
-
-	return member_peek(host, &cli->arena, &member, &ignored) >= 0 && member.cluster &&
-	       jaco_str_eq(member.host, old->name);
-}
-
 /* The new server is ready to join through @via. */
 static int replace_remove_old(const char *via, void *ctx, struct jaco_err *err)
 {
 	const struct replace *replace = ctx;
-	struct jaco_err ignored = JACO_ERR_INIT;
 
 	if (!replace->old)
 		return 0;
-	if (!replace_is_node(replace->cli, replace->host, replace->old)) {
-		out_say(replace->cli, "removing %s from the cluster", replace->old->name);
-		return server_remove_lost(via, replace->old->name, true, err);
-	}
-	(void)ssh_run(replace->host,
-		      jaco_arena_printf(&replace->cli->arena, "rm '%s'", replace->mark), -1, NULL,
-		      &ignored);
-	return jaco_err_set(
-		err, JACO_CONFLICT,
-		"%s is still the old server, and JACO runs on it again. See: jaco status",
-		replace->host);
+	out_say(replace->cli, "removing %s from the cluster", replace->old->name);
+	return server_remove_lost(via, replace->old->name, true, err);
+}
+
+static int replace_refuse(const char *name, const char *why, struct jaco_err *err)
+{
+	jaco_err_set(err, JACO_CONFLICT, "nothing was changed: %s %s", name, why);
+	jaco_err_detail(
+		err, "hint",
+		"to retire a server that works, run jaco server add, then jaco server remove");
+	return -JACO_CONFLICT;
 }
 
 /* Sets @replace->old.  Returns the index of its server, or n_servers. */
@@ -117,6 +106,8 @@ static int replace_find_old(struct replace *replace, const struct fleet *fleet,
 	const struct member_node *old =
 		at < fleet->context.n_servers ? fleet->nodes[at]
 					      : member_find_node(&fleet->cluster, cli_arg(cli, 0));
+	struct jaco_err ignored = JACO_ERR_INIT;
+	struct member new = {.host = NULL};
 
 	if (!fleet->cluster.has_quorum)
 		return jaco_err_set(err, JACO_UNAVAILABLE,
@@ -127,18 +118,15 @@ static int replace_find_old(struct replace *replace, const struct fleet *fleet,
 		    jaco_arena_printf(&cli->arena, "cat '%s' 2>/dev/null; true", replace->mark), -1,
 		    &mark, err) < 0)
 		return jaco_err_wrap(err, "%s", replace->host);
-	if (mark.n && (!old || replace_is_node(cli, replace->host, old)))
+	(void)member_query(replace->host, &cli->arena, &new, &ignored);
+	if (mark.n && (new.cluster ? jaco_str_eq(new.cluster, fleet->cluster.cluster) : !old))
 		return (int)fleet->context.n_servers;
 	if (!old)
 		return fleet_refuse_name(cli_arg(cli, 0), err);
-	if (!old->is_lost || replace_is_node(cli, replace->host, old)) {
-		jaco_err_set(err, JACO_CONFLICT, "%s is not replaced: it still runs", old->name);
-		jaco_err_detail(
-			err, "hint",
-			"if it has just died, try again. To retire it, run jaco server add, "
-			"then jaco server remove");
-		return -JACO_CONFLICT;
-	}
+	if (!old->is_lost)
+		return replace_refuse(old->name, "still runs, or has died only seconds ago", err);
+	if (new.cluster)
+		return replace_refuse(replace->host, "is already a member of a cluster", err);
 	replace->old = old;
 	return (int)at;
 }

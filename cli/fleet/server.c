@@ -466,6 +466,9 @@ int server_add(struct cli *cli, struct jaco_err *err)
 
 	if (fleet_load(cli, true, &fleet, err) < 0 || server_check_name(cli, &fleet, err) < 0)
 		return -(int)err->code;
+	if (fleet.is_unsaved)
+		out_say(cli, "adding to cluster %s; to create another one, add --context local",
+			fleet.context.name);
 	return server_gather(cli, &fleet, cli->args, cli->n_args,
 			     &(struct server_origin){.create = server_create_cluster}, err);
 }

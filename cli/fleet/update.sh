@@ -9,7 +9,7 @@ log=/var/log/jaco-update.log
 lock=/run/jaco-update.lock
 # A new kernel is a new package.  Nothing is removed, and a changed configuration file stays.
 keep="--force-confdef --force-confold"
-get="apt-get -y -q --with-new-pkgs -o DPkg::Lock::Timeout=300"
+get="apt-get -y -q --with-new-pkgs -o DPkg::Lock::Timeout=300 -o Dpkg::Use-Pty=0"
 for option in $keep; do get="$get -o Dpkg::Options::=$option"; done
 
 fail() {

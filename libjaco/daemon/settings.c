@@ -53,7 +53,8 @@ const char *jaco_settings_list(const char *data, size_t n, struct jaco_arena *ar
 			continue;
 		if (row->kind != JACO_CONFIG_KIND_URL && row->kind != JACO_CONFIG_KIND_URLS)
 			settings_add_value(&value, node);
-		if (value.n && out.n + value.n < JACO_SETTINGS_MAX - KEYS_BYTES)
+		if (value.n && !strstr(value.data, "://") &&
+		    out.n + value.n < JACO_SETTINGS_MAX - KEYS_BYTES)
 			jaco_buf_printf(&out, "%s: %s\n", row->key, value.data);
 		else
 			jaco_buf_printf(&out, "%s:\n", row->key);
@@ -97,12 +98,6 @@ static bool settings_is_portable(const char *line, bool keeps_address)
 	       (row->kind != JACO_CONFIG_KIND_PATH || jaco_str_eq(row->key, "ingress.access_log"));
 }
 
-static bool settings_is_automatic(const char *line)
-{
-	return (jaco_str_starts(line, "cluster_addr:") && jaco_str_ends(line, ":7001\"")) ||
-	       (jaco_str_starts(line, "listen_addr:") && jaco_str_ends(line, ":7000\""));
-}
-
 struct jaco_settings_parts jaco_settings_split(const char *settings, bool keeps_address,
 					       struct jaco_arena *arena)
 {
@@ -111,10 +106,8 @@ struct jaco_settings_parts jaco_settings_split(const char *settings, bool keeps_
 	char *save = NULL;
 
 	for (char *line = strtok_r(text, "\r\n", &save); line; line = strtok_r(NULL, "\r\n", &save))
-		if (!settings_is_automatic(line))
-			jaco_buf_printf(settings_is_portable(line, keeps_address) ? &portable
-										  : &bound,
-					"%s\n", line);
+		jaco_buf_printf(settings_is_portable(line, keeps_address) ? &portable : &bound,
+				"%s\n", line);
 	return (struct jaco_settings_parts){jaco_arena_strdup(arena, jaco_buf_str(&portable)),
 					    jaco_arena_strdup(arena, jaco_buf_str(&bound))};
 }

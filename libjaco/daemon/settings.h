@@ -18,7 +18,7 @@ struct jaco_settings_parts {
 	const char *bound; /* secret, or about the addresses, files or engine of the old machine */
 };
 
-/* Split @settings, which come from another node.  The addresses that `jaco server add` writes are
- * in neither part.  With @keeps_address, the new machine has the old public address. */
+/* Split @settings, which come from another node.  With @keeps_address, the new machine has the
+ * old public address. */
 struct jaco_settings_parts jaco_settings_split(const char *settings, bool keeps_address,
 					       struct jaco_arena *arena);

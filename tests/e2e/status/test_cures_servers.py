@@ -201,7 +201,7 @@ def test_lost_server_is_replaced(fleet):
     old.run("systemctl restart jaco-raftd")
     wait_for("its settings", lambda: "revision_history" in fleet.laptop.must("cluster", "status", "-o", "json"))
     status, said = fleet.laptop.jaco("server", "replace", "--yes", "m2", fleet.targets[1])
-    assert status != 0 and "it still runs" in said, said
+    assert status != 0 and "m2 still runs" in said, said
     sh("ip", "-n", fleet.wire.ns, "link", "del", old.name)
     old.close()
     advice = advice_for_lost_node(fleet, "jaco server replace")
@@ -209,6 +209,8 @@ def test_lost_server_is_replaced(fleet):
     boot(fleet, new)
     new.run("rm /etc/ssh/ssh_host_*; ssh-keygen -A; systemctl restart ssh")
     command = [word.replace("root@HOST", fleet.targets[1]) for word in advice] + ["--yes", "--package", fleet.where]
+    status, said = fleet.laptop.jaco("server", "replace", "--yes", "m2", fleet.targets[0])
+    assert status != 0 and "already a member" in said, said
     hint = wait_for("the hint", lambda: re.findall("run: (ssh-keygen .*)", fleet.laptop.jaco(*command)[1]))
     sh("sh", "-c", hint[0])
     said = fleet.laptop.must(*command)

@@ -384,8 +384,8 @@ def test_a_server_is_found_by_its_address_and_a_failed_login_is_not_called_an_un
 def test_the_list_of_servers_follows_the_cluster(fleet):
     """Someone else has removed the server old, and added n3 under another user."""
     fleet.use("prod", "bob@old", "bob@a", "web")
-    answer = cluster("n1", {"ssh": "root@a"}, {"ssh": "root@10.0.0.2"}, {"ssh": "root@c"})
-    fleet.machines = {"bob@a": answer, "web": {}, "bob@c": {},
+    nodes = {"ssh": "root@a"}, {"ssh": "root@10.0.0.2"}, {"ssh": "root@c"}
+    fleet.machines = {"bob@a": cluster("n1", *nodes), "web": {}, "bob@c": cluster("n3", *nodes),
                       "~/.ssh/config": {"web": "user bob\nhostname 10.0.0.2\nport 22"}}
     assert fleet.jaco("server", "exec", "--", "uptime").returncode == 0
     assert sorted(fleet.asked("uptime")) == ["bob@a", "bob@c", "web"]
@@ -409,11 +409,43 @@ def test_a_silent_server_stays_listed_while_it_may_be_a_member(fleet, answer):
     assert fleet.contexts() == {"prod": ["ssh://a", "ssh://b"]}
 
 
-def test_a_server_that_has_joined_another_cluster_does_not_take_over_the_context(fleet):
+@pytest.mark.parametrize("other", [{"b": cluster("n1", {"ssh": "b"})}, {}])
+def test_a_server_that_has_joined_another_cluster_does_not_take_over_the_context(fleet, other):
     fleet.use("prod", "a", "b")
-    fleet.machines = {"a": cluster("n1", {"ssh": "a"}, {"ssh": "x"}, cluster_id="0c-2"), "b": cluster("n1", {"ssh": "b"})}
-    assert "different clusters" in fleet.jaco("server", "exec", "--", "uptime").stderr
-    assert not fleet.asked("uptime") and fleet.contexts() == {"prod": ["ssh://a", "ssh://b"]}
+    nodes = {"ssh": "a"}, {"ssh": "x"}
+    fleet.machines = dict(other, a=cluster("n1", *nodes, cluster_id="0c-2"), x=cluster("n2", *nodes, cluster_id="0c-2"))
+    done = fleet.jaco("server", "exec", "--", "uptime")
+    assert done.returncode and ("different clusters" in done.stderr) == bool(other), done
+    assert "x" not in fleet.asked("uptime") and fleet.contexts() == {"prod": ["ssh://a", "ssh://b"]}
+
+
+def test_a_recorded_address_that_leads_to_another_machine_is_not_used(fleet):
+    fleet.use("prod", "a")
+    fleet.machines = {"a": cluster("n1", {"ssh": "a"}, {"ssh": "x"}), "x": cluster("n2", {}, {}, cluster_id="0c-2")}
+    assert "n2 is left out" in fleet.jaco("server", "exec", "--", "uptime").stderr
+    assert fleet.asked("uptime") == ["a"]
+
+
+def test_the_address_of_a_tunnel_is_not_recorded(fleet):
+    fleet.use("prod", "a")
+    fleet.machines = {"a": cluster("n1", {}), "~/.ssh/config": {"a": "user root\nhostname localhost\nport 2201"}}
+    assert fleet.jaco("server", "exec", "--", "uptime").returncode == 0 and not fleet.asked("node.address")
+
+
+def test_an_alias_stays_listed_while_jaco_is_stopped_there(fleet):
+    fleet.use("prod", "a", "b", "web")
+    nodes = {"ssh": "a"}, {"ssh": "b"}, {"ssh": "10.0.0.3"}
+    fleet.machines = {"a": cluster("n1", *nodes), "b": {}, "web": {"cluster status": {"status": 69}}}
+    assert fleet.jaco("server", "exec", "--on", "web", "--", "uptime").returncode == 0
+    assert fleet.contexts() == {"prod": ["ssh://a", "ssh://b", "ssh://web"]}
+
+
+@pytest.mark.parametrize("former, purged", [("0c-1", ["x"]), ("0c-2", [])])
+def test_a_removed_node_can_be_purged_after_it_has_left_the_list(fleet, former, purged):
+    fleet.use("prod", "a")
+    fleet.machines = {"a": cluster("n1", {"ssh": "a"}), "x": member("n2", removed="yes", cluster_id=former)}
+    fleet.jaco("server", "remove", "--purge", "--yes", "x")
+    assert fleet.asked("apt-get purge") == purged
 
 
 def test_a_server_that_hangs_does_not_hold_up_the_next_one(fleet):

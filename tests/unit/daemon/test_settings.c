@@ -23,6 +23,7 @@ JT_CASE(each_key_is_one_line_and_urls_have_no_value)
 		    &arena),
 	       "wg_port: \"7\"\ndns.forwarders: [\"9.9.9.9\", \"[::1]:53\"]\nhooks.url:\n"
 	       "otlp_endpoint:\n");
+	JT_STR(list("acme_ca: [https://ca.test/secret]", &arena), "acme_ca:\n");
 	JT_STR(list("# nothing\n", &arena), "");
 	JT_NULL(list("a: [", &arena));
 }
@@ -51,6 +52,7 @@ JT_CASE(only_what_holds_on_another_machine_is_portable)
 		{"ingress.http_addr: [\"0.0.0.0:8080\", \"203.0.113.1:80\"]\n", false},
 		{"cluster_addr: \"203.0.113.1:7101\"\n", false},
 		{"dns.public_addresses: [\"203.0.113.1\"]\n", false},
+		{"listen_addr: \"127.0.0.1:7000\"\n", true},
 		{"engine: \"podman\"\n", false},
 		{"hooks.url:\n", false},
 		{"hooks.command: \"/usr/local/bin/page\"\n", false},
@@ -69,7 +71,6 @@ JT_CASE(only_what_holds_on_another_machine_is_portable)
 	}
 	JT_STR(jaco_settings_split("dns.public_addresses: [\"203.0.113.1\"]", true, &arena).bound,
 	       "");
-	JT_STR(jaco_settings_split("cluster_addr: \"203.0.113.1:7001\"", false, &arena).bound, "");
 }
 
 JT_MAIN(JT_RUN(each_key_is_one_line_and_urls_have_no_value),
