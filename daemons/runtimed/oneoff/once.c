@@ -141,7 +141,7 @@ static const struct engine_attach_ops attach_ops = {
 
 void once_fail(struct once *once, const struct jaco_err *err)
 {
-	if (once->is_patient && !once->slot->has_container &&
+	if (once->is_patient && (!once->slot->has_container || once->slot->busy == PLAN_LEASE) &&
 	    (err->code == JACO_UNAVAILABLE || err->code == JACO_NO_LEADER ||
 	     err->code == JACO_TIMEOUT))
 		return;
@@ -287,8 +287,6 @@ static struct slot *once_new_slot(const struct slot *of)
 	jaco_random_hex(hex, 4);
 	(void)jaco_str_format(id, sizeof(id), "%.*s-run-%s", JACO_REPLICA_ID_MAX - 13, of->id, hex);
 	slot = slot_new(of->rt, id, 1);
-	slot->is_once = true;
-	slot->revision = of->revision;
 	(void)jaco_str_copy(slot->deployment, sizeof(slot->deployment), of->deployment);
 	(void)jaco_str_copy(slot->service_name, sizeof(slot->service_name), of->service_name);
 	(void)jaco_str_copy(slot->spec_hash, sizeof(slot->spec_hash), of->spec_hash);
@@ -297,8 +295,9 @@ static struct slot *once_new_slot(const struct slot *of)
 	return slot;
 }
 
-struct once *once_begin(const struct slot *of, const struct engine_attach_spec *spec,
-			const struct engine_attach_ops *ops, void *ctx)
+static struct once *once_new(struct slot *slot, const struct slot *of,
+			     const struct engine_attach_spec *spec,
+			     const struct engine_attach_ops *ops, void *ctx)
 {
 	struct once *once = jaco_alloc(sizeof(*once));
 
@@ -309,11 +308,29 @@ struct once *once_begin(const struct slot *of, const struct engine_attach_spec *
 	jaco_life_begin(&once->life, of->rt->loop, on_once_over);
 	jaco_life_timer(&once->life, &once->refused, once_on_failed, once);
 	jaco_life_timer(&once->life, &once->settled, once_on_settled, once);
-	once->slot = once_new_slot(of);
-	once->slot->once = once;
-	once->slot->is_filling = once->is_copy;
-	jaco_life_hold(&once->slot->life);
-	slot_poke(once->slot);
+	once->slot = slot;
+	slot->once = once;
+	slot->is_once = true;
+	slot->revision = of->revision;
+	slot->is_filling = once->is_copy;
+	jaco_life_hold(&slot->life);
+	slot_poke(slot);
+	return once;
+}
+
+struct once *once_begin(const struct slot *of, const struct engine_attach_spec *spec,
+			const struct engine_attach_ops *ops, void *ctx)
+{
+	return once_new(once_new_slot(of), of, spec, ops, ctx);
+}
+
+struct once *once_adopt(struct slot *slot, const struct slot *of,
+			const struct engine_attach_ops *ops, void *ctx)
+{
+	struct once *once = once_new(slot, of, &(struct engine_attach_spec){0}, ops, ctx);
+
+	once->attach =
+		engine_attach_container(slot->rt->engine, slot->c.id, false, &attach_ops, once);
 	return once;
 }
 

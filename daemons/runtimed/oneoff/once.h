@@ -30,6 +30,10 @@ const struct jaco_backup *once_find_backup(struct runtimed *rt, const char *depl
 struct once *once_begin(const struct slot *of, const struct engine_attach_spec *spec,
 			const struct engine_attach_ops *ops, void *ctx);
 
+/* The same for a copy that runs already, in @slot: a previous runtimed has left it. */
+struct once *once_adopt(struct slot *slot, const struct slot *of,
+			const struct engine_attach_ops *ops, void *ctx);
+
 /* Mount the target of a restore: the new volume @place, called @name in the compose file, or, if
  * @place is a path, its parent directory at ONCE_PARENT.  Only for a backup job, which has no other
  * volumes, and only right after once_begin(). */
@@ -51,7 +55,7 @@ void once_be_idle_offline(struct once *once);
 enum jaco_mounts_role once_mount_role(const struct once *once, const struct jaco_service *service,
 				      const struct jaco_mount *mount);
 
-/* Keep trying to create the container while raftd or the engine is away, instead of failing. */
+/* Keep trying to create or adopt the container while a daemon or the engine is away. */
 void once_be_patient(struct once *once);
 
 const struct slot *once_slot(const struct once *once);

@@ -42,6 +42,7 @@
 #include "daemons/runtimed/slot/probe.h"
 #include "daemons/runtimed/slot/run.h"
 #include "daemons/runtimed/standby/pg_cleanup.h"
+#include "daemons/runtimed/standby/pg_helper.h"
 #include "daemons/runtimed/standby/standby.h"
 #include "daemons/runtimed/volume/seed.h"
 #include "daemons/runtimed/volume/survey.h"
@@ -550,6 +551,8 @@ static bool advance(struct slot *slot, const struct gate_state *gate, int64_t no
 	char unmet[REPLICA_WAITS_BYTES] = "";
 
 	read_spec(slot);
+	if (pg_helper_spares(slot))
+		return false;
 	watchdog_notice_kill(slot);
 	if (is_judged(slot))
 		slot_on_desired_known(slot);

@@ -21,6 +21,7 @@ struct standby {
 	 * during a call of the driver only. */
 	const struct wire_operation *promotion;
 	void *state; /* the driver's; NULL at first */
+	bool has_helper; /* pg_helper.h has begun or adopted a container */
 
 	/* The driver updates these at any time, and then calls standby_changed(). */
 	struct wire_obs_standby report; /* except deployment, id, problem, cleaned and exchanged */

@@ -338,6 +338,7 @@ static void pg_follower_run(struct pg_follower *follower, enum pg_step step)
 		[PG_PROMOTE] = "promote",     [PG_REJOIN] = "rejoin",   [PG_CONFIRM] = "confirm",
 		[PG_DISCARD] = "discard"};
 	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
+	bool adopts = step == PG_INSPECT && follower->helper.is_adopted;
 	bool configures = step == PG_COPY || step == PG_REJOIN || step == PG_CONFIGURE;
 	bool needs_offer = configures || step == PG_PREPARE;
 	const char *promotion = step == PG_PROMOTE
@@ -352,7 +353,8 @@ static void pg_follower_run(struct pg_follower *follower, enum pg_step step)
 			&(struct pg_script_spec){
 				.container = follower->container,
 				.user = pg_follower_find_user(follower, step, &arena),
-				.action = actions[step],
+				.action = adopts ? "adopt" : actions[step],
+				.is_session = step == PG_RUN,
 				.mounts = pg_helper_mount(&follower->helper),
 				.name = follower->name,
 				.argument = step == PG_VERIFY    ? follower->source.last
@@ -445,6 +447,10 @@ static void pg_follower_advance(struct pg_follower *follower, int64_t now_ms)
 		pg_follower_stop(follower);
 		return;
 	}
+	/* only the log of a new server can tell why it does not stream */
+	if (follower->helper.is_adopted && !follower->promotion &&
+	    pg_follower_has_lasted(follower->source.behind_since_ms, PROBLEM_MS, now_ms))
+		pg_follower_stop(follower);
 	if (!follower->container[0] && !backoff_is_due(&follower->backoff, now_ms))
 		return;
 	container = pg_helper_keep(&follower->helper, !follower->promotion);

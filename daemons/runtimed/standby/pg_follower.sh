@@ -155,6 +155,21 @@ inspect() {
 	[ "$state" != sealed ] || finish
 }
 
+is_serving() {
+	tr '\0' '\n' 2>/dev/null <"/proc/$(read_lock 1)/cmdline" |
+		grep -qxF "config_file=$own/server.conf"
+}
+
+# Instead of inspect, in the container of a previous runtimed, whose changes must end first.
+adopt() {
+	while is_serving && cat /proc/[0-9]*/cmdline 2>/dev/null | tr '\0' '\n' |
+		grep -qxE 'configure|promote'; do
+		sleep 1
+	done
+	read_state
+	{ [ "$state" = following ] && is_serving; } || fail "the standby no longer follows"
+}
+
 # Empty the copy, and create the directories.  The service's read-only mounts may be inside.
 prepare() {
 	case $state in none | prepared) ;; *) return 0 ;; esac
@@ -299,8 +314,14 @@ configure() {
 	kill -HUP "$(read_lock 1)" 2>/dev/null || true
 }
 
+# A server that was adopted is only watched, until it or stdin ends.
 run() {
-	exec postgres -D "$data" -c config_file="$own/server.conf"
+	is_serving || exec postgres -D "$data" -c config_file="$own/server.conf"
+	server=$(read_lock 1)
+	exec 3<&0
+	cat <&3 >/dev/null 2>&1 &
+	while kill -0 "$server" 2>/dev/null && kill -0 $! 2>/dev/null; do sleep 1; done
+	[ "$(read_control 'Database cluster state')" = 'shut down' ] || fail "no clean shutdown"
 }
 
 # The argument is what measure has printed.
@@ -339,6 +360,7 @@ promote() {
 
 read_state
 case $action in
-inspect | prepare | measure | copy | discard | rejoin | confirm | configure | run | verify | promote) "$action" ;;
+inspect | adopt | prepare | measure | copy | discard | rejoin | confirm) "$action" ;;
+configure | run | verify | promote) "$action" ;;
 esac
 print_state

@@ -75,6 +75,41 @@ static bool pg_helper_place_data(struct pg_container *container, const struct sl
 	return jaco_str_copy(container->mount, sizeof(container->mount), mount->target);
 }
 
+static bool pg_helper_is_left(const struct slot *slot)
+{
+	return !slot->is_once && slot->intent == PLAN_REMOVE && slot->busy == PLAN_NOTHING &&
+	       strstr(slot->id, "-standby-run-") && (slot->is_listed || slot_may_run(slot));
+}
+
+/* The container in which a previous runtimed ran the server of @standby; NULL: none.  The engine
+ * lists it after a newer one that was about to replace it. */
+static struct slot *pg_helper_find_left(const struct standby *standby)
+{
+	const struct wire_standby *record = standby->record;
+	struct slot *slot, *left = NULL;
+
+	if (standby->has_helper || standby->report.broken || !record->complete || record->retired ||
+	    record->operation || !jaco_str_eq(record->node, standby->rt->daemon->host))
+		return NULL;
+	TAILQ_FOREACH(slot, &standby->rt->slots, entry)
+		if (pg_helper_is_left(slot) && jaco_str_eq(slot->deployment, record->deployment) &&
+		    jaco_str_eq(slot->service_name, record->service))
+			left = slot;
+	return left;
+}
+
+bool pg_helper_spares(const struct slot *slot)
+{
+	const struct standby *standby;
+
+	if (!pg_helper_is_left(slot))
+		return false;
+	TAILQ_FOREACH(standby, &slot->rt->standbys.list, entry)
+		if (pg_helper_find_left(standby) == slot)
+			return true;
+	return !slot->rt->standbys.is_swept; /* the list is not complete yet */
+}
+
 /* Without @primary, it gets the service as it is in the current revision. */
 static void pg_helper_begin(struct pg_helper *helper, struct pg_container *container,
 			    const struct wire_obs_gen *primary)
@@ -87,9 +122,12 @@ static void pg_helper_begin(struct pg_helper *helper, struct pg_container *conta
 	const struct slot *found =
 		once_find_service(helper->standby->rt, record->deployment, record->service, &arena);
 	struct slot *of = found ? jaco_arena_memdup(&arena, found, sizeof(*found)) : NULL;
+	struct slot *left = pg_helper_find_left(helper->standby);
+	struct engine_attach_spec copy = {.command = NULL};
 	struct jaco_pair place;
 
-	if (!of || !backoff_is_due(&helper->backoff, runtimed_now(of->rt)))
+	if (!of || (left && left->is_listed) ||
+	    !backoff_is_due(&helper->backoff, runtimed_now(of->rt)))
 		return;
 	if (primary && !jaco_str_eq(primary->spec_hash, of->spec_hash)) {
 		of->revision = primary->revision;
@@ -101,13 +139,17 @@ static void pg_helper_begin(struct pg_helper *helper, struct pg_container *conta
 			    primary && primary->content ? primary->content : "");
 	(void)jaco_str_format(of->id, sizeof(of->id), "%s-%s-standby", record->deployment,
 			      record->service);
+	left = left && jaco_str_eq(left->spec_hash, of->spec_hash) ? left : NULL;
 	container->helper = helper;
 	if (!pg_helper_place_data(container, of, &arena, &place))
 		return;
 	(void)jaco_str_copy(container->spec_hash, sizeof(container->spec_hash), of->spec_hash);
-	(void)jaco_str_copy(container->content, sizeof(container->content), of->content);
-	container->once =
-		once_begin(of, &(struct engine_attach_spec){.command = NULL}, &ops, container);
+	(void)jaco_str_copy(container->content, sizeof(container->content),
+			    left ? left->c.image_id : of->content);
+	container->once = left ? once_adopt(left, of, &ops, container)
+			       : once_begin(of, &copy, &ops, container);
+	helper->is_adopted |= left != NULL;
+	helper->standby->has_helper = true;
 	once_replace_mounts(container->once, &(struct jaco_pairs){.items = &place, .n = 1});
 	once_be_idle(container->once);
 	once_be_patient(container->once);
@@ -163,7 +205,7 @@ static void pg_helper_update(struct pg_helper *helper, const struct wire_obs_gen
 	}
 	pg_helper_remove(now);
 	helper->current = !helper->current;
-	helper->is_alone = false;
+	helper->is_alone = helper->is_adopted = false;
 }
 
 const char *pg_helper_keep(struct pg_helper *helper, bool may_update)
@@ -197,7 +239,7 @@ void pg_helper_stop(struct pg_helper *helper)
 {
 	pg_helper_remove(&helper->containers[0]);
 	pg_helper_remove(&helper->containers[1]);
-	helper->is_alone = false;
+	helper->is_alone = helper->is_adopted = false;
 }
 
 bool pg_helper_has_leftovers(const struct standby *standby)

@@ -4,7 +4,8 @@
  *
  * It has the image that the primary runs, the service's networks, and the copy or the original as
  * its data.  When the primary's image changes, the next container is started before the previous
- * one is removed.  Removing a container is also how its commands are killed. */
+ * one is removed.  Removing a container is also how its commands are killed.  Commits wait
+ * for the server in a standby's container, so a new runtimed adopts that one. */
 #pragma once
 
 #include <limits.h>
@@ -28,9 +29,13 @@ struct pg_helper {
 	struct pg_container containers[2];
 	size_t current;
 	bool is_alone; /* no earlier container runs beside the current one */
+	bool is_adopted; /* that one, from a previous runtimed: its commands may still run */
 	struct backoff backoff;
 	char problem[JACO_ERR_TEXT_MAX]; /* why a container does not start; "": no known reason */
 };
+
+/* True while @slot must be left alone, because its standby may still adopt it. */
+bool pg_helper_spares(const struct slot *slot);
 
 /* Call this in every step.  Returns the id of the container once commands may run in it, else NULL.
  * With @may_update, the container is replaced if the primary has changed. */
