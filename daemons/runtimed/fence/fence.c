@@ -1,18 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "daemons/runtimed/fence/fence.h"
 
-#include <inttypes.h>
-
 #include "daemons/runtimed/decide/ending.h"
+#include "daemons/runtimed/fence/watchdog.h"
 #include "daemons/runtimed/slot/slot.h"
 #include "daemons/runtimed/watchdog/permit.h"
-#include "libjaco/base/str.h"
-
-void fence_format_key(const struct slot *slot, char out[static JACO_KEY_MAX])
-{
-	(void)jaco_str_format(out, JACO_KEY_MAX, "/replica/%s/%s/%" PRIu64, slot->deployment,
-			      slot->service_name, slot->index);
-}
 
 static void fence_on_reply(void *ctx, const void *out, const struct jaco_err *err)
 {
@@ -33,7 +25,7 @@ static void fence_query(struct slot *slot, int64_t now_ms, int64_t deadline_ms)
 	char key[JACO_KEY_MAX];
 	struct wire_get req = {.key = key, .linearizable = true};
 
-	fence_format_key(slot, key);
+	slot_format_key(slot, key);
 	slot->fence.sent_ms = now_ms;
 	slot->fence.call = jaco_client_call(&slot->rt->daemon->raftd, &wire_raftd_kv_get, &req,
 					    deadline_ms, fence_on_reply, slot);
@@ -47,9 +39,7 @@ static int64_t fence_expiry_ms(const struct slot *slot)
 
 	if (fence->confirmed_ms)
 		return fence->confirmed_ms + permit_stop_ms(fence->ms);
-	return slot->has_container && engine_container_is_up(&slot->c)
-		       ? fence->begun_ms + fence->ms / 6
-		       : 0;
+	return slot->has_container && engine_container_is_up(&slot->c) ? fence->allowed_ms : 0;
 }
 
 void fence_set(struct slot *slot, int64_t ms)
@@ -57,9 +47,11 @@ void fence_set(struct slot *slot, int64_t ms)
 	struct slot_fence *fence = &slot->fence;
 
 	if (ms && !fence->ms) {
-		fence->begun_ms = runtimed_now(slot->rt);
+		int64_t now_ms = runtimed_now(slot->rt);
+
+		fence->allowed_ms = JACO_MAX(now_ms + ms / 6, watchdog_read_expiry_ms(slot, ms));
 		if (fence->was_free) /* other nodes count from when we report the fence */
-			fence->confirmed_ms = fence->begun_ms;
+			fence->confirmed_ms = now_ms;
 	}
 	fence->was_free = ms == 0 && slot->rt->view->is_current;
 	if (ms != fence->ms)

@@ -8,21 +8,16 @@
  * confirmation counts from the time its request was sent.  If runtimed or the engine fails to do
  * that, fence/watchdog.h kills it shortly before the fence ends.
  *
- * After a restart, runtimed does not know the time of the last confirmation, and allows a sixth of
- * fence_ms for a new one.  Adding a fence to a container that had none counts as a confirmation. */
+ * After a restart, a running container keeps the confirmation in its permit, and gets at least a
+ * sixth of fence_ms.  Adding a fence to a container that had none counts as a confirmation. */
 #pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "libjaco/base/limits.h"
-
 struct slot;
 
 #define FENCE_MAX_MS 86400000
-
-/* The key of the replica's record. */
-void fence_format_key(const struct slot *slot, char out[static JACO_KEY_MAX]);
 
 /* Set fence_ms from the replica's record. */
 void fence_set(struct slot *slot, int64_t ms);

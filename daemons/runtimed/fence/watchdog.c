@@ -1,14 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "daemons/runtimed/fence/watchdog.h"
 
+#include <fcntl.h>
 #include <inttypes.h>
 #include <unistd.h>
 
-#include "daemons/runtimed/fence/fence.h"
 #include "daemons/runtimed/helper/copier.h"
 #include "daemons/runtimed/watchdog/permit.h"
 #include "libjaco/base/str.h"
 #include "libjaco/io/fs.h"
+#include "libjaco/io/sock.h"
 #include "libjaco/model/faults.h"
 
 #define RETRY_MS  5000
@@ -139,13 +140,27 @@ static void watchdog_write_permit(struct slot *slot, int64_t confirmed_ms)
 
 	(void)jaco_str_copy(permit.container, sizeof(permit.container), slot->c.id);
 	(void)jaco_str_copy(permit.host, sizeof(permit.host), slot->rt->daemon->host);
-	fence_format_key(slot, permit.key);
+	slot_format_key(slot, permit.key);
 	watchdog_format_path(slot, "", path);
 	if (watchdog_make_directory(slot->rt, &err) < 0 ||
 	    jaco_fs_replace_cache(path, &permit, sizeof(permit), 0600, &err) < 0)
 		watchdog_note_failure(slot->rt, &err);
 	else
 		slot->fence.permit_ms = confirmed_ms;
+}
+
+int64_t watchdog_read_expiry_ms(const struct slot *slot, int64_t fence_ms)
+{
+	jaco_auto(jaco_fd) int fd = -1;
+	char path[JACO_PATH_MAX];
+	struct permit permit;
+
+	watchdog_format_path(slot, "", path);
+	fd = open(path, O_RDONLY | O_CLOEXEC);
+	if (fd < 0 || !permit_is_valid(&permit, read(fd, &permit, sizeof(permit))) ||
+	    permit_judge(&permit, runtimed_now(slot->rt)) == PERMIT_EXPIRED)
+		return 0;
+	return permit.confirmed_ms + permit_stop_ms(JACO_MIN(fence_ms, (int64_t)permit.fence_ms));
 }
 
 static void watchdog_remove_permit(struct slot *slot)

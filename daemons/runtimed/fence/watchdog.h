@@ -11,6 +11,9 @@
 /* Call at every visit; renews or removes the permit. */
 void watchdog_check(struct slot *slot, int64_t now_ms);
 
+/* When the last confirmation of a previous runtimed expires, by its permit; 0: not known. */
+int64_t watchdog_read_expiry_ms(const struct slot *slot, int64_t fence_ms);
+
 /* True if @c is the helper of a previous runtimed, and must run until ours does. */
 bool watchdog_spares(const struct runtimed *rt, const struct engine_container *c);
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "daemons/runtimed/slot/slot.h"
 
+#include <inttypes.h>
 #include <string.h>
 
 #include "daemons/runtimed/decide/ending.h"
@@ -46,6 +47,12 @@ struct slot *slot_find_container(struct runtimed *rt, const char *container_id)
 		    jaco_str_eq(slot->c.id, container_id))
 			return slot;
 	return NULL;
+}
+
+void slot_format_key(const struct slot *slot, char out[static JACO_KEY_MAX])
+{
+	(void)jaco_str_format(out, JACO_KEY_MAX, "/replica/%s/%s/%" PRIu64, slot->deployment,
+			      slot->service_name, slot->index);
 }
 
 uint32_t slot_address(const struct slot *slot)

@@ -31,7 +31,7 @@ struct slot_lease {
 struct slot_fence {
 	int64_t ms;           /* fence_ms of the record; 0: no fence */
 	bool was_free;        /* a current view showed no fence */
-	int64_t begun_ms;     /* monotonic: when the fence was set */
+	int64_t allowed_ms;   /* monotonic: how long it may run before the first confirmation */
 	int64_t sent_ms;      /* monotonic: when the last read was sent */
 	int64_t confirmed_ms; /* monotonic: when the last confirmed read was sent; 0: none yet */
 	int64_t answered_ms;  /* the same for the last answered one, whatever its record said */
@@ -244,6 +244,9 @@ const char *slot_address6_in(const struct slot *slot, const char *network);
 
 /* True if exit status 0 completes the replica, so that it is not restarted. */
 bool slot_is_zero_final(const struct slot *slot);
+
+/* The key of the replica's record. */
+void slot_format_key(const struct slot *slot, char out[static JACO_KEY_MAX]);
 
 /* The address in the first network, 0 when it has none. */
 uint32_t slot_address(const struct slot *slot);
