@@ -99,6 +99,12 @@ def test_installed_cli_installs_its_own_version_without_its_configuration(site):
     assert site.servers[0].run("cd /; jaco server upgrade").count("already has 1.0+1") == 2
 
 
+def test_shutdown_stops_the_scopes_of_podman_after_the_handover(site):
+    """systemd stops units in the reverse order of their start."""
+    assert "jaco.handover.service" in site.servers[0].run(
+        "systemd-run -q --scope --slice machine --unit libpod-0a systemctl show -p Before libpod-0a.scope")
+
+
 def test_adding_succeeds_while_another_member_is_unreachable(site):
     def state():
         return json.loads(site.laptop.must("get", "node", "m2", "-o", "json"))["state"]
