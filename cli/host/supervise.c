@@ -120,6 +120,7 @@ static void start_child(struct child *child)
 		.n_fds = fdstore_list(&supervisor->kept, owner, fds, fd_names),
 		.fd_names = fd_names,
 		.own_group = true,
+		.is_daemon = child->listen_fd < 0,
 		.die_with_parent = true};
 
 	if (child->listen_fd >= 0) {
@@ -318,6 +319,7 @@ int supervise_run(struct cli *cli, struct jaco_err *err)
 
 	closefrom(STDERR_FILENO + 1); /* a lock of who started us is not ours to hold */
 	jaco_log_open("supervise", JACO_LOG_TEXT, JACO_LOG_INFO);
+	jaco_proc_protect(true);
 	if (prepare(cli, &supervisor, err) < 0)
 		return -(int)err->code;
 	jaco_signal_start(&supervisor.loop, &supervisor.signals[0], SIGTERM, on_stop, &supervisor);

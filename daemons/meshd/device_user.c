@@ -158,8 +158,8 @@ static int start_child(struct device *device, struct jaco_err *err)
 {
 	const char *const argv[] = {PROGRAM, "-f", device->name, NULL};
 	const char *const env[] = {"LOG_LEVEL=error", "WG_PROCESS_FOREGROUND=1", NULL};
-	struct jaco_proc_options options = {.argv = argv, .env = env, .out_fd = -1,
-					    .own_group = true};
+	struct jaco_proc_options options = {
+		.argv = argv, .env = env, .out_fd = -1, .own_group = true, .is_daemon = true};
 	struct jaco_time now = jaco_loop_now(device->loop);
 	int rc;
 

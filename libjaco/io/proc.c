@@ -6,6 +6,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <sys/prctl.h>
 #include <sys/syscall.h>
@@ -16,7 +17,25 @@
 #include "libjaco/base/str.h"
 #include "libjaco/io/sock.h"
 
-#define FIRST_FD 3 /* SD_LISTEN_FDS_START */
+#define FIRST_FD  3 /* SD_LISTEN_FDS_START */
+#define OOM_SCORE "/proc/self/oom_score_adj"
+
+bool jaco_proc_is_protected(void)
+{
+	jaco_auto(jaco_fd) int fd = open(OOM_SCORE, O_RDONLY | O_CLOEXEC);
+	char text[16] = "", own[16];
+
+	(void)jaco_str_format(own, sizeof(own), "%d\n", JACO_PROC_OOM_SCORE);
+	return fd >= 0 && read(fd, text, sizeof(text) - 1) > 0 && jaco_str_eq(text, own);
+}
+
+void jaco_proc_protect(bool on)
+{
+	jaco_auto(jaco_fd) int fd = open(OOM_SCORE, O_WRONLY | O_CLOEXEC);
+
+	if (fd >= 0)
+		(void)dprintf(fd, "%d", on ? JACO_PROC_OOM_SCORE : 0);
+}
 
 /* In the child.  Ascending and distinct, the i-th is never below its place: none is overwritten
  * before it was moved. */
@@ -46,6 +65,8 @@ static void run_child(const struct jaco_proc_options *options)
 	sigemptyset(&none);
 	sigprocmask(SIG_SETMASK, &none, NULL);
 	signal(SIGPIPE, SIG_DFL);
+	if (!options->is_daemon && jaco_proc_is_protected())
+		jaco_proc_protect(false);
 	if (options->own_group)
 		(void)setpgid(0, 0);
 	if (options->die_with_parent)

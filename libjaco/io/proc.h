@@ -37,7 +37,14 @@ struct jaco_proc_options {
 	bool keeps_fds;          /* also those of who started us: /dev/fd/N may be an argument */
 	bool own_group;          /* its own process group */
 	bool die_with_parent;    /* SIGTERM when we die (prctl(2) PR_SET_PDEATHSIG) */
+	bool is_daemon;          /* it keeps our protection from the out-of-memory killer */
 };
+
+/* The oom_score_adj (proc(5)) that protects JACO's daemons, as in their units.  Without
+ * CAP_SYS_RESOURCE, as in an unprivileged container, a process cannot get it. */
+#define JACO_PROC_OOM_SCORE (-500)
+bool jaco_proc_is_protected(void);
+void jaco_proc_protect(bool on);
 
 /* The child has standard input, output and error, and @options->fds, whatever else is open here. */
 int jaco_proc_start(struct jaco_loop *loop, struct jaco_proc *proc,

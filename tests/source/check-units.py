@@ -10,7 +10,8 @@ CAGE = ["CapabilityBoundingSet", "AmbientCapabilities", "NoNewPrivileges", "Prot
         "RestrictAddressFamilies", "RestrictNamespaces", "MemoryDenyWriteExecute",
         "SystemCallFilter", "SystemCallErrorNumber"]
 NEEDED = {"Type": "notify", "Restart": "always", "WatchdogSec": "30", "NoNewPrivileges": "yes",
-          "ProtectSystem": "strict", "MemoryDenyWriteExecute": "yes", "UMask": "0077"}
+          "ProtectSystem": "strict", "MemoryDenyWriteExecute": "yes", "UMask": "0077",
+          "OOMScoreAdjust": re.search(r"JACO_PROC_OOM_SCORE \((-\d+)\)", source.text("libjaco/io/proc.h"))[1]}
 ROLES = {"fwd-nft": "FWD"}
 
 

@@ -19,6 +19,7 @@
 #include "libjaco/daemon/keys.h"
 #include "libjaco/io/fs.h"
 #include "libjaco/io/life.h"
+#include "libjaco/io/proc.h"
 
 #define FILE_MAX (32U << 20)
 #define POLL_MS  20
@@ -315,6 +316,8 @@ static void copier_write_request(struct copier *copier, const struct copier_spec
 			       json_pack("{s:o, s:b, s:b, s:b, s:s}", "Cmd", command, "OpenStdin",
 					 true, "StdinOnce", true, "AttachStdin", true, "StopSignal",
 					 "SIGKILL"));
+	if (spec->is_watchdog && jaco_proc_is_protected()) /* or else the start would fail */
+		json_object_set_new(host, "OomScoreAdj", json_integer(JACO_PROC_OOM_SCORE));
 	if (spec->is_freezer || spec->is_watchdog)
 		copier_share_processes(host);
 	else if (spec->has_host_users)

@@ -7,6 +7,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "libjaco/base/str.h"
 #include "tests/lib/test.h"
 
 static struct jaco_loop loop;
@@ -59,6 +60,21 @@ JT_CASE(passed_descriptors_arrive_from_three_on_with_their_names)
 		close(first[i]);
 		close(second[i]);
 	}
+}
+
+/* Without the right to be protected, a process must only be able to start its children. */
+JT_CASE(only_daemons_inherit_the_protection_from_the_out_of_memory_killer)
+{
+	char score[16];
+	const char *const argv[] = {"grep", "-qxe", score, "/proc/self/oom_score_adj", NULL};
+	int as_daemon;
+
+	(void)jaco_str_format(score, sizeof(score), "%d", JACO_PROC_OOM_SCORE);
+	jaco_proc_protect(true);
+	as_daemon = run(&(struct jaco_proc_options){.argv = argv, .out_fd = -1, .is_daemon = true});
+	JT_EQ(as_daemon, jaco_proc_is_protected() ? 0 : 1);
+	JT_EQ(run(&(struct jaco_proc_options){.argv = argv, .out_fd = -1}), 1);
+	jaco_proc_protect(false);
 }
 
 JT_CASE(without_descriptors_nothing_is_said_of_them)
@@ -128,4 +144,5 @@ JT_MAIN(JT_RUN(a_program_gets_its_input_and_what_it_writes_comes_back),
 	JT_RUN(a_program_that_writes_too_much_is_stopped),
 	JT_RUN(nothing_else_that_is_open_here_is_open_there),
 	JT_RUN(passed_descriptors_arrive_from_three_on_with_their_names),
+	JT_RUN(only_daemons_inherit_the_protection_from_the_out_of_memory_killer),
 	JT_RUN(without_descriptors_nothing_is_said_of_them))
