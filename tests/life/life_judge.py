@@ -7,7 +7,8 @@
     4  All connected members reach the same index and state hash.
     5  Every command ends, and exits 0 only if its effect holds (life_step.py).
     6  The untouched deployment fails no request unless its own node was hit.  Nothing is left over.
-    7  On a healthy cluster, a release, restart or scale of the web service fails no request (life_steps_app.py)."""
+    7  On a healthy cluster, a release, restart or scale of the web service fails no request (life_steps_app.py).
+    8  An upgrade or restart of JACO fails no request and cuts no connection (life_unnoticed.py)."""
 import itertools
 import re
 import time

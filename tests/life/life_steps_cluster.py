@@ -14,6 +14,7 @@ from life_step import ALONE, SERVERS, is_running, step
 from life_steps_app import WAIT
 from life_steps_data import SERVICE, VOLUME, latest_contents, replace_data
 from life_steps_reboot import report_cost
+from life_unnoticed import unnoticed
 
 
 def node(company, server):
@@ -165,12 +166,21 @@ def upgrade(act):
     first.run("mkdir /tmp/%s" % version)
     for name in os.listdir(company.packages):
         first.run("cat >/tmp/%s/%s" % (version, name), "%s/%s" % (company.packages, name))
-    act.insist("jaco self-upgrade /tmp/" + version, on=first)
-    first.run("rm -r /tmp/" + version)
-    act.kill_after = kill_after
-    act.insist("jaco server upgrade " + deb)
+    with unnoticed(act):
+        act.insist("jaco self-upgrade /tmp/" + version, on=first)
+        first.run("rm -r /tmp/" + version)
+        act.kill_after = kill_after
+        act.insist("jaco server upgrade " + deb)
     act.expect("version " + version, lambda: all(
         server.run("dpkg-query -W -f '${Version}' jaco").split("~")[0] == version for server in company.connected()))
+
+
+@step(ALONE, weight=0.5, has_command=False)
+def restart_all_daemons(act):
+    """On all servers at once, as a tool for configuration management does it."""
+    with unnoticed(act):
+        each(lambda server: server.run("systemctl restart jaco.target"), act.company.connected())
+        watch(act.company, 10)
 
 
 @step(SERVERS, applies=has_room, has_choice=True)

@@ -7,7 +7,9 @@ import contextlib
 import glob
 import json
 import os
+import re
 import signal
+import time
 
 import msgpack
 import pytest
@@ -57,6 +59,7 @@ acme: off
 services: [{name: db, standby: %s, rollout: {monitor: 0s}}, {name: client, rollout: {monitor: 0s}}]
 """
 PSQL = ("env", "PGPASSWORD=tiger", "psql", "-qAt", "-v", "ON_ERROR_STOP=1", "-p", "5433", "-U", "shop")
+STREAM = "select pid, backend_start from pg_stat_replication"
 
 
 class Shop:
@@ -213,6 +216,48 @@ def test_commits_stop_waiting_if_runtimed_loses_its_session_and_cannot_log_in(sh
         shop.run(primary, "sh", "-c", "sed -i /reject$/d $PGDATA/pg_hba.conf; "
                  "kill -HUP $(head -n 1 $PGDATA/postmaster.pid)")
     shop.remove_old_cluster(primary, standby)
+
+
+def assert_still_streams(shop, primary, standby, stream):
+    """A setting that reaches the standby shows that the new daemons of both nodes have taken over."""
+    mark = os.urandom(4).hex()
+    shop.sql(primary, "alter system set event_source = 'm%s'" % mark, "select pg_reload_conf()")
+    wait_for("the setting on the standby", lambda: mark in standby.exec(
+        shop.container(standby, is_standby=True), "sh", "-c", "cat $PGDATA/jaco_standby/*.auto.conf")[1])
+    assert shop.sql(primary, STREAM) == stream != ""
+
+
+def test_restart_of_all_daemons_with_a_late_majority_stops_neither_primary_nor_standby(shop):
+    primary, standby = shop.wait_synchronous()
+    stream = shop.sql(primary, STREAM)
+    others = [pid for host in shop.cluster for daemon, pid in host.pids().items()
+              if daemon not in ("raftd", "wireguard-go") and (host, daemon) != (primary, "runtimed")]
+    stores = [host.pause("raftd") for host in shop.cluster]
+    try:
+        primary.end("runtimed", signal.SIGTERM)
+        end = time.monotonic() + 7      # without its permit, the primary would stop after 5 s
+        for pid in others:
+            os.kill(pid, signal.SIGTERM)
+        wait_for("the time without a majority", lambda: time.monotonic() > end)
+    finally:
+        for pid in stores:
+            os.kill(pid, signal.SIGKILL)
+    assert_still_streams(shop, primary, standby, stream)
+    shop.assert_nothing_lost(primary)
+
+
+def test_adopted_standby_is_started_again_when_its_server_ends(shop):
+    """The next test promotes an adopted one."""
+    primary, standby = shop.wait_synchronous()
+    stream = shop.sql(primary, STREAM)
+    top = standby.api.call("GET", "/containers/%s/top" % shop.container(standby, is_standby=True))
+    server, = (int(row[top["Titles"].index("PID")]) for row in top["Processes"]
+               if re.match(r"\S*postgres -D /", row[-1]))
+    os.kill(server, signal.SIGKILL)
+    stream = wait_for("a new stream", lambda: (now := shop.sql(primary, STREAM)) != stream and now)
+    shop.wait_synchronous()
+    standby.kill("runtimed")
+    assert_still_streams(shop, primary, standby, stream)
 
 
 def test_drain_promotes_and_keeps_rows_and_settings_and_archives_a_new_timeline(shop):
