@@ -62,10 +62,11 @@ static void image_export_on_cancel(struct jaco_call *call, void *ctx)
 	image_export_end(ctx);
 }
 
-static void image_export_reply(struct image_export *export, const struct jaco_err *err)
+static void image_export_reply(void *ctx, const struct jaco_err *err)
 {
+	struct image_export *export = ctx;
+
 	export->engine = NULL;
-	jaco_call_on_cancel(export->call, NULL, NULL);
 	if (err)
 		jaco_call_fail(export->call, err);
 	else
@@ -159,11 +160,6 @@ static void image_list_on_image(void *ctx, const struct engine_listed_image *ima
 	(void)jaco_call_event(export->call, runtimed_image_list, &row, &ignored);
 }
 
-static void image_list_on_done(void *ctx, const struct jaco_err *err)
-{
-	image_export_reply(ctx, err);
-}
-
 int runtimed_on_image_list(struct runtimed *rt, struct jaco_call *call,
 			   const struct wire_image_query *req, struct jaco_err *err)
 {
@@ -178,7 +174,7 @@ int runtimed_on_image_list(struct runtimed *rt, struct jaco_call *call,
 	export->engine = req->image ? engine_image_inspect(rt->engine, req->image,
 							   image_list_on_inspected, export)
 				    : engine_image_list(rt->engine, image_list_on_image,
-							image_list_on_done, export);
+							image_export_reply, export);
 	return 0;
 }
 

@@ -318,10 +318,8 @@ static void prune_next(struct prune_job *job)
 						   prune_on_inspected, job);
 		return;
 	}
-	if (job->call) {
-		jaco_call_on_cancel(job->call, NULL, NULL);
+	if (job->call)
 		jaco_call_end(job->call);
-	}
 	if (job->has_made_room)
 		image_has_room(job->rt);
 	prune_end_job(job);
@@ -438,7 +436,6 @@ void prune_close(struct runtimed *rt)
 
 	if (job && job->call) {
 		(void)runtimed_shutdown_error(rt, &err);
-		jaco_call_on_cancel(job->call, NULL, NULL);
 		jaco_call_fail(job->call, &err);
 	}
 	if (job)

@@ -64,7 +64,6 @@ static void upload_drop_piece(struct image_piece *piece)
 {
 	TAILQ_REMOVE(&piece->upload->pieces, piece, entry);
 	piece->upload->n_pieces--;
-	jaco_call_on_cancel(piece->call, NULL, NULL);
 }
 
 static void upload_on_piece_cancel(struct jaco_call *call, void *ctx)
@@ -106,7 +105,6 @@ static void upload_on_cancel(struct jaco_call *call, void *ctx)
 
 static void upload_fail(struct image_upload *upload, const struct jaco_err *err)
 {
-	jaco_call_on_cancel(upload->call, NULL, NULL);
 	jaco_call_fail(upload->call, err);
 	upload_end(upload);
 }
@@ -137,7 +135,6 @@ static void upload_on_complete(void *ctx, const struct engine_image *image,
 	upload->rt->is_engine_dirty = true;
 	runtimed_poke(upload->rt);
 	(void)jaco_call_event(upload->call, runtimed_image_put, &row, &ignored);
-	jaco_call_on_cancel(upload->call, NULL, NULL);
 	jaco_call_end(upload->call);
 	upload_end(upload);
 }

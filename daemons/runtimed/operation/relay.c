@@ -54,7 +54,6 @@ void relay_out_finish(struct relay_out *out, const struct jaco_err *err)
 	if (!call)
 		return;
 	out->call = NULL;
-	jaco_call_on_cancel(call, NULL, NULL);
 	if (err)
 		jaco_call_fail(call, err);
 	else

@@ -65,7 +65,6 @@ static void session_drop_send(struct exec_send *send)
 {
 	TAILQ_REMOVE(&send->session->sends, send, entry);
 	send->session->n_sends--;
-	jaco_call_on_cancel(send->call, NULL, NULL);
 }
 
 /* The caller has been answered or has disconnected, so session->call is not used. */
@@ -148,7 +147,6 @@ static void session_send_status(struct exec_session *session, int status)
 static void session_reply(struct exec_session *session, const int *status,
 			  const struct jaco_err *err)
 {
-	jaco_call_on_cancel(session->call, NULL, NULL);
 	if (!err && status)
 		session_send_status(session, *status);
 	if (err)

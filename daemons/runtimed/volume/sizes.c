@@ -90,7 +90,6 @@ void sizes_end(struct runtimed *rt, const struct jaco_err *why)
 	jaco_timer_fini(&rt->sizes->deadline);
 	while ((caller = LIST_FIRST(&rt->sizes->callers))) {
 		LIST_REMOVE(caller, link);
-		jaco_call_on_cancel(caller->call, NULL, NULL);
 		if (why)
 			jaco_call_fail(caller->call, why);
 		else

@@ -141,7 +141,6 @@ static void survey_publish(struct runtimed *rt)
 static void survey_end_request(struct survey_request *request)
 {
 	TAILQ_REMOVE(&request->rt->survey->requests, request, entry);
-	jaco_call_on_cancel(request->call, NULL, NULL);
 }
 
 static void survey_answer(struct survey_request *request)

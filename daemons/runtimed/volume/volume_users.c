@@ -40,7 +40,6 @@ static void users_finish(struct volume_users *users, const struct jaco_err *err)
 					.exists = users->exists};
 	struct jaco_err ignored = JACO_ERR_INIT;
 
-	jaco_call_on_cancel(users->call, NULL, NULL);
 	if (err) {
 		jaco_call_fail(users->call, err);
 	} else {
@@ -184,7 +183,6 @@ void volume_users_fini(struct runtimed *rt, const struct jaco_err *why)
 
 	while ((users = TAILQ_FIRST(&rt->volume_users))) {
 		engine_cancel(users->engine);
-		jaco_call_on_cancel(users->call, NULL, NULL);
 		jaco_call_fail(users->call, why);
 		TAILQ_REMOVE(&rt->volume_users, users, entry);
 		jaco_life_end(&users->life);

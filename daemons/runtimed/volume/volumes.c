@@ -126,7 +126,6 @@ static void volumes_reply_all(struct runtimed *rt, const struct jaco_err *err)
 			continue;
 		}
 		TAILQ_REMOVE(&rt->volumes->requests, request, entry);
-		jaco_call_on_cancel(request->call, NULL, NULL);
 		if (err || jaco_call_event(request->call, runtimed_volume_list, &row, &failure) < 0)
 			jaco_call_fail(request->call, err ? err : &failure);
 		else
@@ -254,8 +253,6 @@ static void removal_end(struct removal *removal)
 {
 	static const struct wire_nothing nothing;
 
-	if (removal->call)
-		jaco_call_on_cancel(removal->call, NULL, NULL);
 	if (removal->call && removal->err.code)
 		jaco_call_fail(removal->call, &removal->err);
 	else if (removal->call && removal->only)
