@@ -288,10 +288,6 @@ static void archive_on_output(void *ctx, bool is_stderr, const void *data, size_
 	runtimed_poke(archive->rt);
 }
 
-static void archive_on_start(void *ctx)
-{
-}
-
 static void archive_on_exit(void *ctx, int status, const struct jaco_err *err)
 {
 	struct archive *archive = ctx;
@@ -313,7 +309,6 @@ static const struct slot *archive_find_job(const struct archive *archive, struct
 static void archive_on_kept(void *ctx, const char *problem, const char *output)
 {
 	static const struct engine_attach_ops ops = {.on_output = archive_on_output,
-						     .on_start = archive_on_start,
 						     .on_end = archive_on_exit};
 	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
 	struct archive *archive = ctx;

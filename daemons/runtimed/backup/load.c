@@ -397,10 +397,6 @@ static void load_on_db_output(void *ctx, bool is_stderr, const void *data, size_
 		(void)last_output_add(((struct load *)ctx)->log, "", data, n);
 }
 
-static void load_on_db_start(void *ctx)
-{
-}
-
 static void load_on_db_end(void *ctx, int status, const struct jaco_err *err)
 {
 	struct load *load = ctx;
@@ -416,8 +412,8 @@ static void load_on_db_end(void *ctx, int status, const struct jaco_err *err)
 		load_fail_status(load, "the temporary database", status, load->log);
 }
 
-static const struct engine_attach_ops database_ops = {
-	.on_output = load_on_db_output, .on_start = load_on_db_start, .on_end = load_on_db_end};
+static const struct engine_attach_ops database_ops = {.on_output = load_on_db_output,
+						      .on_end = load_on_db_end};
 
 static void load_add_place(struct load *load, char letter, const char *path)
 {

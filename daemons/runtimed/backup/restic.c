@@ -69,10 +69,6 @@ static void restic_on_output(void *ctx, bool is_stderr, const void *data, size_t
 	}
 }
 
-static void restic_on_start(void *ctx)
-{
-}
-
 static void restic_on_end(void *ctx, int status, const struct jaco_err *err)
 {
 	struct restic *restic = ctx;
@@ -84,8 +80,8 @@ static void restic_on_end(void *ctx, int status, const struct jaco_err *err)
 	restic->on_end(restic->fill, err ? -1 : status, err ? err->text : restic->err);
 }
 
-static const struct engine_attach_ops restic_ops = {
-	.on_output = restic_on_output, .on_start = restic_on_start, .on_end = restic_on_end};
+static const struct engine_attach_ops restic_ops = {.on_output = restic_on_output,
+						    .on_end = restic_on_end};
 
 void restic_run(struct restic *restic, const char *action, const char *const *args,
 		const char *place)

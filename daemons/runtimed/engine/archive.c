@@ -42,10 +42,8 @@ static void archive_on_data(void *ctx, struct jaco_http_call *http, const void *
 
 	if (jaco_life_is_over(&attach->life))
 		return;
-	if (attach->stage != STAGE_STREAMING) {
-		attach->stage = STAGE_STREAMING;
-		attach->ops->on_start(attach->ctx);
-	}
+	if (attach->stage != STAGE_STREAMING)
+		engine_attach_start(attach);
 	if (attach->owners.uid) {
 		owners_pass(&attach->owners, data, n, &passed);
 		data = passed.data;
@@ -118,8 +116,7 @@ static void archive_begin_write(struct engine_attach *attach)
 		engine_attach_complete(attach, &err);
 		return;
 	}
-	attach->stage = STAGE_STREAMING;
-	attach->ops->on_start(attach->ctx);
+	engine_attach_start(attach);
 }
 
 void engine_archive_write(struct engine_attach *attach, const void *data, size_t n)
@@ -198,7 +195,7 @@ static void archive_after_stat(struct engine_attach *attach, const struct found 
 		archive_fail_missing(attach);
 		return;
 	}
-	if (!archive->is_parent)
+	if (!archive->is_parent && archive->on_kind)
 		archive->on_kind(attach->ctx, found->is_dir);
 	if (is_written && !found->is_dir) {
 		archive->is_parent = archive->is_followed = true;

@@ -110,8 +110,6 @@ void engine_attach_cancel(struct engine_attach *attach)
 
 /* --- exit status --- */
 
-static void attach_query_status(struct engine_attach *attach);
-
 static void attach_finish_inspect(struct engine_call *call, const struct jaco_http_reply *reply,
 				  struct jaco_err *err)
 {
@@ -223,8 +221,7 @@ static void attach_on_data(struct jaco_chan *chan, void *ctx)
 			engine_attach_complete(attach, &err);
 		if (head <= 0)
 			return;
-		attach->stage = STAGE_STREAMING;
-		attach->ops->on_start(attach->ctx);
+		engine_attach_start(attach);
 		used = (size_t)head;
 	}
 	while (n > 0 && used < chan->in.n && !jaco_life_is_over(&attach->life)) {
@@ -368,8 +365,7 @@ static void attach_on_connected(struct jaco_io *io, unsigned events, void *ctx)
 	jaco_chan_open(&attach->chan, &attach->life, jaco_fd_take(&attach->fd), false,
 		       ENGINE_ATTACH_INPUT, &chan_ops, attach);
 	attach->has_chan = attach->chan.hears_out = true;
-	attach->stage = STAGE_STREAMING;
-	attach->ops->on_start(attach->ctx);
+	engine_attach_start(attach);
 }
 
 struct engine_attach *engine_attach_port(struct engine *engine, uint32_t address, uint16_t port,

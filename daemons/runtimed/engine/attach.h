@@ -20,7 +20,7 @@ struct engine_attach_spec {
 
 struct engine_attach_ops {
 	void (*on_output)(void *ctx, bool is_stderr, const void *data, size_t n);
-	/* The engine reports that the command has started. */
+	/* The engine reports that the command has started.  May be NULL. */
 	void (*on_start)(void *ctx);
 	/* The last callback, called once: with the exit status, or with @err. */
 	void (*on_end)(void *ctx, int status, const struct jaco_err *err);
@@ -47,7 +47,7 @@ struct engine_archive_spec {
 	const char *path; /* in the container, absolute */
 	bool is_written;  /* unpack an archive at @path; false: read @path as an archive */
 	bool is_followed; /* when reading, follow a symlink at the end of @path */
-	void (*on_kind)(void *ctx, bool is_dir); /* type of @path; called before on_start */
+	void (*on_kind)(void *ctx, bool is_dir); /* type of @path, before on_start; or NULL */
 };
 
 /* Read or write a file or directory as a tar archive (POSIX.1 pax).  The engine packs and unpacks

@@ -21,6 +21,13 @@ static void on_attach_over(struct jaco_life *life)
 	jaco_free(attach);
 }
 
+void engine_attach_start(struct engine_attach *attach)
+{
+	attach->stage = STAGE_STREAMING;
+	if (attach->ops->on_start)
+		attach->ops->on_start(attach->ctx);
+}
+
 void engine_attach_release(struct engine_attach *attach)
 {
 	engine_cancel(attach->call);

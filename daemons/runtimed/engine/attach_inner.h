@@ -56,6 +56,9 @@ struct engine_attach {
 struct engine_attach *engine_attach_new(struct engine *engine, enum engine_attach_kind kind,
 					const struct engine_attach_ops *ops, void *ctx);
 
+/* Enter STAGE_STREAMING, and notify the owner. */
+void engine_attach_start(struct engine_attach *attach);
+
 /* End the attachment and its calls, without a callback. */
 void engine_attach_release(struct engine_attach *attach);
 

@@ -94,7 +94,8 @@ static void once_on_start(void *ctx)
 
 	once->is_attached = true;
 	slot_poke(once->slot);
-	once->ops->on_start(once->ctx);
+	if (once->ops->on_start)
+		once->ops->on_start(once->ctx);
 }
 
 /* A failed start also ends the attachment, so wait for the start step to report its error. */

@@ -218,10 +218,6 @@ static void upgrade_on_old_output(void *ctx, bool is_stderr, const void *data, s
 		(void)last_output_add(((struct upgrade *)ctx)->log, "", data, n);
 }
 
-static void upgrade_on_old_start(void *ctx)
-{
-}
-
 static void upgrade_on_old_end(void *ctx, int status, const struct jaco_err *err)
 {
 	struct upgrade *upgrade = ctx;
@@ -232,7 +228,6 @@ static void upgrade_on_old_end(void *ctx, int status, const struct jaco_err *err
 }
 
 static const struct engine_attach_ops old_ops = {.on_output = upgrade_on_old_output,
-						 .on_start = upgrade_on_old_start,
 						 .on_end = upgrade_on_old_end};
 
 /* The database as @revision has it, or the current one for 0, and a slot for once_begin(). */

@@ -205,25 +205,15 @@ static bool unpack_starts_at_root(const struct unpack *unpack)
 	return !unpack_is_one_file(unpack) && !engine_info(unpack->rt->engine)->is_podman;
 }
 
-static void unpack_on_kind(void *ctx, bool is_dir)
-{
-}
-
-static void unpack_on_reading(void *ctx)
-{
-}
-
 static void unpack_on_writable(void *ctx)
 {
 	static const struct engine_attach_ops ops = {.on_output = unpack_on_piece,
-						     .on_start = unpack_on_reading,
 						     .on_end = unpack_on_read};
 	struct unpack *unpack = ctx;
 	struct engine_archive_spec spec = {.path = unpack_is_one_file(unpack) ? ROOT
 							   "/" JACO_SENT_FILE
 						   : unpack_starts_at_root(unpack) ? ROOT
-										   : ROOT "/.",
-					   .on_kind = unpack_on_kind};
+										   : ROOT "/."};
 
 	unpack->bytes = 0;
 	unpack->reader = engine_archive(unpack->rt->engine, unpack_select_helper(unpack, false),
@@ -235,8 +225,7 @@ static void unpack_copy(struct unpack *unpack)
 	static const struct engine_attach_ops ops = {.on_start = unpack_on_writable,
 						     .on_end = unpack_on_written};
 	const struct engine_archive_spec spec = {.path = unpack_starts_at_root(unpack) ? "/" : ROOT,
-						 .is_written = true,
-						 .on_kind = unpack_on_kind};
+						 .is_written = true};
 
 	unpack->writer = engine_archive(unpack->rt->engine, unpack_select_helper(unpack, true),
 					&spec, &ops, unpack);
