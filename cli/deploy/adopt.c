@@ -257,21 +257,12 @@ int adopt_offer(struct cli *cli, const struct jaco_manifest *manifest, struct wi
 void adopt_add_anonymous(struct cli *cli, const struct adopt_anonymous *anonymous,
 			 struct wire_apply *req)
 {
-	struct wire_pair *volumes;
-
-	if (anonymous->n == 0)
-		return;
-	volumes = jaco_arena_alloc_n(&cli->arena, req->volumes.n + anonymous->n, sizeof(*volumes));
-	for (size_t i = 0; i < req->volumes.n; i++)
-		volumes[i] = req->volumes.v[i];
-	req->volumes.v = volumes;
-	req->volumes_at = anonymous->node;
-	req->anonymous.v = jaco_arena_alloc_n(&cli->arena, anonymous->n, sizeof(*volumes));
 	for (size_t i = 0; i < anonymous->n; i++) {
 		const struct adopt_volume *one = &anonymous->v[i];
 
-		volumes[req->volumes.n++] = (struct wire_pair){one->name, one->engine_name};
-		req->anonymous.v[req->anonymous.n++] = (struct wire_pair){one->name, one->mount};
+		req->volumes_at = anonymous->node;
+		wire_dict_add(&req->volumes, one->name, one->engine_name, &cli->arena);
+		wire_dict_add(&req->anonymous, one->name, one->mount, &cli->arena);
 	}
 }
 

@@ -184,16 +184,6 @@ static int left_decide(struct cli *cli, const struct left *left, struct adopt_ch
 	return jaco_err_pass(err);
 }
 
-static void left_add_volume(struct cli *cli, const struct left *left, struct wire_apply *req)
-{
-	struct wire_pair *all = jaco_arena_alloc_n(&cli->arena, req->volumes.n + 1, sizeof(*all));
-
-	for (size_t i = 0; i < req->volumes.n; i++)
-		all[i] = req->volumes.v[i];
-	all[req->volumes.n++] = (struct wire_pair){left->now.name, left->data->place};
-	req->volumes.v = all;
-}
-
 static void left_add_path(struct cli *cli, const char *source, const char *path,
 			  struct jaco_pairs *paths)
 {
@@ -288,7 +278,7 @@ int left_offer(struct cli *cli, struct deploy_request *request,
 		rc = left_decide(cli, &left, request->adopt, req->dry_run, has_failed, err);
 		has_failed |= rc < 0;
 		if (rc > 0 && left_is_volume(&left))
-			left_add_volume(cli, &left, req);
+			wire_dict_add(&req->volumes, left.now.name, data->place, &cli->arena);
 		else if (rc > 0)
 			left_add_path(cli, left.now.name, data->place, paths);
 	}

@@ -505,7 +505,6 @@ bool restore_was_asked(struct jaco_daemon *daemon, int *out_status)
 		.arena = JACO_ARENA_INIT, .snapshot_fd = -1, .txn.arena = &restore.arena};
 	jaco_auto(jaco_buf) struct jaco_buf out = JACO_BUF_INIT;
 	struct jaco_err err = JACO_ERR_INIT;
-	char unused[JACO_SHA256_TEXT_BYTES];
 	json_t *json;
 	int rc;
 
@@ -522,8 +521,7 @@ bool restore_was_asked(struct jaco_daemon *daemon, int *out_status)
 	puts(jaco_buf_str(&out));
 	(void)fflush(stdout);
 	jaco_fd_close(&restore.snapshot_fd);
-	if (restore.sha256)
-		jaco_sha256_end(restore.sha256, unused);
+	jaco_sha256_discard(&restore.sha256);
 	jaco_buf_fini(&restore.meta_text);
 	jaco_wipe(restore.seal_key, sizeof(restore.seal_key));
 	jaco_arena_fini(&restore.arena);

@@ -595,13 +595,10 @@ void schedd_metrics(void *self, struct jaco_buf *out)
 void schedd_facts(void *self, struct jaco_arena *arena, struct wire_daemon_status *status)
 {
 	const struct schedd *schedd = self;
-	struct wire_pair *pairs = jaco_arena_alloc_n(arena, 3, sizeof(*pairs));
 
-	pairs[0] = (struct wire_pair){"leader", schedd->is_leader ? "yes" : "no"};
-	pairs[1] = (struct wire_pair){"pending",
-				      jaco_arena_printf(arena, "%zu", schedd->n_pending)};
-	pairs[2] = (struct wire_pair){"operations",
-				      jaco_arena_printf(arena, "%" PRIu64, schedd->n_ops)};
-	status->facts.v = pairs;
-	status->facts.n = 3;
+	wire_dict_add(&status->facts, "leader", schedd->is_leader ? "yes" : "no", arena);
+	wire_dict_add(&status->facts, "pending", jaco_arena_printf(arena, "%zu", schedd->n_pending),
+		      arena);
+	wire_dict_add(&status->facts, "operations",
+		      jaco_arena_printf(arena, "%" PRIu64, schedd->n_ops), arena);
 }

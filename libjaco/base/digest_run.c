@@ -36,3 +36,9 @@ void jaco_sha256_end(struct jaco_sha256_run *take_run, char out_text[static JACO
 	EVP_MD_CTX_free((EVP_MD_CTX *)take_run);
 	jaco_hex_encode(out_text, digest, sizeof(digest));
 }
+
+void jaco_sha256_discard(struct jaco_sha256_run **run)
+{
+	EVP_MD_CTX_free((EVP_MD_CTX *)*run);
+	*run = NULL;
+}

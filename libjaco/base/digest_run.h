@@ -16,3 +16,5 @@ void jaco_sha256_so_far(const struct jaco_sha256_run *run,
 			char out_text[static JACO_SHA256_TEXT_BYTES]);
 void jaco_sha256_end(struct jaco_sha256_run *take_run,
 		     char out_text[static JACO_SHA256_TEXT_BYTES]);
+/* End *@run, which may be NULL, without a result, and set it to NULL. */
+void jaco_sha256_discard(struct jaco_sha256_run **run);

@@ -6,12 +6,18 @@
 #include <stddef.h>
 
 #include "libjaco/base/assert.h"
+#include "libjaco/base/mem.h"
 
 void jaco_life_begin(struct jaco_life *life, struct jaco_loop *loop, jaco_life_fn *fini)
 {
 	JACO_ASSERT(!life->loop && !life->is_over);
 	life->loop = loop;
 	life->fini = fini;
+}
+
+void jaco_life_free(struct jaco_life *life)
+{
+	jaco_free(life);
 }
 
 static void life_enqueue(struct jaco_life *life)

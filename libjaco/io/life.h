@@ -47,6 +47,9 @@ struct jaco_life {
 /* @life must be zeroed.  If the object can be reused, its @fini must zero all of it. */
 void jaco_life_begin(struct jaco_life *life, struct jaco_loop *loop, jaco_life_fn *fini);
 
+/* A @fini for a heap object that begins with its life, and owns nothing else. */
+void jaco_life_free(struct jaco_life *life);
+
 /* Does nothing if @life never began or has already ended. */
 void jaco_life_end(struct jaco_life *life);
 

@@ -116,11 +116,7 @@ int jaco_state_file_save(struct jaco_state_file *file, const char *path, const c
 
 void jaco_state_file_fini(struct jaco_state_file *file)
 {
-	char ignored[JACO_SHA256_TEXT_BYTES];
-
-	if (file->sha256)
-		jaco_sha256_end(file->sha256, ignored);
-	file->sha256 = NULL;
+	jaco_sha256_discard(&file->sha256);
 	jaco_wipe(file->seal_key, sizeof(file->seal_key));
 	jaco_fd_close(&file->fd);
 }

@@ -119,3 +119,14 @@ const char *wire_dict_get(const struct wire_dict *dict, const char *key)
 			return dict->v[i].value;
 	return NULL;
 }
+
+void wire_dict_add(struct wire_dict *dict, const char *key, const char *value,
+		   struct jaco_arena *arena)
+{
+	struct wire_pair *all = jaco_arena_alloc_n(arena, dict->n + 1, sizeof(*all));
+
+	for (size_t i = 0; i < dict->n; i++)
+		all[i] = dict->v[i];
+	all[dict->n++] = (struct wire_pair){key, value};
+	dict->v = all;
+}

@@ -64,6 +64,9 @@ struct wire_bin {
 
 /* The value of @key in @dict, or NULL. */
 const char *wire_dict_get(const struct wire_dict *dict, const char *key);
+/* Append a pair to a copy of the pairs, wherever they came from.  The texts are borrowed. */
+void wire_dict_add(struct wire_dict *dict, const char *key, const char *value,
+		   struct jaco_arena *arena);
 bool wire_strs_has(const struct wire_strs *list, const char *text);
 bool wire_strs_equal(const struct wire_strs *a, const struct wire_strs *b);
 

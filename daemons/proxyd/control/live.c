@@ -604,15 +604,13 @@ void live_route_metrics(void *self, const char *deployment, struct jaco_buf *out
 void live_facts(void *self, struct jaco_arena *arena, struct wire_daemon_status *status)
 {
 	struct live *live = self;
-	struct wire_pair *pairs = jaco_arena_alloc_n(arena, 4, sizeof(*pairs));
 
-	pairs[0] =
-		(struct wire_pair){"routes", jaco_arena_printf(arena, "%zu", live->proxy.n_routes)};
-	pairs[1] = (struct wire_pair){"workers",
-				      jaco_arena_printf(arena, "%u", live->proxy.n_workers)};
-	pairs[2] = (struct wire_pair){
-		"port_problems", jaco_arena_printf(arena, "%zu", live->proxy.ports.n_problems)};
-	pairs[3] = (struct wire_pair){"routes_rejected",
-				      jaco_arena_printf(arena, "%zu", live->n_rejected)};
-	status->facts = (struct wire_dict){pairs, 4};
+	wire_dict_add(&status->facts, "routes",
+		      jaco_arena_printf(arena, "%zu", live->proxy.n_routes), arena);
+	wire_dict_add(&status->facts, "workers",
+		      jaco_arena_printf(arena, "%u", live->proxy.n_workers), arena);
+	wire_dict_add(&status->facts, "port_problems",
+		      jaco_arena_printf(arena, "%zu", live->proxy.ports.n_problems), arena);
+	wire_dict_add(&status->facts, "routes_rejected",
+		      jaco_arena_printf(arena, "%zu", live->n_rejected), arena);
 }

@@ -77,17 +77,6 @@ static bool colocate_is_new(const struct apply *apply, const struct jaco_volume 
 					   false);
 }
 
-static void colocate_add_pair(struct wire_dict *dict, struct wire_pair pair,
-			      struct jaco_arena *arena)
-{
-	struct wire_pair *all = jaco_arena_alloc_n(arena, dict->n + 1, sizeof(*all));
-
-	for (size_t i = 0; i < dict->n; i++)
-		all[i] = dict->v[i];
-	all[dict->n++] = pair;
-	dict->v = all;
-}
-
 void colocate_adopt(struct apply *apply, struct wire_apply *req)
 {
 	const struct jaco_manifest *manifest = apply->manifest;
@@ -107,13 +96,10 @@ void colocate_adopt(struct apply *apply, struct wire_apply *req)
 			if (!place ||
 			    !colocate_is_new(apply, jaco_manifest_volume(manifest, mount->source)))
 				continue;
-			colocate_add_pair(&req->volumes, (struct wire_pair){mount->source, place},
-					  arena);
-			colocate_add_pair(
-				&apply->adopted,
-				(struct wire_pair){mount->source,
-						   jaco_arena_printf(arena, "%s:%s", service->name,
-								     mount->target)},
+			wire_dict_add(&req->volumes, mount->source, place, arena);
+			wire_dict_add(
+				&apply->adopted, mount->source,
+				jaco_arena_printf(arena, "%s:%s", service->name, mount->target),
 				arena);
 		}
 }
@@ -238,8 +224,7 @@ static int colocate_check(struct apply *apply, const struct wire_service *servic
 						"%s, which its placement excludes",
 						colocate_describe(apply, site->tie)));
 	else if (before && colocate_is_outside(apply, service->name, site))
-		colocate_add_pair(&apply->moves, (struct wire_pair){service->name, node},
-				  apply->call->arena);
+		wire_dict_add(&apply->moves, service->name, node, apply->call->arena);
 	return 0;
 }
 

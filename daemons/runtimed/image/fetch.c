@@ -62,14 +62,10 @@ struct image_fetch {
 /* Abort the load and discard the partial archive. */
 static void fetch_abort_load(struct image_fetch *fetch)
 {
-	char ignored[JACO_SHA256_TEXT_BYTES];
-
 	loader_cancel(fetch->load);
 	fetch->load = NULL;
 	fetch->load_bytes = 0;
-	if (fetch->load_run)
-		jaco_sha256_end(fetch->load_run, ignored);
-	fetch->load_run = NULL;
+	jaco_sha256_discard(&fetch->load_run);
 }
 
 static void fetch_on_over(struct jaco_life *life)

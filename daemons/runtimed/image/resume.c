@@ -14,11 +14,7 @@ void resume_begin(struct resume *resume, uint64_t bytes, const char *digest)
 
 void resume_end(struct resume *resume)
 {
-	char ignored[JACO_SHA256_TEXT_BYTES];
-
-	if (resume->run)
-		jaco_sha256_end(resume->run, ignored);
-	resume->run = NULL;
+	jaco_sha256_discard(&resume->run);
 	resume->left = 0;
 }
 

@@ -217,10 +217,6 @@ int verify_end(struct verify *verify, struct jaco_buf *out, struct jaco_err *err
 
 void verify_fini(struct verify *verify)
 {
-	char ignored[JACO_SHA256_TEXT_BYTES];
-
-	if (verify->run)
-		jaco_sha256_end(verify->run, ignored);
-	verify->run = NULL;
+	jaco_sha256_discard(&verify->run);
 	jaco_buf_fini(&verify->index);
 }

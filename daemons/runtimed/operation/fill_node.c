@@ -29,11 +29,6 @@ struct fill_node {
 	unsigned n_restarts;
 };
 
-static void fill_node_on_over(struct jaco_life *life)
-{
-	jaco_free(JACO_CONTAINER_OF(life, struct fill_node, life));
-}
-
 static void fill_node_stop(struct fill_node *node)
 {
 	relay_in_end(node->stream);
@@ -198,7 +193,7 @@ static void fill_node_fill(struct fill *fill)
 
 	fill->state = node;
 	node->fill = fill;
-	jaco_life_begin(&node->life, fill->rt->loop, fill_node_on_over);
+	jaco_life_begin(&node->life, fill->rt->loop, jaco_life_free);
 	jaco_life_timer(&node->life, &node->retry, fill_node_on_retry, node);
 	runtimed_poke(fill->rt);
 }

@@ -34,11 +34,6 @@ struct move_send {
 	struct jaco_err refusal; /* the result of that check */
 };
 
-static void move_send_on_over(struct jaco_life *life)
-{
-	jaco_free(JACO_CONTAINER_OF(life, struct move_send, life));
-}
-
 /* The stream ends when its reader has what it needs and disconnects. */
 static void move_send_on_cancel(struct jaco_call *call, void *ctx)
 {
@@ -247,7 +242,7 @@ static void move_send_begin(struct runtimed *rt, struct jaco_call *call,
 		send->names[i] = jaco_arena_strdup(call->arena, record->volumes.v[i].name);
 	}
 	TAILQ_INSERT_TAIL(&rt->move_sends, send, entry);
-	jaco_life_begin(&send->life, rt->loop, move_send_on_over);
+	jaco_life_begin(&send->life, rt->loop, jaco_life_free);
 	relay_out_init(&send->out, &send->life);
 	jaco_call_on_cancel(call, move_send_on_cancel, send);
 	move_send_check_next(send);

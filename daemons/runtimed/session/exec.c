@@ -56,11 +56,6 @@ struct exec_session {
 	TAILQ_HEAD(, exec_send) sends;
 };
 
-static void on_session_over(struct jaco_life *life)
-{
-	jaco_free(JACO_CONTAINER_OF(life, struct exec_session, life));
-}
-
 static void session_drop_send(struct exec_send *send)
 {
 	TAILQ_REMOVE(&send->session->sends, send, entry);
@@ -324,7 +319,7 @@ static struct exec_session *session_new(struct runtimed *rt, struct jaco_call *c
 	jaco_str_copy(session->identity, sizeof(session->identity), call->identity);
 	TAILQ_INIT(&session->sends);
 	TAILQ_INSERT_TAIL(&rt->sessions, session, entry);
-	jaco_life_begin(&session->life, rt->loop, on_session_over);
+	jaco_life_begin(&session->life, rt->loop, jaco_life_free);
 	jaco_life_timer(&session->life, &session->poll, session_on_poll, session);
 	jaco_call_on_cancel(call, session_on_cancel, session);
 	return session;

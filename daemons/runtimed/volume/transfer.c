@@ -42,11 +42,6 @@ struct transfer {
 	void *ctx;
 };
 
-static void transfer_on_over(struct jaco_life *life)
-{
-	jaco_free(JACO_CONTAINER_OF(life, struct transfer, life));
-}
-
 /* --- writers --- */
 
 bool transfer_blocks(const struct slot *slot)
@@ -208,7 +203,7 @@ static struct transfer *transfer_new(struct runtimed *rt, const char *volume, bo
 	(void)jaco_str_format(transfer->helper.name, sizeof(transfer->helper.name), "%s%s",
 			      is_new ? FILLING : READING, volume);
 	TAILQ_INSERT_TAIL(&rt->transfers, transfer, entry);
-	jaco_life_begin(&transfer->life, rt->loop, transfer_on_over);
+	jaco_life_begin(&transfer->life, rt->loop, jaco_life_free);
 	jaco_life_timer(&transfer->life, &transfer->poll, transfer_on_timer, transfer);
 	return transfer;
 }

@@ -287,11 +287,6 @@ static bool unpack_is_idle(const struct unpack *unpack)
 	return !unpack->helper.call && !unpack->writer;
 }
 
-static void unpack_on_over(struct jaco_life *life)
-{
-	jaco_free(JACO_CONTAINER_OF(life, struct unpack, life));
-}
-
 static struct unpack *unpack_get(struct runtimed *rt, const char *volume)
 {
 	struct unpack *unpack = unpack_find(rt, volume);
@@ -302,7 +297,7 @@ static struct unpack *unpack_get(struct runtimed *rt, const char *volume)
 	unpack->rt = rt;
 	unpack->helper = (struct helper){.engine = rt->engine, .makes_volumes = true};
 	(void)jaco_str_copy(unpack->volume, sizeof(unpack->volume), volume);
-	jaco_life_begin(&unpack->life, rt->loop, unpack_on_over);
+	jaco_life_begin(&unpack->life, rt->loop, jaco_life_free);
 	jaco_life_timer(&unpack->life, &unpack->poll, unpack_on_poll, unpack);
 	TAILQ_INSERT_TAIL(&rt->unpacks, unpack, entry);
 	return unpack;
