@@ -276,7 +276,7 @@ static int call_run_handler(struct jaco_server *server, struct jaco_call *call,
 	if (method && server->admit && server->admit(server->hook_ctx, call, method, req, err) < 0)
 		return -(int)err->code;
 	return row ? row->handler(self, call, req, err)
-		   : server->fallback(server->hook_ctx, call, NULL, err);
+		   : server->fallback(server->hook_ctx, call, req, err);
 }
 
 /* Enforce the limits that all connections of one token share. */

@@ -166,7 +166,8 @@ struct jaco_server {
 	/* After it, with the unpacked request (also of methods no table has).  May be NULL. */
 	int (*admit)(void *ctx, struct jaco_call *call, const struct jaco_method *method,
 		     const void *req, struct jaco_err *err);
-	/* A method no table has, e.g. to relay it.  NULL: unknown_method. */
+	/* A method no table has, e.g. to relay it; with the request that @admit has seen.
+	 * NULL: unknown_method. */
 	jaco_handler *fallback;
 	/* jaco_method_find() for those.  Else a daemon carries only the messages that it speaks. */
 	const struct jaco_method *(*find)(const char *name);

@@ -147,38 +147,35 @@ static int exec_check_privilege(struct raftd *raftd, struct jaco_call *call,
 	return 0;
 }
 
-int exec_admit(struct raftd *raftd, struct jaco_call *call, api_committed_fn *then,
-	       struct jaco_err *err)
+int exec_admit(struct raftd *raftd, struct jaco_call *call, const struct wire_exec_open *open,
+	       api_committed_fn *then, struct jaco_err *err)
 {
 	struct draft txn = api_begin(raftd, call);
 	struct wire_replica replica;
-	struct wire_exec_open open;
 	const char *what;
 
-	if (jaco_unpack(&wire_exec_open_desc, call->raw_params, call->raw_params_bytes, call->arena,
-			&open, err) < 0 ||
-	    exec_find_replica(raftd, call, open.replica, &replica, err) < 0 ||
+	if (exec_find_replica(raftd, call, open->replica, &replica, err) < 0 ||
 	    exec_check_privilege(raftd, call, &replica, err) < 0)
 		return -(int)err->code;
 	/* Without quorum the audit log cannot be written, but that is when operators most need to
 	 * inspect containers.  runtimed still logs the caller. */
-	if (!call->is_remote && jaco_str_eq(open.node, raftd->node.host) &&
+	if (!call->is_remote && jaco_str_eq(open->node, raftd->node.host) &&
 	    !submit_has_quorum(&raftd->submits)) {
 		then(raftd, call, 0, NULL);
 		return 0;
 	}
-	what = open.port    ? "port"
-	       : open.once  ? "run"
-	       : !open.path ? "command"
-	       : open.into  ? "write"
-			    : "read";
+	what = open->port    ? "port"
+	       : open->once  ? "run"
+	       : !open->path ? "command"
+	       : open->into  ? "write"
+			     : "read";
 	draft_audit(&txn, JACO_AUDIT_EXEC, call->identity,
-		    (const char *const[]){"replica", open.replica, "node", open.node, what,
-					  open.port
-						  ? jaco_arena_printf(call->arena, "%u", open.port)
-					  : open.path      ? open.path
-					  : open.command.n ? open.command.v[0]
-							   : "",
+		    (const char *const[]){"replica", open->replica, "node", open->node, what,
+					  open->port
+						  ? jaco_arena_printf(call->arena, "%u", open->port)
+					  : open->path      ? open->path
+					  : open->command.n ? open->command.v[0]
+							    : "",
 					  NULL});
 	return api_commit(&txn, call, NULL, then, NULL, err);
 }

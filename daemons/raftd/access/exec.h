@@ -25,5 +25,5 @@ int exec_check_networks(struct raftd *raftd, struct jaco_call *call,
  * Without quorum, the request proceeds unaudited if both caller and container are on this node.
  *
  * Errors: PERMISSION_DENIED, REPLICA_NOT_FOUND, and those of a write. */
-int exec_admit(struct raftd *raftd, struct jaco_call *call, api_committed_fn *then,
-	       struct jaco_err *err);
+int exec_admit(struct raftd *raftd, struct jaco_call *call, const struct wire_exec_open *open,
+	       api_committed_fn *then, struct jaco_err *err);

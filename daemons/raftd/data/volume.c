@@ -401,62 +401,6 @@ int volume_inherit(struct draft *txn, const char *deployment, struct jaco_err *e
 	return rc;
 }
 
-int volume_admit(struct raftd *raftd, struct jaco_call *call, api_committed_fn *then,
-		 struct jaco_err *err)
-{
-	struct draft txn = api_begin(raftd, call);
-	const char *own;
-	struct wire_volume_open open;
-
-	if (jaco_unpack(&wire_volume_open_desc, call->raw_params, call->raw_params_bytes,
-			call->arena, &open, err) < 0)
-		return -(int)err->code;
-	own = jaco_arena_printf(call->arena, "jaco_%s_", open.deployment);
-	if (call->scope && !jaco_str_starts(open.volume, own))
-		return jaco_err_set(err, JACO_PERMISSION_DENIED,
-				    "the token of %s does not cover volume %s", call->identity,
-				    open.volume);
-	draft_audit(&txn, JACO_AUDIT_EXEC, call->identity,
-		    (const char *const[]){"deployment", open.deployment, "node", open.node,
-					  open.into ? "write_volume" : "read_volume", open.volume,
-					  NULL});
-	return api_commit(&txn, call, NULL, then, NULL, err);
-}
-
-int volume_admit_removal(struct raftd *raftd, struct jaco_call *call, api_committed_fn *then,
-			 struct jaco_err *err)
-{
-	struct draft txn = api_begin(raftd, call);
-	struct wire_volume_remove req;
-
-	if (jaco_unpack(&wire_volume_remove_desc, call->raw_params, call->raw_params_bytes,
-			call->arena, &req, err) < 0)
-		return -(int)err->code;
-	draft_audit(&txn, JACO_AUDIT_DELETE, call->identity,
-		    (const char *const[]){"volume", req.volume, "deployment", req.deployment,
-					  "node", req.node, NULL});
-	return api_commit(&txn, call, NULL, then, NULL, err);
-}
-
-int volume_admit_users(struct raftd *raftd, struct jaco_call *call, api_committed_fn *then,
-		       struct jaco_err *err)
-{
-	struct draft txn;
-	struct wire_volume_users req;
-
-	if (jaco_unpack(&wire_volume_users_desc, call->raw_params, call->raw_params_bytes,
-			call->arena, &req, err) < 0)
-		return -(int)err->code;
-	if (!req.stop) {
-		then(raftd, call, 0, NULL);
-		return 0;
-	}
-	txn = api_begin(raftd, call);
-	draft_audit(&txn, JACO_AUDIT_EXEC, call->identity,
-		    (const char *const[]){"node", req.node, "stop_users_of", req.volume, NULL});
-	return api_commit(&txn, call, NULL, then, NULL, err);
-}
-
 bool volume_is_on_node(struct raftd *raftd, struct jaco_arena *arena, const char *host,
 		       const char *engine_name)
 {

@@ -83,15 +83,3 @@ int volume_rehome(struct draft *txn, const char *deployment, const char *const *
 /* For a new deployment, which may count its revisions from 1 again: clear the revisions in the
  * records that an earlier one left.  Call this before volume_put().  Errors: INTERNAL. */
 int volume_inherit(struct draft *txn, const char *deployment, struct jaco_err *err);
-
-/* Audit a read or write of a volume, then call @then.  Errors: as exec_admit(). */
-int volume_admit(struct raftd *raftd, struct jaco_call *call, api_committed_fn *then,
-		 struct jaco_err *err);
-
-/* The same for volume.remove. */
-int volume_admit_removal(struct raftd *raftd, struct jaco_call *call, api_committed_fn *then,
-			 struct jaco_err *err);
-
-/* The same for volume.users, which is audited only if it stops the containers. */
-int volume_admit_users(struct raftd *raftd, struct jaco_call *call, api_committed_fn *then,
-		       struct jaco_err *err);
