@@ -42,10 +42,7 @@ int main(int argc, char **argv)
 
 	if (jaco_daemon_begin(&daemon, argc, argv, &err) < 0 ||
 	    runtimed_open(&runtimed, &daemon, &err) < 0 ||
-	    jaco_daemon_subscribe(&daemon, runtimed_on_view, &runtimed, &err) < 0 ||
-	    jaco_daemon_serve(&daemon, &runtimed, &err) < 0 ||
-	    jaco_daemon_confine(&daemon, &err) < 0 || jaco_daemon_ready(&daemon, &err) < 0 ||
-	    jaco_loop_run(&daemon.loop, &err) < 0)
+	    jaco_daemon_run(&daemon, runtimed_on_view, &runtimed, &err) < 0)
 		return jaco_daemon_exit(&daemon, &err);
 	return jaco_daemon_exit(&daemon, NULL);
 }

@@ -36,8 +36,6 @@ const struct jaco_service_row schedd_methods[] = {
 	{NULL, NULL}};
 #include "libjaco/wire/pass_end.h"
 
-static void pass(struct schedd *schedd);
-
 static void say_status(struct schedd *schedd)
 {
 	struct jaco_daemon *daemon = schedd->daemon;

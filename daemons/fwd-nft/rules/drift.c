@@ -148,10 +148,9 @@ static void compare_shape(struct report *report, const struct ruleset *meant,
 			say(report, "chain %s was added", seen->chains[i].name);
 }
 
-bool drift_is_same_shape(const struct ruleset *meant, const struct ruleset *seen,
-			 struct jaco_buf *out_why)
+bool drift_is_same_shape(const struct ruleset *meant, const struct ruleset *seen)
 {
-	struct report report = {.out = out_why};
+	struct report report = {.out = NULL};
 
 	compare_shape(&report, meant, seen);
 	return report.n == 0;

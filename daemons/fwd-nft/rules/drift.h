@@ -20,10 +20,8 @@ typedef void drift_elem_fn(const struct ruleset_elem *meant, const struct rulese
 void drift_walk_elems(const struct ruleset_set *meant, const struct ruleset_set *seen,
 		      drift_elem_fn *fn, void *ctx);
 
-/* The same sets, chains, hooks, policies and rules, whatever the elements.  @out_why (may be NULL)
- * gets "; "-separated findings. */
-bool drift_is_same_shape(const struct ruleset *meant, const struct ruleset *seen,
-			 struct jaco_buf *out_why);
+/* The same sets, chains, hooks, policies and rules, whatever the elements. */
+bool drift_is_same_shape(const struct ruleset *meant, const struct ruleset *seen);
 
 /* Append all differences, at most a few of each kind; returns how many there are.  @seen NULL: the
  * table is missing. */

@@ -44,7 +44,7 @@ static void plan_set(struct plan *plan, const struct ruleset_set *desired,
 void plan_make(struct plan *plan, const struct ruleset *desired, const struct ruleset *present)
 {
 	plan->n_changes = 0;
-	plan->is_replacement = !present || !drift_is_same_shape(desired, present, NULL);
+	plan->is_replacement = !present || !drift_is_same_shape(desired, present);
 	for (size_t i = 0; i < desired->n_sets && !plan->is_replacement; i++) {
 		const struct ruleset_set *set = &desired->sets[i];
 		size_t before = plan->n_changes;

@@ -21,7 +21,7 @@
 /* --- admission --- */
 
 struct admission {
-	struct store *store;
+	struct raftd *raftd;
 	const struct jaco_call *call;
 	const struct jaco_manifest *manifest;
 	struct jaco_findings *findings;
@@ -80,7 +80,7 @@ static void certificate_refuse_routes(const struct admission *admission, const c
 static int certificate_check_uses(const struct admission *admission,
 				  const struct wire_deployment *old, struct jaco_err *err)
 {
-	const struct jaco_view *census = store_census(admission->store, err);
+	const struct jaco_view *census = store_census(&admission->raftd->node.store, err);
 
 	if (!census)
 		return jaco_err_pass(err);
@@ -101,19 +101,13 @@ static int certificate_check_served(const struct admission *admission,
 				    const struct wire_deployment *old, struct jaco_err *err)
 {
 	struct jaco_arena *arena = admission->call->arena;
-	char key[JACO_KEY_MAX + 1] = "";
-	struct wire_customer_domain customer;
-	struct wire_route route;
 	int rc;
 
-	while ((rc = store_next(admission->store, "/route/", key, &wire_route_desc, arena, &route,
-				NULL, err)) > 0)
+	RAFTD_FOREACH(admission->raftd, "/route/", wire_route, route, arena, rc, err)
 		certificate_refuse_taken(admission, old, route.domain, route.deployment);
 	if (rc < 0)
 		return rc;
-	key[0] = '\0';
-	while ((rc = store_next(admission->store, "/domain/", key, &wire_customer_domain_desc,
-				arena, &customer, NULL, err)) > 0)
+	RAFTD_FOREACH(admission->raftd, "/domain/", wire_customer_domain, customer, arena, rc, err)
 		certificate_refuse_taken(admission, old, customer.domain, customer.deployment);
 	return rc;
 }
@@ -122,7 +116,7 @@ int certificate_admit(struct raftd *raftd, const struct jaco_call *call,
 		      const struct jaco_manifest *manifest, const struct wire_deployment *old,
 		      struct jaco_findings *findings, struct jaco_err *err)
 {
-	const struct admission admission = {&raftd->node.store, call, manifest, findings};
+	const struct admission admission = {raftd, call, manifest, findings};
 
 	for (size_t i = 0; call->scope && !call->allow_privileged && i < manifest->certificates.n;
 	     i++) {

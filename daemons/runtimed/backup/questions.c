@@ -28,15 +28,6 @@ struct questions {
 	struct jaco_buf input;
 };
 
-static void questions_name_file(const struct slot *slot, const char *name,
-				char out[static FILES_PATH_BYTES])
-{
-	char dir[FILES_DIR_BYTES];
-
-	files_dir(slot, dir);
-	(void)jaco_str_format(out, FILES_PATH_BYTES, "%s/%s", dir, name);
-}
-
 static int questions_answer(const struct questions *questions, const char *question,
 			    const char *list, struct jaco_buf *out, struct jaco_err *err)
 {
@@ -69,7 +60,7 @@ static void questions_reply(struct questions *questions)
 		jaco_buf_printf(&file, "%.64s 1\n%s\n", number, err.text);
 	else
 		jaco_buf_printf(&file, "%.64s 0\n%s", number, jaco_buf_str(&answer));
-	questions_name_file(questions->slot, BACKUP_ANSWER, path);
+	files_path(questions->slot, BACKUP_ANSWER, path);
 	jaco_err_clear(&err);
 	if (jaco_fs_replace(path, file.data, file.n, 0644, &err) < 0)
 		JACO_LOG_FAILURE(JACO_LOG_WARNING, "cannot answer a backup job", &err,
@@ -80,7 +71,7 @@ static int questions_open_pipe(const struct slot *slot)
 {
 	char path[FILES_PATH_BYTES];
 
-	questions_name_file(slot, BACKUP_ASK, path);
+	files_path(slot, BACKUP_ASK, path);
 	return open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
 }
 

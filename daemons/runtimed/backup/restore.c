@@ -203,7 +203,7 @@ static void restore_on_found(struct fill *fill)
 	struct restore *restore = fill->state;
 	const struct jaco_backup *backup = restic_find_backup(fill);
 	struct load_spec spec = {.places = &restore->places};
-	char dir[FILES_DIR_BYTES];
+	char path[FILES_PATH_BYTES];
 	int fd;
 
 	if (backup && backup->load && (!fill->record->at || backup->log_script))
@@ -213,9 +213,8 @@ static void restore_on_found(struct fill *fill)
 		restore_fail(fill, "the database or its load command was removed");
 		return;
 	}
-	files_dir(once_slot(restore->restic.once), dir);
-	fd = open(jaco_arena_printf(&restore->arena, "%s/" BACKUP_DUMP, dir),
-		  O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+	files_path(once_slot(restore->restic.once), BACKUP_DUMP, path);
+	fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
 	if (fd < 0) {
 		restore_fail(fill, jaco_arena_printf(&restore->arena, "cannot read the dump: %s",
 						     strerror(errno)));

@@ -447,10 +447,7 @@ static void fetch_on_timer(struct jaco_timer *timer, void *ctx)
 
 bool image_fetch_is_possible(const struct runtimed *rt)
 {
-	size_t first = jaco_view_lower(rt->view, "/node/");
-
-	return jaco_view_below(rt->view, first, "/node/") &&
-	       jaco_view_below(rt->view, first + 1, "/node/");
+	return jaco_view_count(rt->view, "/node/") > 1;
 }
 
 struct image_fetch *image_fetch(struct runtimed *rt, const struct image_fetch_spec *spec,

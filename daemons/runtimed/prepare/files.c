@@ -89,7 +89,7 @@ static bool files_manages_resolv(const struct jaco_service *service)
 	       !JACO_FIND(service->files, service->n_files, .target, RESOLV_CONF);
 }
 
-static void files_path(const struct slot *slot, const char *name, char out[static FILES_PATH_BYTES])
+void files_path(const struct slot *slot, const char *name, char out[static FILES_PATH_BYTES])
 {
 	char dir[FILES_DIR_BYTES];
 

@@ -22,6 +22,8 @@ struct slot;
 
 /* The path of the directory for one replica generation; it is created on demand. */
 void files_dir(const struct slot *slot, char out[static FILES_DIR_BYTES]);
+/* The path of the file @name in it. */
+void files_path(const struct slot *slot, const char *name, char out[static FILES_PATH_BYTES]);
 
 /* The resolv.conf for @slot's container: its own, or that of the container whose network it shares.
  * False: use the engine's. */
