@@ -12,9 +12,7 @@
 #include "daemons/raftd/deploy/commit.h"
 #include "daemons/raftd/deploy/facts.h"
 #include "daemons/raftd/deploy/feature_gate.h"
-#include "daemons/raftd/deploy/followed.h"
 #include "daemons/raftd/deploy/foresee.h"
-#include "daemons/raftd/deploy/held.h"
 #include "daemons/raftd/deploy/inherit.h"
 #include "daemons/raftd/deploy/plan_answer.h"
 #include "daemons/raftd/deploy/protection.h"
@@ -25,7 +23,12 @@
 #include "daemons/raftd/deploy/upgrade.h"
 #include "daemons/raftd/request/api.h"
 #include "daemons/raftd/request/deployment.h"
+#include "daemons/raftd/store/read.h"
 #include "libjaco/base/str.h"
+#include "libjaco/daemon/holder.h"
+#include "libjaco/model/imageref.h"
+#include "libjaco/model/manifest/manifest.h"
+#include "libjaco/model/manifest/pieces.h"
 #include "libjaco/model/manifest/rerun.h"
 #include "libjaco/model/recipe/initial.h"
 #include "libjaco/wire/fits.h"
@@ -36,6 +39,158 @@
 #define PREVIEWS_MAX 20 /* of one deployment */
 
 #define FIRST_ANCHOR "- &env1\n" /* of variables that services share, see yaml_render.c */
+
+/* --- the digests that follow_tag has found ---
+ *
+ * They are stored at the end of the compose document, so each revision has its own, and a rollback
+ * restores the image that ran. */
+
+#define FOLLOWED_MARK                                                                              \
+	VOLUME_APPENDED_MARK "the images that follow_tag has found.\n" JACO_FOLLOWED_KEY ":\n"
+#define FOLLOWED_AT "@sha256:"
+
+/* Does @service pull the tag @image? */
+static bool followed_is_user(const struct jaco_service *service, const char *image)
+{
+	return !service->build.is_set && !strchr(service->image, '@') &&
+	       jaco_imageref_is_same_tag(service->image, image);
+}
+
+/* Does any service follow the tag of @service? */
+static bool followed_is_active(const struct jaco_manifest *manifest,
+			       const struct jaco_service *service)
+{
+	for (size_t i = 0; i < manifest->n_services; i++)
+		if (manifest->services[i].follow_ms &&
+		    followed_is_user(service, manifest->services[i].image))
+			return true;
+	return false;
+}
+
+static const char *followed_digest(const struct jaco_service *service)
+{
+	const char *at = service->is_followed ? strstr(service->image, FOLLOWED_AT) : NULL;
+
+	return at ? at + strlen(FOLLOWED_AT) : NULL;
+}
+
+/* The digest that @service inherits from @base, or NULL.  A new user of a followed tag gets the
+ * image of the others.  Without follow_tag, pull_policy: always pulls the tag's current image. */
+static const char *followed_find(const struct jaco_manifest *base,
+				 const struct jaco_service *service, bool is_active)
+{
+	const struct jaco_service *old = jaco_manifest_service(base, service->name);
+
+	if (!is_active && service->pull_policy == JACO_PULL_ALWAYS)
+		return NULL;
+	if (old && followed_is_user(service, old->image))
+		return followed_digest(old);
+	for (size_t i = 0; is_active && i < base->n_services; i++)
+		if (base->services[i].is_followed &&
+		    followed_is_user(service, base->services[i].image))
+			return followed_digest(&base->services[i]);
+	return NULL;
+}
+
+/* Append to @compose the digests from @base for the services whose image: is unchanged.
+ *
+ * @base   another revision of the deployment, or NULL
+ * @moved  a tag with a new digest, which all its services get; or NULL
+ *
+ * Returns true if any were added; the caller must then parse the document again. */
+static bool followed_keep(const struct jaco_manifest *base, const struct jaco_manifest *manifest,
+			  const struct wire_follow *moved, struct wire_bin *compose,
+			  struct jaco_arena *arena)
+{
+	jaco_auto(jaco_buf) struct jaco_buf text = JACO_BUF_INIT;
+	bool is_any = false;
+
+	jaco_buf_add(&text, compose->data, compose->n);
+	if (text.n > 0 && text.data[text.n - 1] != '\n')
+		jaco_buf_add_char(&text, '\n');
+	jaco_buf_add_str(&text, FOLLOWED_MARK);
+	for (size_t i = 0; i < manifest->n_services; i++) {
+		const struct jaco_service *service = &manifest->services[i];
+		bool is_active = followed_is_active(manifest, service);
+		const char *digest = base ? followed_find(base, service, is_active) : NULL;
+
+		if (moved && is_active && followed_is_user(service, moved->image))
+			digest = moved->digest;
+		if (!digest)
+			continue;
+		jaco_buf_printf(&text, "  \"%s\": \"sha256:%s\"\n", service->name, digest);
+		is_any = true;
+	}
+	if (is_any)
+		*compose =
+			(struct wire_bin){jaco_arena_memdup(arena, text.data, text.n + 1), text.n};
+	return is_any;
+}
+
+/* --- a manifest must not mount the copy of a standby, or data that is being filled --- */
+
+static int held_refuse(const char *service, const char *data, struct jaco_holder holder,
+		       struct jaco_err *err)
+{
+	jaco_err_set(err, JACO_CONFLICT, "service %s cannot mount %.200s: %s %s/%s", service, data,
+		     holder.kind == JACO_HOLDER_STANDBY ? "it is the standby of"
+							: "a restore or move is filling it for",
+		     holder.deployment, holder.part);
+	jaco_err_detail(err, "hint",
+			"give the service a volume of its own. To copy data into it, see "
+			"jaco-backup(1)");
+	return jaco_err_pass(err);
+}
+
+/* A deployment keeps the data that it has switched to, even while the holder's record remains. */
+static int held_check_record(const struct jaco_desc *desc, const void *record,
+			     const struct jaco_manifest *manifest, const struct jaco_manifest *old,
+			     struct jaco_err *err)
+{
+	for (size_t i = 0; i < manifest->n_services; i++)
+		for (size_t k = 0; k < manifest->services[i].n_mounts; k++) {
+			const char *data = jaco_pieces_place(&manifest->services[i].mounts[k]);
+			struct jaco_holder holder;
+
+			if (!data)
+				continue;
+			holder = jaco_holder_of(desc, record, data);
+			if (holder.kind != JACO_HOLDER_NONE &&
+			    !(jaco_str_eq(holder.deployment, manifest->deployment) &&
+			      jaco_pieces_access_by_any(old, data)))
+				return held_refuse(manifest->services[i].name, data, holder, err);
+		}
+	return 0;
+}
+
+static int held_check_records(struct raftd *raftd, struct jaco_arena *arena, const char *prefix,
+			      const struct jaco_desc *desc, const struct jaco_manifest *manifest,
+			      const struct jaco_manifest *old, struct jaco_err *err)
+{
+	void *record = jaco_arena_alloc(arena, desc->size);
+	char key[JACO_KEY_MAX + 1] = "";
+	int rc;
+
+	while ((rc = store_next(&raftd->node.store, prefix, key, desc, arena, record, NULL, err)) >
+	       0)
+		if (held_check_record(desc, record, manifest, old, err) < 0)
+			return jaco_err_pass(err);
+	return rc;
+}
+
+/* @old: the manifest in force, or NULL.  Errors: CONFLICT; INTERNAL. */
+static int held_check(struct raftd *raftd, struct jaco_arena *arena,
+		      const struct jaco_manifest *manifest, const struct jaco_manifest *old,
+		      struct jaco_err *err)
+{
+	if (held_check_records(raftd, arena, "/standby/", &wire_standby_desc, manifest, old, err) <
+	    0)
+		return jaco_err_pass(err);
+	return held_check_records(raftd, arena, "/operation/", &wire_operation_desc, manifest, old,
+				  err);
+}
+
+/* --- admission --- */
 
 static void add_findings(const struct jaco_findings *findings, struct jaco_err *err)
 {
