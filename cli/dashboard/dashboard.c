@@ -117,13 +117,12 @@ static void documents_on_record(void *ctx, const void *out, const struct jaco_er
 	struct documents *documents = ctx;
 	const struct wire_got *got = out;
 	struct wire_revision revision;
-	struct jaco_err ignored = JACO_ERR_INIT;
 	json_t *json;
 
 	documents->pending = NULL;
 	if (err || !got->entry ||
 	    jaco_unpack(&wire_revision_desc, got->entry->value.data, got->entry->value.n, &arena,
-			&revision, &ignored) < 0) {
+			&revision, NULL) < 0) {
 		jaco_httpd_reply(documents->http, 404, documents->fields, NULL, 0);
 		return;
 	}

@@ -86,10 +86,9 @@ static int trial_engine_call(const char *socket_path, const struct trial_request
 
 json_t *trial_engine_get(const char *socket_path, const char *path)
 {
-	struct jaco_err ignored = JACO_ERR_INIT;
 	json_t *json = NULL;
 
-	(void)trial_engine_call(socket_path, &(struct trial_request){"GET", path}, &json, &ignored);
+	(void)trial_engine_call(socket_path, &(struct trial_request){"GET", path}, &json, NULL);
 	return json;
 }
 
@@ -169,12 +168,10 @@ static int trial_engine_start(const char *socket_path, const char *name, struct 
 
 static void trial_engine_remove(const char *socket_path, const char *kind, const char *name)
 {
-	struct jaco_err ignored = JACO_ERR_INIT;
 	char path[128];
 
 	(void)jaco_str_format(path, sizeof(path), "/%s/%s?force=1", kind, name);
-	(void)trial_engine_call(socket_path, &(struct trial_request){"DELETE", path}, NULL,
-				&ignored);
+	(void)trial_engine_call(socket_path, &(struct trial_request){"DELETE", path}, NULL, NULL);
 }
 
 int trial_engine_run(const char *socket_path, struct jaco_err *err)

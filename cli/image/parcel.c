@@ -384,9 +384,8 @@ static const char *parcel_find_record(struct cli *cli, const struct cli_parcel *
 static json_t *parcel_load_record(const char *path)
 {
 	jaco_auto(jaco_buf) struct jaco_buf text = JACO_BUF_INIT;
-	struct jaco_err ignored = JACO_ERR_INIT;
 
-	return path && jaco_fs_read(path, RECORD_MAX, &text, &ignored) == 0
+	return path && jaco_fs_read(path, RECORD_MAX, &text, NULL) == 0
 		       ? json_loadb(text.data, text.n, 0, NULL)
 		       : NULL;
 }

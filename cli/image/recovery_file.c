@@ -67,12 +67,11 @@ bool recovery_file_is(const char *path)
 static bool recovery_file_is_ignored(struct cli *cli, const char *dir, const char *name)
 {
 	jaco_auto(jaco_buf) struct jaco_buf text = JACO_BUF_INIT;
-	struct jaco_err missing = JACO_ERR_INIT;
 	bool is_ignored = false;
 	char *lines, *save = NULL;
 
 	if (jaco_fs_read(jaco_arena_printf(&cli->arena, "%s/.dockerignore", dir), IGNORE_BYTES_MAX,
-			 &text, &missing) < 0)
+			 &text, NULL) < 0)
 		return false;
 	lines = jaco_arena_strdup(&cli->arena, jaco_buf_str(&text));
 	for (char *line = strtok_r(lines, "\r\n", &save); line;

@@ -279,11 +279,10 @@ static void networks_add(struct cli *cli, const struct import_project *project,
 	const char *owner = json_string_value(
 		json_object_get(labels ? labels : json_object_get(network, "labels"),
 				"com.docker.compose.project"));
-	struct jaco_err ignored = JACO_ERR_INIT;
 
 	if (!*name) /* Podman's own format */
 		name = import_text(network, "name");
-	if (!networks_is_used(project, name) || jaco_name_check_shared_network(name, &ignored) < 0)
+	if (!networks_is_used(project, name) || jaco_name_check_shared_network(name, NULL) < 0)
 		return;
 	if ((networks_warn_others(cli, project, containers, name) ||
 	     !jaco_str_eq(owner, project->name)) &&

@@ -55,12 +55,11 @@ size_t stack_list(struct cli *cli, const char *engine)
 {
 	const char *const argv[] = {engine, "stack", "ls", "--format", "{{.Name}}", NULL};
 	jaco_auto(jaco_buf) struct jaco_buf text = JACO_BUF_INIT;
-	struct jaco_err ignored = JACO_ERR_INIT;
 	char *save = NULL;
 	size_t n = 0;
 
 	/* check quietly first: docker stack ls prints an error if this is not a manager */
-	if (!stack_exists(cli, engine, NULL) || import_read(argv, &text, &ignored) < 0)
+	if (!stack_exists(cli, engine, NULL) || import_read(argv, &text, NULL) < 0)
 		return 0;
 	for (char *name = strtok_r((char *)jaco_buf_str(&text), "\n", &save); name;
 	     name = strtok_r(NULL, "\n", &save), n++)

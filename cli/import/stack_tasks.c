@@ -92,14 +92,13 @@ bool stack_tasks_is_member(const struct wire_node *node, const char *name, const
 static bool tasks_node_is_member(struct cli *cli, const struct wire_ranged *members,
 				 const char *name, const char *address)
 {
-	struct jaco_err ignored = JACO_ERR_INIT;
 	struct wire_node node;
 
 	for (size_t i = 0; i < members->entries.n; i++) {
 		const struct wire_bin *value = &members->entries.v[i].value;
 
-		if (jaco_unpack(&wire_node_desc, value->data, value->n, &cli->arena, &node,
-				&ignored) >= 0 &&
+		if (jaco_unpack(&wire_node_desc, value->data, value->n, &cli->arena, &node, NULL) >=
+			    0 &&
 		    stack_tasks_is_member(&node, name, address))
 			return true;
 	}

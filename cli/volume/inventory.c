@@ -21,12 +21,11 @@ static void inventory_add(struct scan *scan, const char *node,
 {
 	struct wire_obs_volumes *copy = jaco_arena_alloc(&scan->cli->arena, sizeof(*copy));
 	jaco_auto(jaco_buf) struct jaco_buf packed = JACO_BUF_INIT;
-	struct jaco_err ignored = JACO_ERR_INIT;
 
 	if (scan->list.n == JACO_NODES_MAX || JACO_FIND(scan->list.v, scan->list.n, .node, node) ||
-	    jaco_pack(&packed, &wire_obs_volumes_desc, volumes, &ignored) < 0 ||
+	    jaco_pack(&packed, &wire_obs_volumes_desc, volumes, NULL) < 0 ||
 	    jaco_unpack(&wire_obs_volumes_desc, packed.data, packed.n, &scan->cli->arena, copy,
-			&ignored) < 0)
+			NULL) < 0)
 		return;
 	scan->list.v[scan->list.n++] =
 		(struct inventory_node){jaco_arena_strdup(&scan->cli->arena, node), copy};

@@ -64,12 +64,11 @@ void book_close(struct book *book)
 
 static bool take_entry(struct lease_table *table, const MDB_val *value, struct jaco_arena *arena)
 {
-	struct jaco_err ignored = JACO_ERR_INIT;
 	struct wire_lease_item item;
 	struct lease lease = {.generation = 0};
 
-	if (jaco_unpack(&wire_lease_item_desc, value->mv_data, value->mv_size, arena, &item,
-			&ignored) < 0 ||
+	if (jaco_unpack(&wire_lease_item_desc, value->mv_data, value->mv_size, arena, &item, NULL) <
+		    0 ||
 	    !jaco_ipv4_parse(item.address, &lease.addr) ||
 	    !jaco_str_copy(lease.replica, sizeof(lease.replica), item.replica) ||
 	    !jaco_str_copy(lease.deployment, sizeof(lease.deployment), item.deployment) ||

@@ -47,12 +47,11 @@ static void compose_read_network(const struct wire_deployment *deployment, const
 				 struct compose_ipam *out)
 {
 	const struct wire_network *network = jaco_records_network(deployment, name);
-	struct jaco_err ignored = JACO_ERR_INIT;
 
 	if (!network)
 		return;
 	if (network->subnet)
-		(void)jaco_cidr_parse(network->subnet, &out->wish.subnet, &ignored);
+		(void)jaco_cidr_parse(network->subnet, &out->wish.subnet, NULL);
 	out->has_ipv6 = network->ipv6;
 	out->subnet6 = network->subnet6;
 }

@@ -55,18 +55,17 @@ static void ipamd_refill(struct ipamd *ipamd)
 	jaco_arena_reset(&ipamd->avoided);
 	ipamd->pool.avoided = remembered_list(&ipamd->daemon->view, NULL, &ipamd->avoided);
 	JACO_VIEW_FOREACH_RECORD(&ipamd->daemon->view, "/subnet/", wire_subnet, subnet) {
-		struct jaco_err ignored = JACO_ERR_INIT;
 		struct pool_claim claim = {.scope = subnet->scope};
 
 		/* bounded by the descriptors; a CIDR that is none occupies nothing */
-		if (jaco_cidr_parse(subnet->cidr, &claim.cidr, &ignored) < 0 ||
+		if (jaco_cidr_parse(subnet->cidr, &claim.cidr, NULL) < 0 ||
 		    !jaco_str_copy(claim.deployment, sizeof(claim.deployment),
 				   subnet->deployment) ||
 		    !jaco_str_copy(claim.network, sizeof(claim.network), subnet->network) ||
 		    !jaco_str_copy(claim.host, sizeof(claim.host), subnet->host))
 			continue;
 		if (subnet->cidr6)
-			(void)jaco_netmatch_parse(subnet->cidr6, &claim.net6, &ignored);
+			(void)jaco_netmatch_parse(subnet->cidr6, &claim.net6, NULL);
 		pool_add(&ipamd->pool, &claim);
 	}
 }
@@ -242,14 +241,13 @@ static bool ipamd_is_committed(const struct ipamd *ipamd, const char *deployment
 	const struct wire_subnet *subnet =
 		jaco_view_getf(&ipamd->daemon->view, "/subnet/%s/%s/%s", deployment, network, host);
 	const struct pool_claim *claim = pool_find(&ipamd->pool, deployment, network, host);
-	struct jaco_err ignored = JACO_ERR_INIT;
 	struct jaco_netmatch net6 = {.bits = 0};
 	struct jaco_cidr cidr;
 
-	if (!subnet || !claim || jaco_cidr_parse(subnet->cidr, &cidr, &ignored) < 0)
+	if (!subnet || !claim || jaco_cidr_parse(subnet->cidr, &cidr, NULL) < 0)
 		return subnet != NULL;
 	if (subnet->cidr6)
-		(void)jaco_netmatch_parse(subnet->cidr6, &net6, &ignored);
+		(void)jaco_netmatch_parse(subnet->cidr6, &net6, NULL);
 	return jaco_cidr_eq(cidr, claim->cidr) && net6.bits == claim->net6.bits &&
 	       (!net6.bits || jaco_netmatch_overlaps(&net6, &claim->net6));
 }

@@ -38,7 +38,6 @@ struct jaco_netmatch ipv6_pick(const struct ipamd *ipamd, const struct compose_i
 {
 	const struct wire_cluster_meta *meta = jaco_view_get(&ipamd->daemon->view, "/cluster/meta");
 	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
-	struct jaco_err ignored = JACO_ERR_INIT;
 	struct jaco_netmatch ours, cluster, net;
 	struct jaco_uplink uplink;
 
@@ -49,7 +48,7 @@ struct jaco_netmatch ipv6_pick(const struct ipamd *ipamd, const struct compose_i
 		return (struct jaco_netmatch){.bits = 0};
 	ours = cluster = jaco_ip6_net(meta->id, claim->cidr);
 	cluster.bits = CLUSTER_BITS;
-	return compose->subnet6 && jaco_netmatch_parse(compose->subnet6, &net, &ignored) == 0 &&
+	return compose->subnet6 && jaco_netmatch_parse(compose->subnet6, &net, NULL) == 0 &&
 			       ipv6_is_free(ipamd, &uplink, &net, &cluster, claim)
 		       ? net
 		       : ours;
@@ -84,14 +83,13 @@ static struct jaco_netmatch_ip ipv6_address(const struct jaco_netmatch *net, str
 void ipv6_lease(const struct wire_subnet *subnet, const struct compose_ipam *compose, uint32_t addr,
 		struct jaco_arena *arena, struct wire_lease *out)
 {
-	struct jaco_err ignored = JACO_ERR_INIT;
 	char text[JACO_NETMATCH_TEXT_BYTES];
 	struct jaco_netmatch_ip ip;
 	struct jaco_netmatch net;
 	struct jaco_cidr cidr;
 
-	if (!subnet->cidr6 || jaco_netmatch_parse(subnet->cidr6, &net, &ignored) < 0 ||
-	    jaco_cidr_parse(subnet->cidr, &cidr, &ignored) < 0)
+	if (!subnet->cidr6 || jaco_netmatch_parse(subnet->cidr6, &net, NULL) < 0 ||
+	    jaco_cidr_parse(subnet->cidr, &cidr, NULL) < 0)
 		return;
 	ip = ipv6_address(&net, cidr, compose->own6, addr);
 	(void)jaco_netmatch_ip_render(text, &ip);

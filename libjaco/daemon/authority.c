@@ -17,12 +17,11 @@ static bool authority_parse_host(const char *url, char *out, size_t bytes)
 
 static bool authority_is_private(const char *directory, bool has_own_ca)
 {
-	struct jaco_err err = JACO_ERR_INIT;
 	char host[JACO_DOMAIN_MAX + 1];
 
 	/* IP addresses and names without a dot are not public either */
 	return has_own_ca || !authority_parse_host(directory, host, sizeof(host)) ||
-	       jaco_name_check_domain(host, false, &err) < 0 || !jaco_name_is_public(host);
+	       jaco_name_check_domain(host, false, NULL) < 0 || !jaco_name_is_public(host);
 }
 
 bool jaco_authority_is_inside(const struct jaco_config *config)

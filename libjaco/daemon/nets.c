@@ -103,10 +103,9 @@ struct jaco_cidrs jaco_nets_of_others(const char *mesh, struct jaco_arena *arena
 
 struct jaco_cidrs jaco_nets_of_docker(struct jaco_arena *arena)
 {
-	struct jaco_err ignored = JACO_ERR_INIT;
 	struct jaco_cidrs out;
 
-	(void)nets_read(NULL, true, arena, &out, &ignored);
+	(void)nets_read(NULL, true, arena, &out, NULL);
 	return out;
 }
 

@@ -22,12 +22,10 @@ static const char magic[] = "JACOVIEW1\n";
 static void view_file_pack(struct jaco_buf *out, uint64_t revision,
 			   const struct wire_entry *entries, size_t n)
 {
-	struct jaco_err ignored = JACO_ERR_INIT;
-
 	jaco_pack_u64(out, revision);
 	jaco_pack_array(out, n);
 	for (size_t i = 0; i < n; i++)
-		(void)jaco_pack(out, &wire_entry_desc, &entries[i], &ignored);
+		(void)jaco_pack(out, &wire_entry_desc, &entries[i], NULL);
 }
 
 static int view_file_unpack(struct jaco_cursor *cursor, jaco_view_file_fn *fn, void *ctx,

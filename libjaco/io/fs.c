@@ -230,9 +230,8 @@ const char *jaco_fs_boot_id(void)
 {
 	static char text[65];
 	jaco_auto(jaco_buf) struct jaco_buf read = JACO_BUF_INIT;
-	struct jaco_err err = JACO_ERR_INIT;
 
-	if (!text[0] && jaco_fs_read("/proc/sys/kernel/random/boot_id", 64, &read, &err) >= 0)
+	if (!text[0] && jaco_fs_read("/proc/sys/kernel/random/boot_id", 64, &read, NULL) >= 0)
 		(void)jaco_str_format(text, sizeof(text), "%.36s", jaco_buf_str(&read));
 	return text;
 }

@@ -37,12 +37,11 @@ int jaco_name_check_deployment(const char *name, struct jaco_err *err)
 
 void jaco_name_derive_deployment(const char *text, char out[static JACO_DEPLOYMENT_MAX + 1])
 {
-	struct jaco_err invalid = JACO_ERR_INIT;
 	char hash[JACO_SHA256_TEXT_BYTES];
 	bool is_lossy = false;
 	size_t n = 0;
 
-	if (jaco_name_check_deployment(text, &invalid) == 0) {
+	if (jaco_name_check_deployment(text, NULL) == 0) {
 		(void)jaco_str_copy(out, JACO_DEPLOYMENT_MAX + 1, text);
 		return;
 	}

@@ -9,7 +9,6 @@ static void doubts_on_reply(void *ctx, const void *out, const struct jaco_err *e
 {
 	const struct wire_cluster_info *info = out;
 	jaco_auto(jaco_buf) struct jaco_buf packed = JACO_BUF_INIT;
-	struct jaco_err ignored = JACO_ERR_INIT;
 	struct jaco_doubts *doubts = ctx;
 
 	doubts->asking = NULL;
@@ -19,9 +18,9 @@ static void doubts_on_reply(void *ctx, const void *out, const struct jaco_err *e
 		return;
 	doubts->has_reply = true;
 	jaco_arena_reset(&doubts->arena);
-	if (jaco_pack(&packed, &wire_cluster_info_desc, info, &ignored) < 0 ||
+	if (jaco_pack(&packed, &wire_cluster_info_desc, info, NULL) < 0 ||
 	    jaco_unpack(&wire_cluster_info_desc, packed.data, packed.n, &doubts->arena,
-			&doubts->cluster, &ignored) < 0)
+			&doubts->cluster, NULL) < 0)
 		doubts->cluster = (struct wire_cluster_info){.has = 0};
 	doubts->on_news(doubts->ctx);
 }

@@ -174,11 +174,11 @@ int jaco_call_event_msg(struct jaco_call *call, const struct jaco_method *method
 			struct jaco_err *err)
 {
 	jaco_auto(jaco_buf) struct jaco_buf body = JACO_BUF_BOUND(JACO_MESSAGE_MAX - 128);
+	int rc;
 
 	JACO_ASSERT(call->method->out == method->out);
-	if (jaco_pack(&body, method->out, msg, err) < 0)
-		return -(int)err->code;
-	return jaco_call_event_raw(call, body.data, body.n, err);
+	rc = jaco_pack(&body, method->out, msg, err);
+	return rc < 0 ? rc : jaco_call_event_raw(call, body.data, body.n, err);
 }
 
 size_t jaco_call_queued(const struct jaco_call *call)

@@ -238,12 +238,11 @@ static void chains_write_file(const struct chains *chains)
 void chains_open(struct chains *chains, const char *dir, struct jaco_time now)
 {
 	jaco_auto(jaco_buf) struct jaco_buf all = JACO_BUF_INIT;
-	struct jaco_err ignored = JACO_ERR_INIT;
 	const struct nlmsghdr *msg = NULL;
 
 	chains->since = now;
 	(void)jaco_str_format(chains->path, sizeof(chains->path), "%s/chains", dir);
-	if (jaco_fs_read(chains->path, FILE_MAX, &all, &ignored) < 0)
+	if (jaco_fs_read(chains->path, FILE_MAX, &all, NULL) < 0)
 		return; /* first start since boot */
 	while ((msg = chains_next_msg(&all, msg)))
 		if (mnl_nlmsg_get_payload_len(msg) >= sizeof(struct nfgenmsg) &&

@@ -63,10 +63,9 @@ static void unmanaged_set_handle(struct unmanaged *unmanaged, uint64_t handle)
 void unmanaged_open(struct unmanaged *unmanaged, const char *dir)
 {
 	jaco_auto(jaco_buf) struct jaco_buf text = JACO_BUF_INIT;
-	struct jaco_err ignored = JACO_ERR_INIT;
 
 	(void)jaco_str_format(unmanaged->path, sizeof(unmanaged->path), "%s/flushed", dir);
-	if (jaco_fs_read(unmanaged->path, 24, &text, &ignored) < 0 ||
+	if (jaco_fs_read(unmanaged->path, 24, &text, NULL) < 0 ||
 	    !jaco_str_to_u64(jaco_buf_str(&text), UINT64_MAX, &unmanaged->handle))
 		unmanaged->handle = 0;
 }

@@ -66,7 +66,6 @@ static void previous_on_report(struct jaco_io *io, unsigned events, void *ctx)
 {
 	struct handover_server *server = ctx;
 	struct handover *handover = server->of;
-	struct jaco_err err = JACO_ERR_INIT;
 	uint32_t before = previous_connections(server);
 	bool is_news = !server->has_reported;
 	uint8_t *data = jaco_alloc(REPORT_BYTES);
@@ -75,7 +74,7 @@ static void previous_on_report(struct jaco_io *io, unsigned events, void *ctx)
 	if (n > 0) {
 		jaco_arena_reset(&server->arena);
 		server->has_reported = jaco_unpack(&wire_obs_ingress_desc, data, (size_t)n,
-						   &server->arena, &server->report, &err) == 0;
+						   &server->arena, &server->report, NULL) == 0;
 		server->n_asked = 0;
 		is_news = is_news || previous_connections(server) != before;
 	} else if (n == 0 || errno != EAGAIN) {

@@ -62,11 +62,10 @@ static void live_seal_path(const struct live *live, char out[static SEAL_PATH_BY
 static void live_read_seal_key(struct live *live)
 {
 	jaco_auto(jaco_buf) struct jaco_buf key = JACO_BUF_SECRET(0);
-	struct jaco_err err = JACO_ERR_INIT;
 	char path[SEAL_PATH_BYTES];
 
 	live_seal_path(live, path);
-	if (jaco_fs_read(path, sizeof(live->seal_key), &key, &err) < 0 ||
+	if (jaco_fs_read(path, sizeof(live->seal_key), &key, NULL) < 0 ||
 	    key.n != sizeof(live->seal_key))
 		return;
 	memcpy(live->seal_key, key.data, key.n);
@@ -285,11 +284,10 @@ static void live_add_listeners(struct live *live, const struct tables *tables,
 static size_t live_read_trusted(struct live *live, struct jaco_netmatch *out)
 {
 	const struct jaco_config_list *list = &live->daemon->config.ingress_trusted_proxies;
-	struct jaco_err err = JACO_ERR_INIT;
 	size_t n = 0;
 
 	for (size_t i = 0; i < list->n; i++)
-		if (jaco_netmatch_parse(list->v[i], &out[n], &err) == 0)
+		if (jaco_netmatch_parse(list->v[i], &out[n], NULL) == 0)
 			n++;
 	return n;
 }
@@ -536,9 +534,8 @@ static void live_read_tables(struct live *live, struct jaco_view *view, struct t
 					    jaco_nets_of_others(config->wg_interface, &live->arena),
 				    .docker = jaco_nets_of_docker(&live->arena),
 				    .now_ms = jaco_time_now_ms()};
-	struct jaco_err ignored = JACO_ERR_INIT;
 
-	(void)jaco_cidr_parse(config->ipam_pool, &in.range, &ignored);
+	(void)jaco_cidr_parse(config->ipam_pool, &in.range, NULL);
 	backends_update(&live->backends, &changes, &in);
 	tables_read(&live->backends, &in, config, &live->arena, out);
 }

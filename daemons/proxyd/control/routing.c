@@ -336,11 +336,10 @@ static void routing_add_exempt(struct builder *b, const struct wire_strs *list,
 			       struct route_auth *auth)
 {
 	struct jaco_netmatch *exempt = jaco_arena_alloc_n(&b->arena, list->n + 1, sizeof(*exempt));
-	struct jaco_err ignored = JACO_ERR_INIT;
 
 	auth->exempt = exempt;
 	for (size_t i = 0; i < list->n; i++)
-		if (jaco_netmatch_parse(list->v[i], &exempt[auth->n_exempt], &ignored) >= 0)
+		if (jaco_netmatch_parse(list->v[i], &exempt[auth->n_exempt], NULL) >= 0)
 			auth->n_exempt++;
 }
 
@@ -428,7 +427,6 @@ static int routing_add_route(struct builder *b, const struct wire_route *r, stru
 /* Uses the timeouts of a published port, since there is no route in which to configure others. */
 static void routing_add_default(struct builder *b, const struct wire_tcproute *r)
 {
-	struct jaco_err err = JACO_ERR_INIT;
 	struct route route = {
 		.domain = "*",
 		.port = (uint16_t)r->target_port,
@@ -447,7 +445,7 @@ static void routing_add_default(struct builder *b, const struct wire_tcproute *r
 
 	route.targets = routing_targets(b, r->deployment, r->service, route.port, r->host_mode,
 					&route.n_targets);
-	(void)route_table_add(b->table, &route, &err); /* an existing "*" route takes precedence */
+	(void)route_table_add(b->table, &route, NULL); /* an existing "*" route takes precedence */
 }
 
 static void routing_add_ports(struct builder *b, routing_id_fn *id)

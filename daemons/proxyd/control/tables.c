@@ -67,11 +67,10 @@ static void tables_add_inside(struct inside *inside, struct jaco_netmatch net)
 /* @deployment owns the network; NULL: none does. */
 static void tables_add_inside_text(struct inside *inside, const char *text, const char *deployment)
 {
-	struct jaco_err ignored = JACO_ERR_INIT;
 	struct tables *out = inside->out;
 	struct jaco_netmatch net;
 
-	if (!text || jaco_netmatch_parse(text, &net, &ignored) < 0)
+	if (!text || jaco_netmatch_parse(text, &net, NULL) < 0)
 		return;
 	tables_add_inside(inside, net);
 	if (!deployment)

@@ -202,12 +202,11 @@ static bool ondemand_is_within_rate(const struct jaco_netmatch_ip *client, int64
 bool ondemand_want(struct worker *w, const char *name, const struct jaco_netmatch_ip *client)
 {
 	const struct route *route = route_find_ask(w->table);
-	struct jaco_err err = JACO_ERR_INIT;
 	struct name *known, *place;
 	bool is_wanted, is_asked = false;
 
 	if (!route || (!route->n_ask_targets && !route->hold_ms) ||
-	    jaco_name_check_domain(name, false, &err) < 0)
+	    jaco_name_check_domain(name, false, NULL) < 0)
 		return false;
 	pthread_mutex_lock(&w->ondemand->lock);
 	known = ondemand_find_name(w->ondemand, name, w->now_ms, &place);

@@ -65,7 +65,6 @@ struct jaco_addr upstream_addr(const struct jaco_netmatch_ip *ip, uint16_t port)
 struct upstream *upstream_get(struct worker *worker, const struct route_endpoint *endpoint)
 {
 	struct jaco_netmatch_ip ip = route_endpoint_ip(endpoint);
-	struct jaco_err ignored = JACO_ERR_INIT;
 	struct upstream *u;
 	size_t at;
 
@@ -88,7 +87,7 @@ struct upstream *upstream_get(struct worker *worker, const struct route_endpoint
 	u->endpoint = *endpoint;
 	u->endpoint.name = u->endpoint.service = NULL; /* belong to the table */
 	if (endpoint->port == ROUTE_PORT_UNIX) /* if the path is too long, connecting fails */
-		(void)jaco_addr_unix(&u->addr, endpoint->name, &ignored);
+		(void)jaco_addr_unix(&u->addr, endpoint->name, NULL);
 	else
 		u->addr = upstream_addr(&ip, endpoint->port);
 	u->peer.id = endpoint->id;

@@ -97,9 +97,8 @@ static bool is_foreign(const struct jaco_call *call, const struct wire_entry *en
 {
 	const struct jaco_desc *desc = jaco_keyspace_find(entry->key)->desc;
 	void *record = jaco_arena_alloc(arena, desc->size);
-	struct jaco_err err = JACO_ERR_INIT;
 
-	if (jaco_unpack(desc, entry->value.data, entry->value.n, arena, record, &err) < 0)
+	if (jaco_unpack(desc, entry->value.data, entry->value.n, arena, record, NULL) < 0)
 		return true;
 	return !scope_covers(
 		call, text_of(desc, record, desc == &wire_deployment_desc ? "name" : "deployment"));
@@ -159,7 +158,6 @@ static void scope_veil_lists(const struct jaco_call *call, struct wire_entry *en
 			     struct jaco_arena *arena)
 {
 	jaco_auto(jaco_buf) struct jaco_buf out = JACO_BUF_INIT;
-	struct jaco_err ignored = JACO_ERR_INIT;
 	const struct jaco_desc *desc =
 		jaco_str_ends(entry->key, "/operations") ? &wire_obs_operations_desc
 		: jaco_str_ends(entry->key, "/standbys") ? &wire_obs_standbys_desc
@@ -177,7 +175,7 @@ static void scope_veil_lists(const struct jaco_call *call, struct wire_entry *en
 
 	if (!desc)
 		return;
-	if (jaco_unpack(desc, entry->value.data, entry->value.n, arena, &seen, &ignored) >= 0) {
+	if (jaco_unpack(desc, entry->value.data, entry->value.n, arena, &seen, NULL) >= 0) {
 		if (desc == &wire_obs_operations_desc) {
 			SCOPE_KEEP_OWN(call, seen.operations.operations);
 		} else if (desc == &wire_obs_standbys_desc) {
@@ -190,7 +188,7 @@ static void scope_veil_lists(const struct jaco_call *call, struct wire_entry *en
 			SCOPE_KEEP_OWN(call, seen.requests.routes);
 			SCOPE_KEEP_OWN(call, seen.requests.replicas);
 		}
-		(void)jaco_pack(&out, desc, &seen, &ignored);
+		(void)jaco_pack(&out, desc, &seen, NULL);
 	}
 	entry->value =
 		(struct wire_bin){jaco_arena_memdup(arena, jaco_buf_str(&out), out.n), out.n};

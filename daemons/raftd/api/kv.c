@@ -200,16 +200,15 @@ static bool is_observed(const char *key)
 static void list_volumes(const struct jaco_call *call, struct wire_entry *entry)
 {
 	jaco_auto(jaco_buf) struct jaco_buf packed = JACO_BUF_INIT;
-	struct jaco_err ignored = JACO_ERR_INIT;
 	struct wire_revision revision;
 
 	if (!call->is_remote || !jaco_str_starts(entry->key, "/revision/") ||
 	    jaco_unpack(&wire_revision_desc, entry->value.data, entry->value.n, call->arena,
-			&revision, &ignored) < 0 ||
+			&revision, NULL) < 0 ||
 	    revision.volumes.n == 0)
 		return;
 	volume_append_list(&revision, call->arena);
-	if (jaco_pack(&packed, &wire_revision_desc, &revision, &ignored) >= 0)
+	if (jaco_pack(&packed, &wire_revision_desc, &revision, NULL) >= 0)
 		entry->value = (struct wire_bin){
 			jaco_arena_memdup(call->arena, packed.data, packed.n), packed.n};
 }
@@ -388,7 +387,6 @@ static void tell_leader(struct raftd_leader_reader *reader)
 {
 	struct raftd *raftd = reader->raftd;
 	struct wire_leadership leadership = {.is_leader = store_is_leader(&raftd->node.store)};
-	struct jaco_err err = JACO_ERR_INIT;
 
 	if (raftd->node.store.is_open)
 		leadership.term = store_status(&raftd->node.store).term;
@@ -401,7 +399,7 @@ static void tell_leader(struct raftd_leader_reader *reader)
 		leadership.leader = peer ? peer->host : NULL;
 	}
 	/* a reader too slow for one event per election gets the next one */
-	(void)jaco_call_event(reader->call, raftd_leader_watch, &leadership, &err);
+	(void)jaco_call_event(reader->call, raftd_leader_watch, &leadership, NULL);
 }
 
 void api_tell_leadership(struct raftd *raftd)

@@ -37,13 +37,12 @@ static void metrics_on_gathered(void *ctx, const struct jaco_buf *text)
 	const struct request *request = ctx;
 	struct jaco_call *call = request->call;
 	const char *at = jaco_buf_str(text);
-	struct jaco_err err = JACO_ERR_INIT;
 
 	for (size_t n = metrics_chunk_length(at); n; at += n, n = metrics_chunk_length(at)) {
 		struct wire_node_metrics chunk = {.host = request->host,
 						  .text = jaco_arena_strndup(call->arena, at, n)};
 
-		if (jaco_call_event(call, raftd_metrics_stream, &chunk, &err) < 0)
+		if (jaco_call_event(call, raftd_metrics_stream, &chunk, NULL) < 0)
 			break;
 	}
 	jaco_call_end(call);

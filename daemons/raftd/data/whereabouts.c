@@ -51,10 +51,9 @@ static void *whereabouts_add_observed(const struct whereabouts *all, const char 
 {
 	const struct record *record = records_find(&all->raftd->node.records, key);
 	void *msg = jaco_arena_alloc(all->arena, desc->size);
-	struct jaco_err ignored = JACO_ERR_INIT;
 
 	if (!record ||
-	    jaco_unpack(desc, record->value.data, record->value.n, all->arena, msg, &ignored) < 0)
+	    jaco_unpack(desc, record->value.data, record->value.n, all->arena, msg, NULL) < 0)
 		return NULL;
 	whereabouts_add(all, key, 0, desc, msg);
 	return msg;

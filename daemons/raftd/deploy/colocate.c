@@ -110,11 +110,9 @@ void colocate_adopt(struct apply *apply, struct wire_apply *req)
 static const char *colocate_find_node(const struct jaco_copies *copies,
 				      const struct wire_service *service, uint64_t nodes)
 {
-	struct jaco_err ignored = JACO_ERR_INIT;
-
 	for (size_t i = 0; i < copies->n_members; i++)
 		if ((nodes >> i & 1) &&
-		    (!service || move_check_node(service, copies->members[i].node, &ignored) == 0))
+		    (!service || move_check_node(service, copies->members[i].node, NULL) == 0))
 			return copies->members[i].node->host;
 	return NULL;
 }

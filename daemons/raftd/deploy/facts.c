@@ -311,10 +311,9 @@ static bool allows_forward_auth(void *ctx, const struct jaco_manifest *manifest,
 
 static bool is_in_subnet(const char *cidr, const struct jaco_netmatch_ip *ip)
 {
-	struct jaco_err ignored = JACO_ERR_INIT;
 	struct jaco_netmatch net;
 
-	return cidr && jaco_netmatch_parse(cidr, &net, &ignored) >= 0 &&
+	return cidr && jaco_netmatch_parse(cidr, &net, NULL) >= 0 &&
 	       jaco_netmatch_contains(&net, ip);
 }
 

@@ -215,7 +215,6 @@ static void foresee_count_subnets(const struct jaco_view *census, struct foresee
 				  bool is_running)
 {
 	JACO_VIEW_FOREACH_RECORD(census, "/subnet/", wire_subnet, subnet) {
-		struct jaco_err ignored = JACO_ERR_INIT;
 		struct foresee_network *network =
 			strcmp(subnet->deployment, foresee->deployment) == 0
 				? JACO_FIND(foresee->networks, foresee->n_networks, .name,
@@ -223,7 +222,7 @@ static void foresee_count_subnets(const struct jaco_view *census, struct foresee
 				: NULL;
 		struct jaco_cidr cidr;
 
-		if (jaco_cidr_parse(subnet->cidr, &cidr, &ignored) < 0)
+		if (jaco_cidr_parse(subnet->cidr, &cidr, NULL) < 0)
 			continue;
 		if (jaco_cidr_covers(foresee->pool, cidr))
 			foresee->n_used += foresee_size(cidr.bits);

@@ -10,7 +10,6 @@
 void inherit_overrides(const struct apply *apply, struct wire_deployment *deployment)
 {
 	const struct wire_follow *moved = apply->cause->moved;
-	struct jaco_err ignored = JACO_ERR_INIT;
 
 	for (size_t i = 0; i < deployment->services.n; i++) {
 		struct wire_service *service = &deployment->services.v[i];
@@ -31,7 +30,7 @@ void inherit_overrides(const struct apply *apply, struct wire_deployment *deploy
 		if (service->job && old->job)
 			service->job->asked = old->job->asked;
 		if (old->scaled && before && before->replicas == service->replicas &&
-		    deploy_may_scale(deployment, service, old->replicas, &ignored) >= 0) {
+		    deploy_may_scale(deployment, service, old->replicas, NULL) >= 0) {
 			JACO_SET(service, service, replicas, old->replicas);
 			service->scaled = true;
 		}

@@ -45,10 +45,9 @@ static const struct wire_deployment *refresh_resolve(struct raftd *raftd, struct
 static bool refresh_is_equal(const struct wire_deployment *a, const struct wire_deployment *b)
 {
 	jaco_auto(jaco_buf) struct jaco_buf one = JACO_BUF_INIT, other = JACO_BUF_INIT;
-	struct jaco_err ignored = JACO_ERR_INIT;
 
-	return jaco_pack(&one, &wire_deployment_desc, a, &ignored) >= 0 &&
-	       jaco_pack(&other, &wire_deployment_desc, b, &ignored) >= 0 && one.n == other.n &&
+	return jaco_pack(&one, &wire_deployment_desc, a, NULL) >= 0 &&
+	       jaco_pack(&other, &wire_deployment_desc, b, NULL) >= 0 && one.n == other.n &&
 	       memcmp(one.data, other.data, one.n) == 0;
 }
 

@@ -31,11 +31,10 @@ static bool find_seen(struct raftd *raftd, struct jaco_call *call,
 	const struct record *record = records_find(
 		&raftd->node.records,
 		jaco_arena_printf(call->arena, "/obs/replica/%s@%s", replica->id, gen->host));
-	struct jaco_err ignored = JACO_ERR_INIT;
 	struct wire_obs_replica seen;
 
 	if (!record || jaco_unpack(&wire_obs_replica_desc, record->value.data, record->value.n,
-				   call->arena, &seen, &ignored) < 0)
+				   call->arena, &seen, NULL) < 0)
 		return false;
 	for (size_t i = 0; i < seen.generations.n; i++)
 		if (seen.generations.v[i].generation == gen->generation) {

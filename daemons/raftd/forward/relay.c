@@ -138,12 +138,11 @@ static void relay_stream_on_event(void *ctx, const void *packed, size_t n,
 				  const struct jaco_err *err)
 {
 	struct relay_stream *stream = ctx;
-	struct jaco_err lag = JACO_ERR_INIT;
 
 	if (!stream->call)
 		return;
 	/* pause at half the limit: the rest is for events already read, so none is lost */
-	(void)jaco_call_event_raw(stream->call, packed, n, &lag);
+	(void)jaco_call_event_raw(stream->call, packed, n, NULL);
 	if (jaco_call_queued(stream->call) > JACO_OUTPUT_HIGH_WATER / 2) {
 		jaco_client_listen(&stream->client, false);
 		jaco_timer_arm_if_idle(&stream->drain, DRAIN_POLL_MS);

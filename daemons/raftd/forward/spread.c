@@ -182,9 +182,7 @@ static void on_poll(struct jaco_timer *timer, void *ctx)
 
 static void pass_on(struct gathering *g, struct leg *leg, const void *packed, size_t n)
 {
-	struct jaco_err lag = JACO_ERR_INIT;
-
-	(void)jaco_call_event_raw(g->call, packed, n, &lag);
+	(void)jaco_call_event_raw(g->call, packed, n, NULL);
 	leg->taken += n;
 	leg->heard_ms = (uint64_t)jaco_time_wall_ms();
 	leg->matters = true;
@@ -204,7 +202,6 @@ static void leg_failed(struct gathering *g, struct leg *leg, const char *code, c
 	struct wire_log_line line = {
 		.replica = "-", .host = leg->host, .text = text, .is_stderr = true};
 	struct wire_image_row row = {.node = leg->host, .problem = text};
-	struct jaco_err err = JACO_ERR_INIT;
 
 	leg->has_failed = true;
 	if (g->endless)
@@ -216,8 +213,8 @@ static void leg_failed(struct gathering *g, struct leg *leg, const char *code, c
 		jaco_err_set(&g->failure, code ? jaco_code_find(code) : JACO_UNAVAILABLE,
 			     "%s: %s", leg->host, text);
 	else if (jaco_pack(&packed, g->is_rows ? &wire_image_row_desc : &wire_log_line_desc,
-			   g->is_rows ? (const void *)&row : &line, &err) >= 0)
-		(void)jaco_call_event_raw(g->call, packed.data, packed.n, &err);
+			   g->is_rows ? (const void *)&row : &line, NULL) >= 0)
+		(void)jaco_call_event_raw(g->call, packed.data, packed.n, NULL);
 }
 
 static void on_local_event(void *ctx, const void *packed, size_t n, const struct jaco_err *err)
@@ -277,11 +274,10 @@ static bool has_one(struct node *node, struct jaco_arena *arena,
 static bool leg_matters(struct gathering *g, const void *params, size_t n, const char *host)
 {
 	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
-	struct jaco_err err = JACO_ERR_INIT;
 	struct wire_logs_query query;
 
 	return !g->is_stream || g->is_rows ||
-	       jaco_unpack(&wire_logs_query_desc, params, n, &arena, &query, &err) < 0 ||
+	       jaco_unpack(&wire_logs_query_desc, params, n, &arena, &query, NULL) < 0 ||
 	       has_one(g->spread->node, &arena, &query, host);
 }
 
@@ -321,12 +317,11 @@ static void spread_on_again(struct jaco_timer *timer, void *ctx)
 						.later = true,
 						.timestamps = g->endless->timestamps,
 						.since = leg->heard_ms};
-		struct jaco_err ignored = JACO_ERR_INIT;
 
 		if (!leg->has_failed || !peer)
 			continue;
 		if (!link_is_up(peer) ||
-		    jaco_pack(&params, &wire_logs_query_desc, &query, &ignored) < 0) {
+		    jaco_pack(&params, &wire_logs_query_desc, &query, NULL) < 0) {
 			jaco_timer_arm_if_idle(timer, AGAIN_MS);
 			continue;
 		}
@@ -344,11 +339,10 @@ static const struct wire_logs_query *spread_find_endless(struct jaco_call *call,
 							 size_t n)
 {
 	struct wire_logs_query *query = jaco_arena_alloc(call->arena, sizeof(*query));
-	struct jaco_err ignored = JACO_ERR_INIT;
 
 	return jaco_str_eq(call->method_name, wire_runtimed_logs_stream.name) &&
 			       jaco_unpack(&wire_logs_query_desc, params, n, call->arena, query,
-					   &ignored) >= 0 &&
+					   NULL) >= 0 &&
 			       query->follow && query->later
 		       ? query
 		       : NULL;

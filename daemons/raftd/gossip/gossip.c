@@ -244,10 +244,8 @@ static bool is_member(struct gossip *gossip, const char *host)
 /* A record may come by way of any member, but only its owner's node can have made it. */
 static bool is_credible(struct gossip *gossip, const struct wire_raft_record *record)
 {
-	struct jaco_err err = JACO_ERR_INIT;
-
 	return is_member(gossip, record->owner) && !is_opinion(record->key) &&
-	       access_owner(record->key, record->owner, &err) == 0;
+	       access_owner(record->key, record->owner, NULL) == 0;
 }
 
 /* It was away while that was withdrawn and forgotten. */

@@ -28,11 +28,10 @@ static bool take_word(const char **at, char out[static WORD])
 static bool set_address(const char *text, uint16_t port, struct jaco_addr *out_addr)
 {
 	char whole[WORD + 16];
-	struct jaco_err err = JACO_ERR_INIT;
 
 	(void)jaco_str_format(whole, sizeof(whole), strchr(text, ':') ? "[%s]:%u" : "%s:%u", text,
 			      (unsigned)port);
-	return jaco_addr_parse(out_addr, whole, 0, &err) >= 0;
+	return jaco_addr_parse(out_addr, whole, 0, NULL) >= 0;
 }
 
 bool names_find(const char *hosts, const char *name, uint16_t port, struct jaco_addr *out_addr)

@@ -301,10 +301,8 @@ size_t records_refute(struct records *records, const struct record *incoming)
 		return 0;
 	records->sequence = JACO_MAX(records->sequence, incoming->sequence);
 	if (!own) {
-		struct jaco_err err = JACO_ERR_INIT;
-
 		if (!incoming->value.data || check_room(records, NULL, incoming->key, records->host,
-							(struct kv_bytes){.data = NULL}, &err) < 0)
+							(struct kv_bytes){.data = NULL}, NULL) < 0)
 			return 0;
 		own = insert(records, incoming->key, records->host);
 	}

@@ -63,13 +63,12 @@ static bool promotion_lacks_data(struct raftd *raftd, struct jaco_arena *arena,
 {
 	const char *prefix = jaco_arena_printf(arena, "/obs/replica/%s-%s-", standby->deployment,
 					       standby->service);
-	struct jaco_err ignored = JACO_ERR_INIT;
 	const struct record *record = NULL;
 	struct wire_obs_replica seen;
 
 	while ((record = records_next(&raftd->node.records, prefix, record ? record->key : NULL)))
 		if (jaco_unpack(&wire_obs_replica_desc, record->value.data, record->value.n, arena,
-				&seen, &ignored) >= 0 &&
+				&seen, NULL) >= 0 &&
 		    jaco_standby_is_missed_by(standby, &seen))
 			return true;
 	return false;

@@ -158,13 +158,12 @@ bool deploy_waits_for_image(struct raftd *raftd, struct jaco_call *call, const c
 	const struct records *records = &raftd->node.records;
 	struct jaco_arena *arena = call->arena;
 	const struct record *record = NULL;
-	struct jaco_err ignored = JACO_ERR_INIT;
 	const char *prefix = jaco_arena_printf(arena, "/obs/replica/%s-", deployment);
 	struct wire_obs_replica seen;
 
 	while ((record = records_next(records, prefix, record ? record->key : NULL))) {
 		if (jaco_unpack(&wire_obs_replica_desc, record->value.data, record->value.n, arena,
-				&seen, &ignored) < 0 ||
+				&seen, NULL) < 0 ||
 		    strcmp(seen.deployment, deployment) != 0)
 			continue;
 		for (size_t i = 0; i < seen.generations.n; i++) {

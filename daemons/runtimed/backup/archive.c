@@ -242,12 +242,11 @@ static void archive_on_round(void *ctx, const char *problem, const char *output)
 static void archive_on_storage(void *ctx, const void *reply, const struct jaco_err *err)
 {
 	jaco_auto(jaco_buf) struct jaco_buf packed = JACO_BUF_SECRET(0);
-	struct jaco_err ignored = JACO_ERR_INIT;
 	struct archive *archive = ctx;
 	char digest[JACO_SHA256_TEXT_BYTES];
 
 	archive->rpc = NULL;
-	if (err || jaco_pack(&packed, &wire_backup_storage_desc, reply, &ignored) < 0)
+	if (err || jaco_pack(&packed, &wire_backup_storage_desc, reply, NULL) < 0)
 		return;
 	jaco_sha256_text(packed.data, packed.n, digest);
 	if (archive->storage[0] && !jaco_str_eq(archive->storage, digest)) {

@@ -422,10 +422,9 @@ bool send_was_quiet(const struct sender *sender)
 uint64_t send_measure(int dir, unsigned depth)
 {
 	jaco_auto(names) struct names names = {.n = 0};
-	struct jaco_err ignored = JACO_ERR_INIT;
 	uint64_t bytes = 0;
 
-	(void)names_read(&names, dir, &ignored);
+	(void)names_read(&names, dir, NULL);
 	for (size_t i = 0; i < names.n && depth < DEPTH_MAX; i++) {
 		jaco_auto(names_fd) int fd =
 			openat(dir, names.items[i], O_PATH | O_NOFOLLOW | O_CLOEXEC);

@@ -117,7 +117,6 @@ static void image_list_on_inspected(void *ctx, const struct engine_image *image,
 {
 	struct image_export *export = ctx;
 	struct wire_image_row row = {.node = export->rt->daemon->host};
-	struct jaco_err ignored = JACO_ERR_INIT;
 	const char *layers[ENGINE_LAYERS_MAX];
 
 	if ((err && err->code == JACO_IMAGE_NOT_FOUND) || export->is_removing) {
@@ -136,14 +135,13 @@ static void image_list_on_inspected(void *ctx, const struct engine_image *image,
 		row.created = (uint64_t)JACO_MAX(image->created_ms, 0);
 		row.layers = (struct wire_strs){layers, image->n_layers};
 	}
-	(void)jaco_call_event(export->call, runtimed_image_list, &row, &ignored);
+	(void)jaco_call_event(export->call, runtimed_image_list, &row, NULL);
 	image_export_reply(export, NULL);
 }
 
 static void image_list_on_image(void *ctx, const struct engine_listed_image *image)
 {
 	struct image_export *export = ctx;
-	struct jaco_err ignored = JACO_ERR_INIT;
 	const char *names[ENGINE_TAGS_MAX];
 	struct wire_image_row row = {.node = export->rt->daemon->host,
 				     .id = image->id,
@@ -157,7 +155,7 @@ static void image_list_on_image(void *ctx, const struct engine_listed_image *ima
 		row.brought |= prune_is_tracked(export->rt, names[i]);
 	}
 	row.names = (struct wire_strs){names, image->n_names};
-	(void)jaco_call_event(export->call, runtimed_image_list, &row, &ignored);
+	(void)jaco_call_event(export->call, runtimed_image_list, &row, NULL);
 }
 
 int runtimed_on_image_list(struct runtimed *rt, struct jaco_call *call,
@@ -183,12 +181,11 @@ int runtimed_on_image_list(struct runtimed *rt, struct jaco_call *call,
 static void image_export_send_piece(struct image_export *export, const void *data, size_t n)
 {
 	struct wire_image_piece piece = {.data = {data, n}, .skipped = n ? export->skipped : 0};
-	struct jaco_err ignored = JACO_ERR_INIT;
 
 	if (n)
 		export->skipped = 0;
 	(void)jaco_call_event(export->call, runtimed_image_get, &piece,
-			      &ignored); /* the call's queue limit is far above ours */
+			      NULL); /* the call's queue limit is far above ours */
 }
 
 /* While skipping, send empty pieces so that the reader does not time out. */

@@ -148,11 +148,10 @@ static void prune_forget(struct runtimed *rt, const char *image)
 static void prune_load(struct prune *prune)
 {
 	jaco_auto(jaco_buf) struct jaco_buf text = JACO_BUF_INIT;
-	struct jaco_err err = JACO_ERR_INIT;
 	json_t *root, *entry;
 	size_t i;
 
-	if (jaco_fs_read(prune->path, FILE_MAX, &text, &err) < 0)
+	if (jaco_fs_read(prune->path, FILE_MAX, &text, NULL) < 0)
 		return; /* first start, or the cache was cleared: no image is tracked */
 	root = json_loadb(text.data, text.n, 0, NULL);
 	json_array_foreach(root, i, entry)
@@ -244,7 +243,6 @@ static void prune_on_removed(void *ctx, const struct jaco_err *err)
 	const char *name = job->names[job->at];
 	struct wire_image_row row = {
 		.node = job->rt->daemon->host, .names = {&name, 1}, .bytes = job->bytes};
-	struct jaco_err ignored = JACO_ERR_INIT;
 
 	job->engine = NULL;
 	job->is_removing = false;
@@ -254,7 +252,7 @@ static void prune_on_removed(void *ctx, const struct jaco_err *err)
 			      KV_INT(bytes, (int64_t)job->bytes));
 		prune_forget(job->rt, name);
 		if (job->call)
-			(void)jaco_call_event(job->call, runtimed_image_prune, &row, &ignored);
+			(void)jaco_call_event(job->call, runtimed_image_prune, &row, NULL);
 	}
 	job->at++;
 	prune_next(job);

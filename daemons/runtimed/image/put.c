@@ -116,7 +116,6 @@ static void upload_on_complete(void *ctx, const struct engine_image *image,
 {
 	struct image_upload *upload = ctx;
 	struct wire_image_row row = {.node = upload->rt->daemon->host, .id = upload->id};
-	struct jaco_err ignored = JACO_ERR_INIT;
 
 	upload->engine = NULL;
 	if (err) {
@@ -134,7 +133,7 @@ static void upload_on_complete(void *ctx, const struct engine_image *image,
 	upload->rt->last_upload_ms = jaco_time_wall_ms(); /* makes other nodes retry their pulls */
 	upload->rt->is_engine_dirty = true;
 	runtimed_poke(upload->rt);
-	(void)jaco_call_event(upload->call, runtimed_image_put, &row, &ignored);
+	(void)jaco_call_event(upload->call, runtimed_image_put, &row, NULL);
 	jaco_call_end(upload->call);
 	upload_end(upload);
 }
@@ -188,14 +187,13 @@ static void upload_on_layers(void *ctx, size_t n, const char *base)
 	struct image_upload *upload = ctx;
 	struct wire_image_row row = {.node = upload->rt->daemon->host,
 				     .layers = {upload->layers.v, n}};
-	struct jaco_err ignored = JACO_ERR_INIT;
 
 	upload->scan = NULL;
 	upload->n_here = n;
 	upload->loader = loader_begin(upload->rt, base, upload_on_room, upload_on_loaded, upload);
 	upload->is_loading = true;
 	/* client may send */
-	(void)jaco_call_event(upload->call, runtimed_image_put, &row, &ignored);
+	(void)jaco_call_event(upload->call, runtimed_image_put, &row, NULL);
 }
 
 static void upload_on_inspected(void *ctx, const struct engine_image *image,

@@ -154,15 +154,13 @@ static int files_write_resolv(const struct slot *slot, struct jaco_err *err)
 	char path[FILES_PATH_BYTES], search[RESOLV_SEARCH_BYTES];
 	jaco_auto(jaco_buf) struct jaco_buf host = JACO_BUF_INIT, text = JACO_BUF_INIT;
 	size_t n = files_read_gateways(slot, gateways);
-	struct jaco_err ignored = JACO_ERR_INIT;
 
 	files_path(slot, "resolv.conf", path);
 	if (n == 0)
 		return access(path, F_OK) == 0
 			       ? 0
 			       : jaco_err_set(err, JACO_UNAVAILABLE, "its subnet is not known yet");
-	(void)jaco_fs_read(RESOLV_CONF, HOST_RESOLV_MAX, &host,
-			   &ignored); /* a host may have none */
+	(void)jaco_fs_read(RESOLV_CONF, HOST_RESOLV_MAX, &host, NULL); /* a host may have none */
 	resolv_host_search(jaco_buf_str(&host), search);
 	resolv_render(&text, gateways, n, slot->service, search);
 	/* userns-remap: the container's root must be able to write it */
@@ -270,7 +268,6 @@ bool files_have_new_secrets(struct slot *slot)
 {
 	jaco_auto(jaco_buf) struct jaco_buf known = JACO_BUF_INIT;
 	char path[FILES_PATH_BYTES], digest[JACO_SHA256_TEXT_BYTES];
-	struct jaco_err absent = JACO_ERR_INIT;
 
 	if (!slot->service || !slot->service->reload_signal || slot->is_once ||
 	    (slot->secrets_of == slot->revision && slot->secrets_at == slot->asked_at) ||
@@ -278,7 +275,7 @@ bool files_have_new_secrets(struct slot *slot)
 		return false;
 	files_path(slot, "secrets", path);
 	files_digest_secrets(slot, digest);
-	(void)jaco_fs_read(path, sizeof(digest), &known, &absent);
+	(void)jaco_fs_read(path, sizeof(digest), &known, NULL);
 	if (!jaco_str_eq(jaco_buf_str(&known), digest))
 		return true;
 	slot->secrets_of = slot->revision;

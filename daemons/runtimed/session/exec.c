@@ -132,10 +132,9 @@ static void session_on_send_cancel(struct jaco_call *call, void *ctx)
 static void session_send_status(struct exec_session *session, int status)
 {
 	struct wire_exec_said event = {.is_stderr = false};
-	struct jaco_err ignored = JACO_ERR_INIT;
 
 	JACO_SET(&event, exec_said, status, (uint32_t)status);
-	(void)jaco_call_event(session->call, runtimed_exec_open, &event, &ignored);
+	(void)jaco_call_event(session->call, runtimed_exec_open, &event, NULL);
 }
 
 /* End the session and its exec.open call.  @status: the exit status of a command, else NULL. */
@@ -192,10 +191,8 @@ int runtimed_on_exec_send(struct runtimed *rt, struct jaco_call *call,
 
 static void session_emit(struct exec_session *session, const struct wire_exec_said *event)
 {
-	struct jaco_err err = JACO_ERR_INIT;
-
 	/* The call's queue limit is far above ours. */
-	(void)jaco_call_event(session->call, runtimed_exec_open, event, &err);
+	(void)jaco_call_event(session->call, runtimed_exec_open, event, NULL);
 	if (session->is_paused || jaco_call_queued(session->call) <= WATER_HIGH)
 		return;
 	session->is_paused = true;

@@ -43,11 +43,10 @@ static bool cgroup_is_container_name(const char *name, const char *id)
 static bool cgroup_file_starts(const char *path, const char *name, const char *text)
 {
 	jaco_auto(jaco_buf) struct jaco_buf got = JACO_BUF_INIT;
-	struct jaco_err ignored = JACO_ERR_INIT;
 	char file[SLOT_GROUP_BYTES + 32];
 
 	(void)jaco_str_format(file, sizeof(file), "%s/%s", path, name);
-	return jaco_fs_read(file, TEXT_MAX, &got, &ignored) >= 0 &&
+	return jaco_fs_read(file, TEXT_MAX, &got, NULL) >= 0 &&
 	       strstr(jaco_buf_str(&got), text) == jaco_buf_str(&got);
 }
 

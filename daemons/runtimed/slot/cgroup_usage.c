@@ -15,7 +15,6 @@ static bool cgroup_usage_read_number(const char *group, const char *controller, 
 				     const char *key, uint64_t *out)
 {
 	jaco_auto(jaco_buf) struct jaco_buf text = JACO_BUF_INIT;
-	struct jaco_err ignored = JACO_ERR_INIT;
 	const char *tree = controller ? strstr(group, "/pids/") : NULL;
 	char path[PATH_BYTES], *line, *rest;
 
@@ -24,7 +23,7 @@ static bool cgroup_usage_read_number(const char *group, const char *controller, 
 				      group, controller, tree + strlen("/pids"), file);
 	else
 		(void)jaco_str_format(path, sizeof(path), "%s/%s", group, file);
-	if (jaco_fs_read(path, FILE_MAX, &text, &ignored) < 0)
+	if (jaco_fs_read(path, FILE_MAX, &text, NULL) < 0)
 		return false;
 	for (rest = text.data; (line = strsep(&rest, "\n"));)
 		if (jaco_str_starts(line, key))

@@ -105,12 +105,11 @@ static bool memory_replay_line(struct memory *memory, const char *line, size_t n
 static void memory_replay(struct memory *memory, const struct jaco_buf *list)
 {
 	jaco_auto(jaco_buf) struct jaco_buf text = JACO_BUF_INIT;
-	struct jaco_err ignored = JACO_ERR_INIT;
 	char head[HEAD_BYTES];
 	const char *line, *end;
 
 	memory_render_head(head, list);
-	if (jaco_fs_read(memory->log_path, FILE_MAX, &text, &ignored) < 0 ||
+	if (jaco_fs_read(memory->log_path, FILE_MAX, &text, NULL) < 0 ||
 	    !jaco_str_starts(jaco_buf_str(&text), head))
 		return;
 	for (line = text.data + strlen(head); (end = strchr(line, '\n')); line = end + 1)
@@ -121,11 +120,10 @@ static void memory_replay(struct memory *memory, const struct jaco_buf *list)
 static void load(struct memory *memory)
 {
 	jaco_auto(jaco_buf) struct jaco_buf text = JACO_BUF_INIT;
-	struct jaco_err err = JACO_ERR_INIT;
 	json_t *root, *entry;
 	size_t i;
 
-	if (jaco_fs_read(memory->path, FILE_MAX, &text, &err) < 0)
+	if (jaco_fs_read(memory->path, FILE_MAX, &text, NULL) < 0)
 		return; /* the first start, or a cleaned cache */
 	root = json_loadb(text.data, text.n, 0, NULL);
 	json_array_foreach(root, i, entry)

@@ -32,7 +32,6 @@ bool oom_read(const char *group, uint64_t *out_kills)
 {
 	static const char pids[] = "/pids/";
 	jaco_auto(jaco_buf) struct jaco_buf text = JACO_BUF_INIT;
-	struct jaco_err ignored = JACO_ERR_INIT;
 	const char *tree = strstr(group, pids);
 	char path[SLOT_GROUP_BYTES + 32];
 
@@ -41,7 +40,7 @@ bool oom_read(const char *group, uint64_t *out_kills)
 				      (int)(tree - group), group, tree + strlen(pids));
 	else
 		(void)jaco_str_format(path, sizeof(path), "%s/memory.events", group);
-	return jaco_fs_read(path, FILE_MAX, &text, &ignored) >= 0 &&
+	return jaco_fs_read(path, FILE_MAX, &text, NULL) >= 0 &&
 	       oom_parse_kills(jaco_buf_str(&text), out_kills);
 }
 
@@ -49,10 +48,9 @@ bool oom_read(const char *group, uint64_t *out_kills)
 static uint64_t oom_read_machine(void)
 {
 	jaco_auto(jaco_buf) struct jaco_buf text = JACO_BUF_INIT;
-	struct jaco_err ignored = JACO_ERR_INIT;
 	uint64_t kills;
 
-	if (jaco_fs_read("/proc/vmstat", FILE_MAX, &text, &ignored) < 0 ||
+	if (jaco_fs_read("/proc/vmstat", FILE_MAX, &text, NULL) < 0 ||
 	    !oom_parse_kills(jaco_buf_str(&text), &kills))
 		return 0;
 	return kills + 1;

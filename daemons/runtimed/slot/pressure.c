@@ -42,9 +42,8 @@ int64_t pressure_parse_total(const char *text)
 static int pressure_read(const char *path)
 {
 	jaco_auto(jaco_buf) struct jaco_buf text = JACO_BUF_INIT;
-	struct jaco_err err = JACO_ERR_INIT;
 
-	return jaco_fs_read(path, PRESSURE_FILE_MAX, &text, &err) < 0
+	return jaco_fs_read(path, PRESSURE_FILE_MAX, &text, NULL) < 0
 		       ? -1
 		       : pressure_parse(jaco_buf_str(&text), " avg10=");
 }
@@ -66,9 +65,8 @@ int64_t pressure_waited_ms(void)
 
 	for (size_t i = 0; i < JACO_ARRAY_SIZE(files); i++) {
 		jaco_auto(jaco_buf) struct jaco_buf text = JACO_BUF_INIT;
-		struct jaco_err ignored = JACO_ERR_INIT;
 
-		if (jaco_fs_read(files[i], PRESSURE_FILE_MAX, &text, &ignored) >= 0)
+		if (jaco_fs_read(files[i], PRESSURE_FILE_MAX, &text, NULL) >= 0)
 			sum_ms += pressure_parse_total(jaco_buf_str(&text));
 	}
 	return sum_ms;

@@ -158,7 +158,6 @@ static bool slot_is_lease_lost(const struct slot *slot, const struct slot_lease 
 {
 	const struct jaco_view *view = slot->rt->view;
 	const struct jaco_view_entry *entry;
-	struct jaco_err ignored = JACO_ERR_INIT;
 	struct jaco_cidr subnet;
 	char key[JACO_KEY_MAX];
 
@@ -170,7 +169,7 @@ static bool slot_is_lease_lost(const struct slot *slot, const struct slot_lease 
 	if (!entry)
 		return true;
 	return entry->revision > lease->revision &&
-	       jaco_cidr_parse(((const struct wire_subnet *)entry->msg)->cidr, &subnet, &ignored) ==
+	       jaco_cidr_parse(((const struct wire_subnet *)entry->msg)->cidr, &subnet, NULL) ==
 		       0 &&
 	       !jaco_cidr_eq(subnet, lease->subnet);
 }

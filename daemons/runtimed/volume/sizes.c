@@ -69,12 +69,11 @@ static void sizes_reply(const struct runtimed *rt, const struct sizes_caller *ca
 	for (size_t i = 0; i < rt->sizes->n; i++) {
 		const struct sizes_result *one = &rt->sizes->v[i];
 		struct wire_volume_size row = {.node = rt->daemon->host, .volume = one->name};
-		struct jaco_err lags = JACO_ERR_INIT;
 
 		JACO_SET(&row, volume_size, bytes, one->bytes);
 		if (one->deployment ? sizes_is_in_scope(&caller->scope, one->deployment)
 				    : sizes_is_mounted(rt->view, &caller->scope, one->name))
-			(void)jaco_call_event(caller->call, runtimed_volume_sizes, &row, &lags);
+			(void)jaco_call_event(caller->call, runtimed_volume_sizes, &row, NULL);
 	}
 	jaco_call_end(caller->call);
 }

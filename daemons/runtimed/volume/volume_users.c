@@ -38,13 +38,12 @@ static void users_finish(struct volume_users *users, const struct jaco_err *err)
 	struct wire_containers found = {.names = {.v = users->names, .n = users->n},
 					.server = users->server,
 					.exists = users->exists};
-	struct jaco_err ignored = JACO_ERR_INIT;
 
 	if (err) {
 		jaco_call_fail(users->call, err);
 	} else {
 		(void)jaco_call_event(users->call, runtimed_volume_users, &found,
-				      &ignored); /* far below the queue limit */
+				      NULL); /* far below the queue limit */
 		jaco_call_end(users->call);
 	}
 	TAILQ_REMOVE(&users->rt->volume_users, users, entry);

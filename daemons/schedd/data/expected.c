@@ -34,10 +34,8 @@ static void expected_put(struct wire_txn *txn, const struct jaco_view *view,
 		jaco_arena_printf(arena, "/expected/%s/%s", record->deployment, record->part);
 	const struct jaco_view_entry *stored = jaco_view_entry(view, key);
 	jaco_auto(jaco_buf) struct jaco_buf packed = JACO_BUF_BOUND(JACO_VALUE_MAX - BYTES_MAX);
-	struct jaco_err ignored = JACO_ERR_INIT;
 
-	if (expected_is_full(txn) ||
-	    jaco_pack(&packed, &wire_expected_desc, record, &ignored) < 0 ||
+	if (expected_is_full(txn) || jaco_pack(&packed, &wire_expected_desc, record, NULL) < 0 ||
 	    jaco_view_equals(stored, packed.data, packed.n))
 		return;
 	(void)jaco_txn_put(txn, arena, key, stored ? stored->revision : 0, &wire_expected_desc,

@@ -343,14 +343,13 @@ static void remembered_write(struct wire_txn *txn, struct update *u)
 	const struct jaco_view_entry *stored = jaco_view_entry(u->view, key);
 	struct wire_remembered next = remembered_compute(u, stored ? stored->msg : NULL);
 	jaco_auto(jaco_buf) struct jaco_buf packed = JACO_BUF_INIT;
-	struct jaco_err ignored = JACO_ERR_INIT;
 
 	if (next.addresses.n == 0) {
 		if (stored)
 			jaco_txn_delete(txn, u->arena, key, stored->revision);
 		return;
 	}
-	if (jaco_pack(&packed, &wire_remembered_desc, &next, &ignored) < 0 ||
+	if (jaco_pack(&packed, &wire_remembered_desc, &next, NULL) < 0 ||
 	    jaco_view_equals(stored, packed.data, packed.n))
 		return;
 	(void)jaco_txn_put(txn, u->arena, key, stored ? stored->revision : 0, &wire_remembered_desc,

@@ -13,9 +13,8 @@
 const char *jaco_load_deployment(const struct jaco_yaml_node *jaco)
 {
 	const char *name = jaco_yaml_text(jaco, "deployment");
-	struct jaco_err err;
 
-	return name && jaco_name_check_deployment(name, &err) == 0 ? name : "";
+	return name && jaco_name_check_deployment(name, NULL) == 0 ? name : "";
 }
 
 int jaco_load_trees(const struct jaco_yaml_node *jaco, const struct jaco_yaml_node *compose,

@@ -47,7 +47,6 @@ static const char *protect_find_no_dump(const struct jaco_manifest *manifest,
 					const struct jaco_service *service,
 					const struct jaco_recipe *recipe)
 {
-	struct jaco_err ignored = JACO_ERR_INIT;
 	const char *remedy;
 
 	if (!recipe->script || jaco_recipe_is_embedded(service, recipe))
@@ -58,7 +57,7 @@ static const char *protect_find_no_dump(const struct jaco_manifest *manifest,
 		return "it may be a replica set, which cannot be restored from a dump";
 	if (service->replicas > 1 || service->per_host || service->placement == JACO_PLACE_GLOBAL)
 		return "it has several replicas";
-	return jaco_mounts_check(manifest, service, &ignored) < 0
+	return jaco_mounts_check(manifest, service, NULL) < 0
 		       ? "a dump could not be restored into its volume"
 		       : NULL;
 }

@@ -102,9 +102,8 @@ void jaco_client_preview(struct jaco_client *client, struct jaco_yaml_node *jaco
 	struct jaco_yaml_node *preview = jaco_yaml_get(jaco, "preview");
 	const struct jaco_yaml_node *routes = jaco_yaml_get(jaco, "routes");
 	const char *domain = preview_get(preview, "domain"), *first = jaco_client_domain(jaco);
-	struct jaco_err invalid = JACO_ERR_INIT;
 
-	if (jaco_name_check_deployment(of, &invalid) < 0) /* reported later */
+	if (jaco_name_check_deployment(of, NULL) < 0) /* reported later */
 		return;
 	if (!domain) {
 		jaco_findings_error(client->findings, JACO_VALIDATION_FAILED, jaco->pos, "preview",

@@ -123,11 +123,10 @@ static void check_ipam(struct jaco_read *read, const struct jaco_yaml_node *conf
 static void read_subnet(struct jaco_read *read, const struct jaco_yaml_node *config,
 			const struct jaco_yaml_node *subnet, struct jaco_network *network)
 {
-	struct jaco_err ignored = JACO_ERR_INIT;
 	struct jaco_netmatch_ip first;
 	struct jaco_cidr cidr;
 
-	if (jaco_cidr_parse(subnet->text, &cidr, &ignored) < 0 || cidr.bits == 0) {
+	if (jaco_cidr_parse(subnet->text, &cidr, NULL) < 0 || cidr.bits == 0) {
 		jaco_read_warn(read, subnet->pos,
 			       "\"%.60s\" is not an IPv4 subnet; the network gets one from "
 			       "JACO's pool",
@@ -154,10 +153,9 @@ static void read_subnet6(struct jaco_read *read, const struct jaco_yaml_node *co
 {
 	struct jaco_netmatch_ip first;
 	char text[JACO_NETMATCH_TEXT_BYTES];
-	struct jaco_err ignored = JACO_ERR_INIT;
 	struct jaco_netmatch net;
 
-	if (jaco_netmatch_parse(subnet->text, &net, &ignored) < 0 || !is_for_containers(&net)) {
+	if (jaco_netmatch_parse(subnet->text, &net, NULL) < 0 || !is_for_containers(&net)) {
 		jaco_read_warn(read, subnet->pos,
 			       "\"%.60s\" is not an IPv6 subnet of /%d or larger in fc00::/7 or "
 			       "2000::/3; the network gets one from JACO's pool",

@@ -68,12 +68,11 @@ static void anonymous_read_entry(struct jaco_read *read, struct compose_doc *doc
 	const char *at = NULL, *colon;
 	struct jaco_service *service;
 	struct jaco_mount *mount;
-	struct jaco_err err;
 
 	if (!jaco_read_text(read, entry->value, &at))
 		return;
 	colon = at ? strchr(at, ':') : NULL;
-	if (!colon || colon[1] != '/' || jaco_name_check_volume(entry->key, &err) < 0 ||
+	if (!colon || colon[1] != '/' || jaco_name_check_volume(entry->key, NULL) < 0 ||
 	    doc->n_volumes >= COMPOSE_VOLUMES_MAX) {
 		jaco_read_error(read, entry->pos, NULL, "cannot mount the imported volume %.63s",
 				entry->key);

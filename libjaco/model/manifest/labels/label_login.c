@@ -79,10 +79,9 @@ bool label_login_add_exempt(struct label_reader *reader, struct jaco_yaml_node *
 			    const char *client)
 {
 	struct jaco_yaml_node *auth = jaco_yaml_get(route, "forward_auth");
-	struct jaco_err ignored = JACO_ERR_INIT;
 	struct jaco_netmatch network;
 
-	if (!auth || jaco_netmatch_parse(client, &network, &ignored) < 0)
+	if (!auth || jaco_netmatch_parse(client, &network, NULL) < 0)
 		return false;
 	jaco_yaml_append_text(reader->arena, label_child(reader, auth, "exempt", JACO_YAML_SEQ),
 			      NULL, route->pos, client);

@@ -67,9 +67,8 @@ static const char *middleware_add_users(struct label_reader *reader, struct jaco
 		struct jaco_yaml_node *user =
 			jaco_yaml_new(reader->arena, JACO_YAML_MAP, route->pos);
 		const char *hash = strchr(item, ':');
-		struct jaco_err ignored = JACO_ERR_INIT;
 
-		if (!hash || jaco_ingress_check_hash(hash + 1, &ignored) < 0) {
+		if (!hash || jaco_ingress_check_hash(hash + 1, NULL) < 0) {
 			why = "write the users as basic_auth: with bcrypt hashes (htpasswd -nB)";
 			continue;
 		}
@@ -90,10 +89,9 @@ static const char *middleware_add_networks(struct label_reader *reader,
 	const char *item, *why = NULL;
 
 	while ((item = label_next(reader->arena, &list, ","))) {
-		struct jaco_err ignored = JACO_ERR_INIT;
 		struct jaco_netmatch network;
 
-		if (jaco_netmatch_parse(item, &network, &ignored) < 0)
+		if (jaco_netmatch_parse(item, &network, NULL) < 0)
 			why = "allow: takes addresses and networks only";
 		else
 			jaco_yaml_append_text(reader->arena, allow, NULL, route->pos, item);

@@ -263,11 +263,10 @@ static void fill_deployment(struct jaco_read *read, const struct jaco_yaml_node 
 static bool is_email(const char *text)
 {
 	const char *at = strchr(text, '@');
-	struct jaco_err err;
 
 	return at && at > text && at[-1] != '.' && *text != '.' && !strstr(text, "..") &&
 	       !strpbrk(text, " \t\r\n<>\"(),:;") &&
-	       jaco_name_check_domain(at + 1, false, &err) == 0;
+	       jaco_name_check_domain(at + 1, false, NULL) == 0;
 }
 
 static void fill_email(struct jaco_read *read, const struct jaco_yaml_node *node, void *out)

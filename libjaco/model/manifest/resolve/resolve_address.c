@@ -103,12 +103,10 @@ static const char *address_problem(const struct resolve *resolve, const struct j
 
 static bool address_is_usable6(const char *subnet, const char *address)
 {
-	struct jaco_err ignored = JACO_ERR_INIT;
 	struct jaco_netmatch_ip ip, gateway;
 	struct jaco_netmatch net;
 
-	if (jaco_netmatch_parse(subnet, &net, &ignored) < 0 ||
-	    !jaco_netmatch_ip_parse(address, &ip))
+	if (jaco_netmatch_parse(subnet, &net, NULL) < 0 || !jaco_netmatch_ip_parse(address, &ip))
 		return false;
 	gateway = jaco_ip6_gateway(&net);
 	return jaco_netmatch_contains(&net, &ip) && memcmp(&ip, &net.ip, sizeof(ip)) != 0 &&

@@ -15,15 +15,14 @@ void jaco_resolve_forward_auth(const struct resolve *resolve, struct jaco_forwar
 {
 	const struct jaco_manifest *manifest = resolve->manifest;
 	const char *dot = strrchr(auth->host, '.'), *service;
-	struct jaco_err ignored = JACO_ERR_INIT;
 
 	auth->deployment = manifest->deployment;
 	auth->service = auth->host;
 	if (!dot || jaco_resolve_find(resolve, auth->host))
 		return;
 	service = jaco_arena_strndup(resolve->read->arena, auth->host, (size_t)(dot - auth->host));
-	if (jaco_name_check_service(service, &ignored) < 0 ||
-	    jaco_name_check_deployment(dot + 1, &ignored) < 0)
+	if (jaco_name_check_service(service, NULL) < 0 ||
+	    jaco_name_check_deployment(dot + 1, NULL) < 0)
 		return;
 	auth->service = service;
 	if (!jaco_str_eq(dot + 1, manifest->preview_of))
