@@ -19,7 +19,6 @@
 #include "libjaco/model/manifest/service.h"
 #include "libjaco/model/manifest/yaml/read.h"
 #include "libjaco/rules/copies.h"
-#include "libjaco/rules/expected.h"
 #include "libjaco/wire/records.h"
 
 #define FILL_MS   (60 * 60 * 1000)

@@ -13,7 +13,6 @@
 #include "cli/backup/backups.h"
 #include "cli/backup/storage.h"
 #include "cli/command/ask.h"
-#include "cli/command/cli.h"
 #include "cli/command/program.h"
 #include "cli/commands.h"
 #include "cli/follow/job.h"

@@ -7,6 +7,7 @@
  * the command has room for more, so a slow command applies backpressure. */
 #include <errno.h>
 #include <signal.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/ioctl.h>
 #include <sys/stat.h>
@@ -16,7 +17,6 @@
 #include "cli/commands.h"
 #include "cli/connect/pick.h"
 #include "cli/follow/job.h"
-#include "cli/terminal/out.h"
 #include "libjaco/base/random.h"
 #include "libjaco/base/str.h"
 #include "libjaco/io/sock.h"

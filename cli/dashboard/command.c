@@ -17,7 +17,6 @@
 #include "libjaco/base/str.h"
 #include "libjaco/io/proc.h"
 #include "libjaco/io/sock.h"
-#include "libjaco/wire/print.h"
 
 #define QUEUE_MAX 1048576 /* bytes queued for a slow browser before the command blocks */
 #define QUEUE_MS  50

@@ -9,7 +9,6 @@
 
 #include "cli/deploy/mounted.h"
 #include "cli/terminal/out.h"
-#include "cli/volume/inventory.h"
 #include "cli/volume/leftover.h"
 #include "libjaco/base/str.h"
 #include "libjaco/model/ids.h"

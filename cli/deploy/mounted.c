@@ -10,7 +10,6 @@
 #include "cli/connect/target.h"
 #include "cli/follow/revision.h"
 #include "cli/image/tree.h"
-#include "libjaco/base/path.h"
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/keys.h"
 #include "libjaco/io/proc.h"

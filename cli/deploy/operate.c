@@ -16,7 +16,6 @@
 #include "cli/follow/wait.h"
 #include "cli/terminal/out.h"
 #include "libjaco/base/str.h"
-#include "libjaco/base/time.h"
 #include "libjaco/daemon/keys.h"
 #include "libjaco/model/name.h"
 #include "libjaco/rules/neighbours.h"

@@ -11,7 +11,6 @@
 #include <unistd.h>
 
 #include "cli/commands.h"
-#include "cli/deploy/manifest.h"
 #include "cli/deploy/routes_insert.h"
 #include "cli/terminal/out.h"
 #include "libjaco/base/str.h"

@@ -23,7 +23,6 @@
 #include "cli/terminal/out.h"
 #include "cli/volume/inventory.h"
 #include "libjaco/base/auto.h"
-#include "libjaco/base/buf.h"
 #include "libjaco/base/digest.h"
 #include "libjaco/base/str.h"
 #include "libjaco/model/ids.h"

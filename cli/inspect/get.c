@@ -8,7 +8,6 @@
 
 #include "cli/command/deployment_view.h"
 #include "cli/commands.h"
-#include "cli/terminal/out.h"
 #include "libjaco/status/report.h"
 #include "libjaco/base/str.h"
 #include "libjaco/wire/print.h"

@@ -9,7 +9,6 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "cli/terminal/text.h"
 #include "libjaco/wire/print.h"
 #include "libjaco/wire/wire.h"
 

@@ -13,7 +13,6 @@
 #include "libjaco/model/manifest/yaml/read.h"
 #include "libjaco/rules/sites.h"
 #include "libjaco/rules/standby.h"
-#include "libjaco/status/report.h"
 #include "libjaco/wire/records.h"
 
 /* With default timeouts; jaco-standby(7) has their parts. */

@@ -10,7 +10,6 @@
 #include "daemons/fwd-nft/kernel/clients.h"
 
 #include <netinet/in.h>
-#include <stdlib.h>
 #include <errno.h>
 #include <string.h>
 

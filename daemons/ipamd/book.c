@@ -7,7 +7,6 @@
 #include "libjaco/base/buf.h"
 #include "libjaco/base/str.h"
 #include "libjaco/io/fs.h"
-#include "libjaco/wire/wire.h"
 
 /* Every address of the largest pool with its names fits several times over; the file is sparse. */
 #define MAP_BYTES (64ull * 1024 * 1024)

@@ -7,7 +7,6 @@
  * compares and moves one key, /scope/next: it orders all claims of the cluster, and is where the
  * next scope number comes from.  Losing the race costs one more round trip; all subnets this host
  * wants are claimed in one transaction, so races are few. */
-#include <inttypes.h>
 #include <string.h>
 
 #include "daemons/ipamd/ipamd.h"

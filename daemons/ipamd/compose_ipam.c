@@ -3,7 +3,6 @@
 
 #include <string.h>
 
-#include "libjaco/base/str.h"
 #include "libjaco/daemon/keys.h"
 #include "libjaco/model/faults.h"
 #include "libjaco/wire/records.h"

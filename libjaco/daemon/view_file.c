@@ -7,7 +7,6 @@
 #include <unistd.h>
 
 #include "libjaco/base/hash.h"
-#include "libjaco/base/mem.h"
 #include "libjaco/io/fs.h"
 #include "libjaco/io/sock.h"
 #include "libjaco/wire/codec.h"

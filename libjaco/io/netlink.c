@@ -12,8 +12,6 @@
 #include <string.h>
 #include <sys/socket.h>
 
-#include "libjaco/base/assert.h"
-
 /* A dump packs up to 32 KiB a message into our buffer (netlink(7), NLMSG_GOODSIZE). */
 #define READ_BYTES     (64 * 1024)
 #define SEND_SLACK     (64 * 1024)

@@ -11,7 +11,6 @@
 #include "libjaco/model/ids.h"
 #include "libjaco/model/manifest/service.h"
 #include "libjaco/rules/archive.h"
-#include "libjaco/wire/records.h"
 
 bool jaco_expected_next(const struct jaco_view *view, const struct wire_deployment *deployment,
 			size_t *at, struct jaco_expected *out)

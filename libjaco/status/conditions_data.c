@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * conditions_data.c - detects data that is missing, or whose node is unreachable. */
-#include "libjaco/base/str.h"
 #include "libjaco/daemon/keys.h"
 #include "libjaco/rules/expected.h"
 #include "libjaco/rules/liveness.h"

@@ -4,7 +4,6 @@
 #include <string.h>
 
 #include "libjaco/base/repeat.h"
-#include "libjaco/base/str.h"
 #include "libjaco/base/time.h"
 #include "libjaco/base/zone.h"
 #include "libjaco/daemon/keys.h"

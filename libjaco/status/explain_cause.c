@@ -9,7 +9,6 @@
 #include "libjaco/rules/liveness.h"
 #include "libjaco/status/explain_chain.h"
 #include "libjaco/status/needs.h"
-#include "libjaco/wire/records.h"
 
 #define RESTART_MS  60000 /* a restart explains failures that begin this close to it */
 #define TOGETHER_MS 10000 /* replicas that start this close belong to one release */

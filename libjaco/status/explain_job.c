@@ -3,8 +3,6 @@
  * explain_job.c - explains the result of a job's last run, and when the next run is due. */
 #include "libjaco/status/explain_chain.h"
 
-#include "libjaco/base/str.h"
-
 static const char *job_format_next(const struct chain *chain, const struct wire_cron *cron)
 {
 	uint64_t next = cron->retry ? cron->retry : cron->next;

@@ -6,7 +6,6 @@
 
 #include "libjaco/daemon/keys.h"
 #include "libjaco/status/explain_chain.h"
-#include "libjaco/base/str.h"
 
 /* Explain a node that serves no requests, or whose firewall blocks them. */
 static bool chain_blocked_ingress(struct chain *chain, const struct wire_route *route)

@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "libjaco/status/integrity_alarms.h"
 
-#include "libjaco/base/str.h"
-
 #define ANSWER_MS 5000
 
 static void doubts_on_reply(void *ctx, const void *out, const struct jaco_err *err)

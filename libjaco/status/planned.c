@@ -7,7 +7,6 @@
 #include "libjaco/base/time.h"
 #include "libjaco/daemon/keys.h"
 #include "libjaco/rules/liveness.h"
-#include "libjaco/status/report.h"
 #include "libjaco/wire/records.h"
 
 #define RETURN_MS 120000 /* a minute to start, and one in which failed requests still count */

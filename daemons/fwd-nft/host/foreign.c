@@ -7,7 +7,6 @@
 #include <linux/netfilter.h>
 #include <linux/netfilter/nf_tables.h>
 #include <net/if.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "daemons/fwd-nft/kernel/batch.h"

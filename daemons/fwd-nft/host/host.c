@@ -10,7 +10,6 @@
 #include <stdalign.h>
 
 #include "libjaco/base/fault.h"
-#include "libjaco/base/str.h"
 #include "libjaco/io/netlink.h"
 #include "libjaco/model/faults.h"
 

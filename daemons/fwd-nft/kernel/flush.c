@@ -19,7 +19,6 @@
 
 #include "daemons/fwd-nft/kernel/message.h"
 #include "libjaco/base/buf.h"
-#include "libjaco/io/netlink.h"
 
 #define ASK_ROOM   512
 #define FOUND_MAX  (8 * 1024 * 1024) /* some 50,000 entries at once; a caller may ask again */

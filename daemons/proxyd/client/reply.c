@@ -12,7 +12,6 @@
 #include "daemons/proxyd/pass/choice.h"
 #include "daemons/proxyd/worker/worker.h"
 #include "libjaco/base/assert.h"
-#include "libjaco/base/str.h"
 
 #define JOIN_MAX 2048 /* copying up to this many bytes is faster than sendmsg() with two buffers */
 

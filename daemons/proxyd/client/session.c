@@ -3,7 +3,6 @@
  * session.c - see session.h. */
 #include "daemons/proxyd/client/session.h"
 
-#include <errno.h>
 #include <string.h>
 #include <sys/socket.h>
 

@@ -12,7 +12,6 @@
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
 #include "libjaco/io/fs.h"
-#include "libjaco/io/loop.h"
 #include "libjaco/io/notify.h"
 
 #define DRAIN_POLL_MS  100

@@ -10,7 +10,6 @@
 #include "libjaco/base/log.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/skew.h"
-#include "libjaco/base/str.h"
 #include "libjaco/daemon/keys.h"
 #include "libjaco/model/faults.h"
 #include "libjaco/wire/txn.h"

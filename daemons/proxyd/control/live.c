@@ -16,7 +16,6 @@
 #include "libjaco/io/fs.h"
 #include "libjaco/rules/gate.h"
 #include "libjaco/wire/faults.h"
-#include "libjaco/wire/records.h"
 
 #define RETRY_MS        2000
 #define DRAIN_POLL_MS   200

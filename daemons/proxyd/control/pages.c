@@ -7,7 +7,6 @@
 
 #include "libjaco/base/hash.h"
 #include "libjaco/base/mem.h"
-#include "libjaco/base/str.h"
 #include "libjaco/wire/wire.h"
 
 /* Immutable: a new revision of the record gets a new set. */

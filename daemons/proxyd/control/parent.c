@@ -20,7 +20,6 @@
 
 #include "daemons/proxyd/control/handover.h"
 #include "libjaco/base/str.h"
-#include "libjaco/base/time.h"
 #include "libjaco/daemon/confine.h"
 #include "libjaco/daemon/daemon.h"
 #include "libjaco/io/keep.h"

@@ -8,7 +8,6 @@
 
 #include "daemons/proxyd/control/symptom_report.h"
 #include "libjaco/base/log.h"
-#include "libjaco/base/str.h"
 
 #define FIRST_MS          100 /* after a new table */
 #define URGENT_TICK_MS    1000

@@ -7,7 +7,6 @@
 
 #include "daemons/proxyd/decide/slots.h"
 #include "libjaco/base/hash.h"
-#include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/keys.h"
 #include "libjaco/daemon/trim.h"

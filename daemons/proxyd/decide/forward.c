@@ -3,8 +3,6 @@
  * forward.c - see forward.h. */
 #include "daemons/proxyd/decide/forward.h"
 
-#include <string.h>
-
 #include "daemons/proxyd/decide/cors.h"
 #include "daemons/proxyd/decide/forwarded.h"
 #include "libjaco/base/str.h"

@@ -5,8 +5,6 @@
 
 #include <string.h>
 
-#include "libjaco/base/str.h"
-
 static const struct http1_span no_span = {"", 0};
 
 #define NODES_MAX      8  /* keep the last ones: a client can forge earlier ones */

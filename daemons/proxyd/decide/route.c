@@ -12,7 +12,6 @@
 #include <strings.h>
 
 #include "daemons/proxyd/decide/protection.h"
-#include "libjaco/base/assert.h"
 #include "libjaco/base/hash.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"

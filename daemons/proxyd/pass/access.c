@@ -4,7 +4,6 @@
 #include "daemons/proxyd/pass/access.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <pthread.h>
 #include <signal.h>
 #include <stdatomic.h>

@@ -18,7 +18,6 @@
 #include "libjaco/base/mem.h"
 #include "libjaco/base/random.h"
 #include "libjaco/base/str.h"
-#include "libjaco/io/fs.h"
 #include "libjaco/model/name.h"
 
 #define ANSWER_MS 5000  /* timeout for the application's response */

@@ -22,8 +22,6 @@
 #include "daemons/proxyd/worker/worker.h"
 #include "libjaco/base/assert.h"
 #include "libjaco/base/mem.h"
-#include "libjaco/base/random.h"
-#include "libjaco/base/str.h"
 
 #define OWNER_BYTES 256 /* how much of the owner's struct to prefetch */
 

@@ -10,7 +10,6 @@
 #include "daemons/proxyd/replica/probe.h"
 #include "daemons/proxyd/replica/upstream.h"
 #include "daemons/proxyd/worker/worker.h"
-#include "libjaco/base/assert.h"
 #include "libjaco/base/hash.h"
 #include "libjaco/base/log.h"
 #include "libjaco/base/mem.h"

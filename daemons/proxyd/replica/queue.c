@@ -12,7 +12,6 @@
 #include "daemons/proxyd/worker/worker.h"
 #include "libjaco/base/hash.h"
 #include "libjaco/base/mem.h"
-#include "libjaco/base/str.h"
 #include "libjaco/io/sock.h"
 
 #define SLOTS    1024

@@ -12,7 +12,6 @@
 
 #include "libjaco/base/assert.h"
 #include "libjaco/base/mem.h"
-#include "libjaco/base/str.h"
 
 #define RECORD_BYTES ((size_t)16 * 1024)
 

@@ -10,7 +10,6 @@
 
 #include "daemons/proxyd/replica/h2c.h"
 #include "daemons/proxyd/replica/tls_client.h"
-#include "daemons/proxyd/worker/worker.h"
 #include "libjaco/base/assert.h"
 #include "libjaco/base/mem.h"
 

@@ -10,7 +10,6 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "libjaco/base/assert.h"
 #include "libjaco/base/log.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/random.h"

@@ -6,7 +6,6 @@
 #include "daemons/raftd/request/deployment.h"
 #include "daemons/raftd/request/network_members.h"
 #include "libjaco/base/str.h"
-#include "libjaco/model/manifest/manifest.h"
 #include "libjaco/wire/records.h"
 
 static int exec_find_replica(struct raftd *raftd, struct jaco_call *call, const char *id,

@@ -6,7 +6,6 @@
  * neither can decrypt any other sealed data. */
 #include "daemons/raftd/raftd.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 #include <openssl/evp.h>

@@ -5,7 +5,6 @@
 
 #include "daemons/raftd/forward/spread.h"
 #include "daemons/raftd/request/api.h"
-#include "libjaco/base/str.h"
 #include "libjaco/daemon/metrics_server.h"
 
 #define CHUNK_MAX 60000

@@ -3,7 +3,6 @@
 
 #include <string.h>
 
-#include "daemons/raftd/request/deployment.h"
 #include "daemons/raftd/store/read.h"
 #include "libjaco/base/digest.h"
 #include "libjaco/base/str.h"

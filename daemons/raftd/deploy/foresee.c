@@ -9,7 +9,6 @@
 #include "daemons/raftd/store/read.h"
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/keys.h"
-#include "libjaco/model/cidr.h"
 #include "libjaco/wire/records.h"
 
 #define MESH_ADDRESSES 256 /* the last /24 belongs to the nodes, libjaco/model/meshaddr.h */

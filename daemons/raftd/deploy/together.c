@@ -6,7 +6,6 @@
 #include "daemons/raftd/data/volume.h"
 #include "daemons/raftd/deploy/feature_gate.h"
 #include "daemons/raftd/request/deployment.h"
-#include "daemons/raftd/store/read.h"
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/keys.h"
 #include "libjaco/model/manifest/mounts.h"

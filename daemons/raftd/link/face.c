@@ -6,7 +6,6 @@
  * know it.  Only a node that is alone gives up the bridge of an engine or a hypervisor. */
 #include "daemons/raftd/link/face.h"
 
-#include <arpa/inet.h>
 #include <errno.h>
 #include <ifaddrs.h>
 #include <limits.h>

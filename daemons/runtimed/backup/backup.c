@@ -2,7 +2,6 @@
 #include "daemons/runtimed/backup/backup.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>

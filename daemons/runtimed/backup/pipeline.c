@@ -4,7 +4,6 @@
 #include <string.h>
 
 #include "libjaco/base/mem.h"
-#include "libjaco/base/str.h"
 #include "libjaco/model/manifest/yaml/read.h"
 
 #define POLL_MS  1

@@ -20,7 +20,6 @@
 #include "libjaco/base/arena.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/random.h"
-#include "libjaco/base/str.h"
 #include "libjaco/base/strmap.h"
 
 #define ZFS_MAGIC 0x2fc12fc1 /* not in linux/magic.h */

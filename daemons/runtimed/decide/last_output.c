@@ -3,7 +3,6 @@
  * last_output.c - shortens the output of a container to fit a failure reason. */
 #include "daemons/runtimed/decide/last_output.h"
 
-#include <stddef.h>
 #include <string.h>
 
 #include "libjaco/base/control.h"

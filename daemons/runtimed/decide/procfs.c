@@ -3,7 +3,6 @@
  * procfs.c - see procfs.h. */
 #include "daemons/runtimed/decide/procfs.h"
 
-#include <stdint.h>
 #include <string.h>
 
 #include "libjaco/base/auto.h"

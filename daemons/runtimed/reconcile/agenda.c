@@ -2,7 +2,6 @@
 #include "daemons/runtimed/reconcile/agenda.h"
 
 #include "daemons/runtimed/prepare/namespace.h"
-#include "libjaco/base/mem.h"
 
 /* --- changes of the cluster's state --- */
 

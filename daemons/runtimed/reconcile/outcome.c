@@ -3,7 +3,6 @@
 
 #include "daemons/runtimed/oneoff/once.h"
 #include "daemons/runtimed/slot/run.h"
-#include "libjaco/base/str.h"
 
 void outcome_none(struct slot *slot)
 {

@@ -8,8 +8,6 @@
 #include "libjaco/base/log.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
-#include "libjaco/model/manifest/pieces.h"
-#include "libjaco/wire/records.h"
 
 #define PEEKS_MAX   4 /* at once, not counting those that hang */
 #define POLL_MS     2

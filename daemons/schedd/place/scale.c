@@ -4,7 +4,6 @@
  *
  * The lowest indices stay when there are too many; a new one takes the next number of the service's
  * counter, so a name never means two things in the logs.  Only data keeps a name in use. */
-#include <inttypes.h>
 #include <string.h>
 
 #include "daemons/schedd/pass.h"

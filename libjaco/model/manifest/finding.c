@@ -3,7 +3,6 @@
  * finding.c - collecting, sorting and telling what is wrong with a manifest. */
 #include "libjaco/model/manifest/finding.h"
 
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

@@ -5,7 +5,6 @@
 
 #include "libjaco/base/str.h"
 #include "libjaco/model/imageref.h"
-#include "libjaco/model/manifest/mounts.h"
 #include "libjaco/model/manifest/yaml/read.h"
 #include "libjaco/model/recipe/recipe.h"
 

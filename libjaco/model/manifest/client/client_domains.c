@@ -7,8 +7,6 @@
 #include <ctype.h>
 #include <string.h>
 
-#include "libjaco/base/str.h"
-
 /* "JACO_DOMAIN_WEB_APP" for the first domain of web-app, then "JACO_DOMAIN_WEB_APP_2". */
 static const char *domains_variable(struct jaco_arena *arena, const char *service, unsigned number)
 {

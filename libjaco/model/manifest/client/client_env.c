@@ -9,7 +9,6 @@
 #include <errno.h>
 #include <string.h>
 
-#include "libjaco/base/str.h"
 #include "libjaco/model/manifest/client/client.h"
 #include "libjaco/model/manifest/client/dotenv.h"
 

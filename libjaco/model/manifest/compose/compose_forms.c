@@ -2,7 +2,6 @@
  *
  * compose_forms.c - validates values that the engine or the kernel would otherwise reject when the
  * container starts: host names, signals, addresses and numeric ranges. */
-#include <stdlib.h>
 #include <string.h>
 
 #include "libjaco/base/str.h"

@@ -4,7 +4,6 @@
  *
  * pre_start: steps run in their own containers, so the client turns them into services
  * (client_hooks.c). */
-#include "libjaco/base/str.h"
 #include "libjaco/model/manifest/compose/compose.h"
 
 #define HOOKS_MAX 16

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * overlay_route.c - routes: of jaco.yaml. */
-#include <stdlib.h>
 #include <string.h>
 
 #include "libjaco/base/str.h"

@@ -13,7 +13,6 @@
 
 #include <yaml.h>
 
-#include "libjaco/base/arena.h"
 #include "libjaco/base/assert.h"
 #include "libjaco/base/limits.h"
 #include "libjaco/base/mem.h"
