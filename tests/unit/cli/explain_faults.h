@@ -216,15 +216,15 @@ static const struct fault faults[] = {
 	{"one of each node at most", {UNPLACED("web", "0", "'code':'no_eligible_node','message':'no eligible node of 3','near':'n2','hurdle':'max_per_node'")}, "shop",
 	 "max_per_node", "jaco server add HOST; jaco scale shop/web N"},
 	{"listed host is away", {UNPLACED("web", "0", "'code':'cannot_satisfy_host_placement','message':'hosts that cannot take it: n2','near':'n2','hurdle':'unreachable'"), LIVE("n2", "unreachable")}, "shop",
-	 "node_unreachable", "jaco node remove n2 --force"},
+	 "node_unreachable", "jaco node remove n2 --force; jaco server replace n2 root@HOST"},
 	{"nothing fits", {UNPLACED("web", "0", "'code':'no_eligible_node','message':'no eligible node of 3'")}, "shop",
 	 "no_eligible_node", "jaco server add HOST"},
 	/* nodes */
 	{"node lost", {LIVE("n1", "unreachable")}, "shop",
-	 "node_unreachable", "jaco node remove n1 --force"},
+	 "node_unreachable", "jaco node remove n1 --force; jaco server replace n1 root@HOST"},
 	{"volume on a dead node", {LIVE("n3", "unreachable"), "/replica/shop/db/0 {'id':'shop-db-0','deployment':'shop','service':'db','phase':'pending',"
 	  SINCE ",'code':'home_unreachable','message':'its data is on n3, which is unreachable','generations':[" GEN("n3", "s") "]}"}, "shop/db",
-	 "node_unreachable", "jaco node remove n3 --force"},
+	 "node_unreachable", "jaco node remove n3 --force; jaco server replace n3 root@HOST"},
 	{"engine stopped", {ENGINE("n1", "'state':'engine_unavailable','message':'no such socket'"),
 	  WEB("'state':'degraded','code':'docker_error','message':'engine unavailable: no such socket','waits_for':'engine'")}, "shop",
 	 "engine_unavailable", "systemctl start docker; systemctl start podman.socket"},
