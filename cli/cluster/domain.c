@@ -206,7 +206,6 @@ static int domain_turn_on(struct cli *cli, struct jaco_err *err)
 	    await_until(&await, CHECK_MS, domain_check_done, NULL, err) < 0)
 		return jaco_err_pass(err);
 	if (n > 0) { /* jaco doctor opens port 53 only once its node has the zone */
-		fleet_open(servers, (size_t)n);
 		n_failed = fanout_run(cli, servers, (size_t)n, prepare_open_firewall, NULL, err);
 		if (n_failed < 0 ||
 		    cli_call(cli, &wire_raftd_cluster_domain, &req, NULL, err) < 0 ||

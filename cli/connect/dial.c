@@ -151,9 +151,8 @@ static const char *dial_choose_host(const char *const *hosts, size_t n, struct j
 		return hosts[found];
 	/* a host may only need a prompt, such as for a passphrase */
 	for (size_t i = 0; may_ask && i < n; i++) {
-		*err = JACO_ERR_INIT;
 		if (ssh_open(hosts[i], true, err) >= 0 &&
-		    (ssh_try(hosts[i], probe_command, false, err) >= 0 ||
+		    (ssh_first(&hosts[i], 1, probe_command, 0, NULL, err) >= 0 ||
 		     strstr(err->text, NO_MEMBER)))
 			return hosts[i];
 	}

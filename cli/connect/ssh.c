@@ -31,8 +31,7 @@ bool ssh_is_host(const char *text)
 {
 	static const char allowed[] =
 		"abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789.-_@:[]%";
-	const char *at = strrchr(text, '@');
-	const char *host = at ? at + 1 : text;
+	const char *host = ssh_strip_user(text);
 
 	return *host && *host != '-' && *text != '-' && *text != '@' &&
 	       strlen(text) <= SSH_HOST_MAX && strspn(text, allowed) == strlen(text);
@@ -416,19 +415,14 @@ int ssh_first(const char *const *hosts, size_t n, const char *command, int64_t l
 	return found;
 }
 
-int ssh_try(const char *host, const char *command, bool may_ask, struct jaco_err *err)
+int ssh_open(const char *host, bool may_ask, struct jaco_err *err)
 {
 	jaco_auto(jaco_buf) struct jaco_buf nothing = JACO_BUF_INIT;
 	struct ssh_args args;
 
-	if (ssh_build_args(&args, host, command, may_ask, err) < 0)
+	if (ssh_build_args(&args, host, "exit 0", may_ask, err) < 0)
 		return -(int)err->code;
 	return ssh_execute(&args, may_ask ? STDIN_FILENO : -1, &nothing, may_ask, err);
-}
-
-int ssh_open(const char *host, bool may_ask, struct jaco_err *err)
-{
-	return ssh_try(host, "exit 0", may_ask, err);
 }
 
 int ssh_run(const char *host, const char *script, int in_fd, struct jaco_buf *out,

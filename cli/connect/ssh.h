@@ -55,11 +55,8 @@ void ssh_wrap_as_root(struct jaco_buf *command, const char *script);
 int ssh_first(const char *const *hosts, size_t n, const char *command, int64_t limit_ms,
 	      struct jaco_buf *out, struct jaco_err *err);
 
-/* Run the shell command @command as the login user and check that it succeeds.  With @may_ask, it
- * inherits standard input.  Errors: as ssh_run(). */
-int ssh_try(const char *host, const char *command, bool may_ask, struct jaco_err *err);
-
-/* Connect, or reuse the open connection.  Errors: UNAVAILABLE - with ssh's message. */
+/* Connect, or reuse the open connection.  With @may_ask, ssh inherits standard input.
+ * Errors: UNAVAILABLE - with ssh's message. */
 int ssh_open(const char *host, bool may_ask, struct jaco_err *err);
 
 /* Run the sh script @script on @host as root, directly or through passwordless sudo(8).  @in_fd is

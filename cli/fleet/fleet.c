@@ -313,6 +313,7 @@ int fleet_choose(struct cli *cli, struct fleet *fleet, struct fanout_host *membe
 	}
 	if (!fleet_is_stored(fleet))
 		(void)fleet_store(cli, fleet, &ignored);
+	fleet_open(members, (size_t)n);
 	return n;
 }
 
@@ -322,6 +323,15 @@ int fleet_members(struct cli *cli, struct fanout_host *members, struct jaco_err 
 
 	return fleet_require(cli, &fleet, err) < 0 ? jaco_err_pass(err)
 						   : fleet_choose(cli, &fleet, members, err);
+}
+
+int fleet_run(struct cli *cli, fanout_fn *fn, void *ctx, struct jaco_err *err)
+{
+	struct fanout_host members[CONTEXT_SERVERS_MAX];
+	int n = fleet_members(cli, members, err);
+
+	n = n < 0 ? n : fanout_run(cli, members, (size_t)n, fn, ctx, err);
+	return JACO_MIN(n, 1);
 }
 
 /* --- the context --- */

@@ -30,13 +30,16 @@ const char *fleet_host(const struct fleet *fleet, size_t i);
 /* Does the cluster count the node of server @i as unreachable? */
 bool fleet_is_lost(const struct fleet *fleet, size_t i);
 
-/* The servers of @fleet that --on names, or all.  Returns their number.
+/* Connect to the servers of @fleet that --on names, or to all.  Returns their number.
  * Errors: VALIDATION_FAILED; UNAVAILABLE - no server can say which one has that node. */
 int fleet_choose(struct cli *cli, struct fleet *fleet, struct fanout_host *members,
 		 struct jaco_err *err);
 
 /* fleet_require(), then fleet_choose(). */
 int fleet_members(struct cli *cli, struct fanout_host *members, struct jaco_err *err);
+
+/* Run @fn on the servers of fleet_members().  Returns 1 if it has failed on one, else 0. */
+int fleet_run(struct cli *cli, fanout_fn *fn, void *ctx, struct jaco_err *err);
 
 /* The index of the server that a user calls @name: its SSH address, with or without the user, or
  * the name of its node.  n_servers if there is none. */

@@ -121,7 +121,7 @@ int git_upgrade_hooks(const char *host, struct jaco_err *err)
 
 static void git_print_remote(const char *host, const char *name)
 {
-	const char *at = strrchr(host, '@'), *address = at ? at + 1 : host;
+	const char *address = ssh_strip_user(host);
 	bool is_ipv6 = *address != '[' && strchr(address, ':') != strrchr(address, ':');
 
 	printf("git remote add jaco " SSH_SCHEME "%.*s%s%s%s" REPOSITORIES "%s\n",
@@ -199,7 +199,6 @@ int server_git(struct cli *cli, struct jaco_err *err)
 	n = fleet_members(cli, members, err);
 	if (n < 0)
 		return n;
-	fleet_open(members, (size_t)n);
 	host = git_server(members, n, name, err);
 	if (!host)
 		return -(int)err->code;

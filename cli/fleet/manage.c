@@ -60,7 +60,6 @@ int server_list(struct cli *cli, struct jaco_err *err)
 
 	if (n < 0)
 		return n;
-	fleet_open(members, (size_t)n);
 	n_failed = fanout_run(cli, members, (size_t)n, manage_list_one, members, err);
 	for (int i = 0; i < n; i++) {
 		const char *at = members[i].result;
@@ -95,17 +94,10 @@ static void manage_build_command(const struct cli *cli, struct jaco_buf *out)
 
 int server_exec(struct cli *cli, struct jaco_err *err)
 {
-	struct fanout_host members[CONTEXT_SERVERS_MAX] = {{.host = NULL}};
 	jaco_auto(jaco_buf) struct jaco_buf command = JACO_BUF_INIT;
-	int n = fleet_members(cli, members, err), n_failed;
 
-	if (n < 0)
-		return n;
 	manage_build_command(cli, &command);
-	fleet_open(members, (size_t)n);
-	n_failed = fanout_run(cli, members, (size_t)n, manage_exec_one,
-			      (void *)(uintptr_t)jaco_buf_str(&command), err);
-	return n_failed > 0 ? 1 : n_failed;
+	return fleet_run(cli, manage_exec_one, (void *)(uintptr_t)jaco_buf_str(&command), err);
 }
 
 /* --- push: jaco image push for each server --- */
@@ -133,7 +125,6 @@ int server_push(struct cli *cli, struct jaco_err *err)
 
 	if (n < 0)
 		return n;
-	fleet_open(members, (size_t)n);
 	for (size_t i = 0; i < cli->n_args; i++) {
 		struct ship_image image = {.name = cli->args[i], .what = cli->args[i]};
 

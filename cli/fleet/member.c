@@ -40,7 +40,6 @@ static bool member_read_node(json_t *row, struct jaco_arena *arena, struct membe
 	const char *peer = member_copy_string(row, "peer_addr", arena);
 	const char *settings = member_copy_string(row, "settings", arena);
 	json_t *labels = json_object_get(row, "labels"), *value;
-	struct jaco_err ignored = JACO_ERR_INIT;
 
 	*out = (struct member_node){
 		.name = member_copy_string(row, "host", arena),
@@ -53,7 +52,7 @@ static bool member_read_node(json_t *row, struct jaco_arena *arena, struct membe
 	json_object_foreach(labels, key, value) if (json_is_string(value))
 		out->labels[out->n_labels++] =
 		jaco_arena_printf(arena, "%s=%s", key, json_string_value(value));
-	return out->name && jaco_name_check_host(out->name, &ignored) == 0;
+	return out->name && jaco_name_check_host(out->name, NULL) == 0;
 }
 
 /* A removed node still reports its last cluster, but no longer belongs to it. */

@@ -245,7 +245,6 @@ static int reboot_run(struct cli *cli, struct reboot *reboot, struct jaco_err *e
 	    fleet_require(cli, &fleet, err) < 0 ||
 	    (n = fleet_choose(cli, &fleet, servers, err)) < 0)
 		return jaco_err_pass(err);
-	fleet_open(servers, (size_t)n);
 	if (!cli_opt(cli, "dry-run") && lock_fleet(cli, &fleet, err) < 0)
 		return jaco_err_pass(err);
 	n_failed = fanout_run(cli, servers, (size_t)n, reboot_survey_one, reboot, err);

@@ -256,21 +256,13 @@ static int trust_parse_argument(struct cli *cli, const char *arg, struct signatu
 
 int server_trust(struct cli *cli, struct jaco_err *err)
 {
-	struct fanout_host members[CONTEXT_SERVERS_MAX] = {{.host = NULL}};
 	const char *key = cli_arg(cli, 0);
 	bool is_removal = cli_opt(cli, "remove") != NULL;
 	struct trust trust = {.has_key = key != NULL};
-	int n, n_failed;
 
 	if (key && is_removal)
 		return jaco_err_set(err, JACO_VALIDATION_FAILED, "--remove takes no KEY");
 	if (key && trust_parse_argument(cli, key, &trust.key, err) < 0)
 		return -(int)err->code;
-	n = fleet_members(cli, members, err);
-	if (n < 0)
-		return n;
-	fleet_open(members, (size_t)n);
-	n_failed = fanout_run(cli, members, (size_t)n,
-			      key || is_removal ? trust_set_one : trust_show_one, &trust, err);
-	return n_failed > 0 ? 1 : n_failed;
+	return fleet_run(cli, key || is_removal ? trust_set_one : trust_show_one, &trust, err);
 }

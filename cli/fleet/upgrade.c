@@ -114,7 +114,6 @@ int server_upgrade(struct cli *cli, struct jaco_err *err)
 
 	if (n < 0 || prepare_find_packages(cli, cli_arg(cli, 0), &prepare, err) < 0)
 		return -(int)err->code;
-	fleet_open(members, (size_t)n);
 	if (upgrade_find_key(cli, members, (size_t)n, &prepare.trust, err) < 0)
 		return -(int)err->code;
 	prepare.may_downgrade =
