@@ -10,6 +10,7 @@
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"
+#include "libjaco/daemon/keys.h"
 #include "libjaco/status/report.h"
 
 #define QUEUE_MAX     10 /* queued per hook; further alerts are combined into one */
@@ -139,8 +140,11 @@ bool notify_is_failing(const struct hook *hook)
 
 /* --- queueing --- */
 
-static void notify_describe(struct notification *item, const struct decide_alert *alert)
+static void notify_describe(struct notification *item, const struct decide_alert *alert,
+			    const struct jaco_view *view)
 {
+	const char *node =
+		jaco_str_eq(alert->event, "node") ? alert->about + strlen("node ") : NULL;
 	size_t n = alert->summary_bytes;
 	bool is_over = !alert->is_active && !alert->is_once;
 
@@ -150,9 +154,10 @@ static void notify_describe(struct notification *item, const struct decide_alert
 	item->call.state = is_over ? "over" : alert->is_once ? "done" : "begun";
 	if (!is_over)
 		item->call.text = jaco_arena_strdup(&item->arena, alert->text);
-	else if (jaco_str_eq(alert->event, "node"))
-		item->call.text = jaco_arena_printf(&item->arena, "%s is back",
-						    alert->about + strlen("node "));
+	else if (node)
+		item->call.text = jaco_arena_printf(
+			&item->arena,
+			jaco_keys_find_node(view, node) ? "%s is back" : "%s was removed", node);
 	else
 		item->call.text =
 			jaco_arena_printf(&item->arena, "over: %.*s", (int)n, alert->text);
@@ -201,7 +206,7 @@ static void notify_enqueue(struct hook *hook, const struct decide_alert *alert)
 	item = jaco_alloc(sizeof(*item));
 	*item = (struct notification){.arena = JACO_ARENA_INIT, .begun_ms = jaco_time_wall_ms()};
 	if (alert)
-		notify_describe(item, alert);
+		notify_describe(item, alert, &daemon->view);
 	else
 		notify_describe_combined(hook, item);
 	item->sent_ms = alert ? alert->sent_ms : 0;

@@ -109,6 +109,15 @@ def test_lost_node_notifies_url_and_command_with_the_status_text(start, store, p
     assert phone.told[1]["text"] == "n2 is back" and phone.told[1]["about"] == "node n2"
 
 
+def test_removed_node_is_not_called_back(start, store, phone):
+    node = start("n1", "  url: %s\n" % phone.url)
+    lose(store, "n2")
+    wait(lambda: phone.told, node.daemon.log)
+    store.delete("/node/n2")
+    wait(lambda: len(phone.told) >= 2, node.daemon.log)
+    assert [call["text"] for call in phone.told if call["state"] == "over"] == ["n2 was removed"]
+
+
 def test_failing_url_is_retried_and_shown_in_status(start, store, phone):
     phone.status = 503
     node = start("n1", "  url: %s\n" % phone.url)
