@@ -86,7 +86,7 @@ static bool dial_find_next_host(struct dial_acceptor *acceptor)
 	for (size_t i = 0; i < n; i++)
 		hosts[i] = acceptor->hosts[(acceptor->at + 1 + i) % n];
 	found = ssh_first(hosts, n, probe_command, 0, NULL, &ignored);
-	if (found >= 0) {
+	if (found >= 0 && (size_t)found < n) {
 		acceptor->at = (acceptor->at + 1 + (size_t)found) % n;
 		acceptor->pause_ms = 0;
 		return true;

@@ -269,6 +269,8 @@ static int ssh_status_to_err(int status, const struct failure *failure, struct j
 	else if (code == SSH_FAILED && strstr(message, "Permission denied") &&
 		 getenv("SSH_CONNECTION") && !getenv("SSH_AUTH_SOCK"))
 		jaco_err_detail(err, "hint", "to use your key here, log in again with: ssh -A");
+	else if (code == SSH_FAILED && strstr(message, "Host key verification failed"))
+		jaco_err_detail(err, "hint", "to confirm its key, run this in a terminal");
 	return -(int)err->code;
 }
 

@@ -14,6 +14,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "cli/connect/ssh.h"
 #include "cli/terminal/out.h"
 #include "libjaco/base/str.h"
 #include "libjaco/io/proc.h"
@@ -62,8 +63,8 @@ void fanout_set_result(const char *fmt, ...)
 	va_end(args);
 }
 
-JACO_NORETURN static void fanout_child_main(struct cli *cli, const char *host, int out_fd,
-					    fanout_fn *fn, void *ctx)
+JACO_NORETURN static void fanout_child_main(struct cli *cli, const struct fanout_host *member,
+					    int out_fd, fanout_fn *fn, void *ctx)
 {
 	struct jaco_err err = JACO_ERR_INIT;
 	const char *hint;
@@ -71,7 +72,9 @@ JACO_NORETURN static void fanout_child_main(struct cli *cli, const char *host, i
 	prctl(PR_SET_PDEATHSIG, SIGTERM);
 	if (dup2(out_fd, STDOUT_FILENO) < 0)
 		_exit(JACO_INTERNAL);
-	if (fn(cli, host, ctx, &err) >= 0)
+	if ((!member->probe_ms ||
+	     ssh_first(&member->host, 1, "exit 0", member->probe_ms, NULL, &err) >= 0) &&
+	    fn(cli, member->host, ctx, &err) >= 0)
 		_exit(0);
 	hint = jaco_err_get_detail(&err, "hint");
 	fanout_print("FAILED: %s", err.text);
@@ -135,8 +138,8 @@ static void fanout_read_child(struct cli *cli, struct fanout_host *member, struc
 	fflush(stdout);
 }
 
-static int fanout_start_child(struct cli *cli, const char *host, struct child *child, fanout_fn *fn,
-			      void *ctx, struct jaco_err *err)
+static int fanout_start_child(struct cli *cli, const struct fanout_host *member,
+			      struct child *child, fanout_fn *fn, void *ctx, struct jaco_err *err)
 {
 	int ends[2];
 
@@ -146,7 +149,7 @@ static int fanout_start_child(struct cli *cli, const char *host, struct child *c
 	child->fd = ends[0];
 	child->pid = fork();
 	if (child->pid == 0)
-		fanout_child_main(cli, host, ends[1], fn, ctx);
+		fanout_child_main(cli, member, ends[1], fn, ctx);
 	jaco_fd_close(&ends[1]);
 	return child->pid < 0 ? jaco_err_errno(err, "fork") : 0;
 }
@@ -184,7 +187,7 @@ int fanout_run(struct cli *cli, struct fanout_host *members, size_t n, fanout_fn
 		width = JACO_MAX(width, (int)strlen(members[i].host));
 	}
 	for (size_t i = 0; i < n && rc >= 0; i++)
-		rc = fanout_start_child(cli, members[i].host, &children[i], fn, ctx, err);
+		rc = fanout_start_child(cli, &members[i], &children[i], fn, ctx, err);
 	fanout_poll_children(cli, members, children, n, width);
 	for (size_t i = 0; i < n; i++) {
 		members[i].code = fanout_wait_child(children[i].pid);

@@ -11,7 +11,7 @@
 struct fanout_host {
 	const char *host;
 	const char *node;   /* NULL: unknown */
-	bool is_lost;       /* the cluster does not reach that node */
+	int64_t probe_ms;   /* it is probably dead, so it fails unless it answers this soon */
 	const char *result; /* set by fanout_set_result(), or NULL */
 	bool has_failed;    /* the reason has been printed */
 	enum jaco_code code; /* of that failure */

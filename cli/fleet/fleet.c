@@ -34,9 +34,8 @@ size_t fleet_find(const struct fleet *fleet, const char *name)
 	for (size_t i = 0; i < n; i++) {
 		if (ssh_is_same(fleet_host(fleet, i), name))
 			return i;
-		if (fleet->nodes[i] && jaco_str_eq(fleet->nodes[i]->name, name))
-			found = i;
-		else if (found == n && ssh_is_same(ssh_strip_user(fleet_host(fleet, i)), name))
+		if ((fleet->nodes[i] && jaco_str_eq(fleet->nodes[i]->name, name)) ||
+		    (found == n && ssh_is_same(ssh_strip_user(fleet_host(fleet, i)), name)))
 			found = i;
 	}
 	return found;
@@ -156,7 +155,7 @@ static const char *fleet_find_address(struct cli *cli, const struct fleet *fleet
 		host = jaco_arena_printf(&cli->arena, "%s%s", user, ssh_strip_user(host));
 	if (!host || !ssh_is_host(host))
 		return NULL;
-	fleet_open(&(struct fanout_host){.host = host, .is_lost = node->is_lost}, 1);
+	fleet_open(&(struct fanout_host){.host = host}, !node->is_lost);
 	if (node->is_lost || !fleet_ask(cli, fleet, host, &member))
 		return needs_proof ? NULL : host;
 	/* from here, a private address may lead to another machine */
@@ -278,7 +277,7 @@ static struct fanout_host fleet_member(const struct fleet *fleet, size_t i)
 {
 	return (struct fanout_host){.host = fleet_host(fleet, i),
 				    .node = fleet->nodes[i] ? fleet->nodes[i]->name : NULL,
-				    .is_lost = fleet_is_lost(fleet, i)};
+				    .probe_ms = fleet_is_lost(fleet, i) ? ASK_MS : 0};
 }
 
 int fleet_choose(struct cli *cli, struct fleet *fleet, struct fanout_host *members,
@@ -389,6 +388,6 @@ void fleet_open(const struct fanout_host *members, size_t n)
 	struct jaco_err err = JACO_ERR_INIT;
 
 	for (size_t i = 0; i < n && isatty(STDIN_FILENO); i++)
-		if (!members[i].is_lost && ssh_open(members[i].host, false, &err) < 0)
+		if (!members[i].probe_ms && ssh_open(members[i].host, false, &err) < 0)
 			(void)ssh_open(members[i].host, true, &err);
 }

@@ -17,23 +17,17 @@ static const struct out_column server_columns[] = {
 	{"PACKAGE", "package"}, {"DAEMONS", "daemons"}, {NULL, NULL},
 };
 
-static const char list_script[] =
-	". /etc/os-release; echo \"$ID ${VERSION_ID:-}\"\n"
-	"dpkg-query -W -f '${Version}\\n' jaco 2>/dev/null || "
-	"cat /usr/lib/jaco/version 2>/dev/null || echo none\n"
-	"systemctl is-active jaco-raftd 2>/dev/null || true\n"
-	"jaco cluster status -o json 2>/dev/null | sed -n 's/^  \"host\": \"\\(.*\\)\",*$/\\1/p'";
+static const char list_script[] = ". /etc/os-release; echo \"$ID ${VERSION_ID:-}\"\n"
+				  "dpkg-query -W -f '${Version}\\n' jaco 2>/dev/null || "
+				  "cat /usr/lib/jaco/version 2>/dev/null || echo none\n"
+				  "systemctl is-active jaco-raftd 2>/dev/null || true";
 
-/* A fanout_fn: joins the script's four lines with tabs.  @ctx: the fanout_hosts. */
+/* A fanout_fn: joins the script's three lines with tabs. */
 static int manage_list_one(struct cli *cli, const char *host, void *ctx, struct jaco_err *err)
 {
 	jaco_auto(jaco_buf) struct jaco_buf output = JACO_BUF_INIT;
-	const struct fanout_host *member = ctx;
 
-	while (member->host != host)
-		member++;
-	if ((member->is_lost && ssh_first(&host, 1, "exit 0", LOST_MS, NULL, err) < 0) ||
-	    ssh_run(host, list_script, -1, &output, err) < 0)
+	if (ssh_run(host, list_script, -1, &output, err) < 0)
 		return -(int)err->code;
 	for (size_t i = 0; i < output.n; i++)
 		if (output.data[i] == '\n')
@@ -60,16 +54,18 @@ int server_list(struct cli *cli, struct jaco_err *err)
 
 	if (n < 0)
 		return n;
-	n_failed = fanout_run(cli, members, (size_t)n, manage_list_one, members, err);
+	for (int i = 0; i < n; i++)
+		members[i].probe_ms = JACO_MIN(members[i].probe_ms, LOST_MS);
+	n_failed = fanout_run(cli, members, (size_t)n, manage_list_one, NULL, err);
 	for (int i = 0; i < n; i++) {
 		const char *at = members[i].result;
 
-		rows[i] = (struct wire_server_row){.server = members[i].host};
+		rows[i] = (struct wire_server_row){.server = members[i].host,
+						   .node = members[i].node};
 		rows[i].system = manage_next_field(cli, &at);
 		rows[i].package = manage_next_field(cli, &at);
 		rows[i].daemons =
 			members[i].has_failed ? "unreachable" : manage_next_field(cli, &at);
-		rows[i].node = members[i].node ? members[i].node : manage_next_field(cli, &at);
 	}
 	out_rows(cli, &wire_server_row_desc, rows, (size_t)n, server_columns);
 	return n_failed > 0 ? 1 : n_failed;

@@ -78,7 +78,7 @@ static int reboot_await_state(struct cli *cli, const struct reboot *reboot, cons
 		if (rc == -JACO_PERMISSION_DENIED)
 			return rc;
 		if (cli_opt(cli, "dry-run"))
-			return jaco_err_wrap(err, "a reboot would wait for it");
+			return jaco_err_wrap(err, "it does not respond");
 		if (jaco_time_diff_ms(jaco_time_now(), began) >= (int64_t)reboot->timeout_ms)
 			return jaco_err_wrap(err, "it is not back in time");
 		if (n == 0 && !must_be_done)
@@ -247,6 +247,8 @@ static int reboot_run(struct cli *cli, struct reboot *reboot, struct jaco_err *e
 		return jaco_err_pass(err);
 	if (!cli_opt(cli, "dry-run") && lock_fleet(cli, &fleet, err) < 0)
 		return jaco_err_pass(err);
+	for (int i = 0; i < n; i++)
+		servers[i].probe_ms = 0; /* it may be rebooting */
 	n_failed = fanout_run(cli, servers, (size_t)n, reboot_survey_one, reboot, err);
 	if (n_failed > 0)
 		return jaco_err_set(err, JACO_UNAVAILABLE, "no server was %s",

@@ -114,16 +114,6 @@ static int server_find_key(struct cli *cli, const struct fleet *fleet,
 	return 0;
 }
 
-/* Do not create a second cluster just because the existing servers are not responding. */
-static int server_check_reachable(const struct fleet *fleet, const struct fanout_host *others,
-				  size_t n, struct jaco_err *err)
-{
-	for (size_t i = 0; i < n; i++)
-		if (others[i].has_failed)
-			return server_refuse_unreachable(fleet, err);
-	return 0;
-}
-
 static int server_check_one_cluster(const struct fanout_host *members, size_t n,
 				    struct jaco_err *err)
 {
@@ -351,12 +341,15 @@ static int server_form_cluster(struct cli *cli, struct fleet *fleet, struct fano
 			       size_t *out_n_own, struct jaco_err *err)
 {
 	const char *seed = server_find_member(members, n_all);
+	bool is_silent = false;
 	int rc, n_unfit;
 
-	if (!seed && !origin->create)
+	/* no second cluster just because the existing servers are not responding */
+	for (size_t i = n; !seed && i < n_all; i++)
+		is_silent |= members[i].has_failed;
+	if (!seed && (is_silent || !origin->create))
 		return server_refuse_unreachable(fleet, err);
-	if (server_check_one_cluster(members, n_all, err) < 0 ||
-	    (!seed && server_check_reachable(fleet, members + n, n_all - n, err) < 0))
+	if (server_check_one_cluster(members, n_all, err) < 0)
 		return -(int)err->code;
 	if (seed && origin->check && origin->check(seed, origin->ctx, err) < 0)
 		return jaco_err_wrap(err, "%s", seed);

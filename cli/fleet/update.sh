@@ -6,6 +6,7 @@
 set -u
 export DEBIAN_FRONTEND=noninteractive LC_ALL=C
 log=/var/log/jaco-update.log
+[ "$1" = install ] || log=/run/jaco-update.$$.log # dry runs take no lock
 lock=/run/jaco-update.lock
 # A new kernel is a new package.  Nothing is removed, and a changed configuration file stays.
 keep="--force-confdef --force-confold"
@@ -60,7 +61,7 @@ plan)
 		exit 1
 	}
 	flock -n $lock true || { echo "waiting for the installation that an earlier run began"; flock $lock true; }
-	patiently apt-get -q -o APT::Update::Error-Mode=any update
+	patiently apt-get -q -o APT::Update::Error-Mode=any -o Acquire::Retries=0 -o Acquire::http::Timeout=20 update
 	$get -s upgrade >$log 2>&1 || fail
 	pending | xargs -r echo "will install:" | fold -sw 100
 	awk '!/^ / {is_listed = /kept back/; next} is_listed' $log | xargs -r echo "apt keeps back:" | fold -sw 100
@@ -85,4 +86,5 @@ install)
 reboot)
 	if needs_reboot; then echo yes; elif has_new_kernel; then echo kernel; fi
 	;;
-esac
+esac || exit
+[ "$1" = install ] || rm -f $log

@@ -285,7 +285,7 @@ static struct wire_doctor_row check_ports(struct doctor *doctor)
 {
 	const struct jaco_config *config = &doctor->config;
 	jaco_auto(jaco_buf) struct jaco_buf busy = JACO_BUF_INIT;
-	jaco_auto(jaco_view) struct jaco_view view = {.n = 0};
+	struct jaco_err ignored = JACO_ERR_INIT;
 
 	add_if_busy(&busy, config->listen_addr);
 	add_if_busy(&busy, config->cluster_addr);
@@ -295,7 +295,9 @@ static struct wire_doctor_row check_ports(struct doctor *doctor)
 		add_if_busy(&busy, config->ingress_https_addr.v[i]);
 	if (busy.n == 0)
 		return row("ok", "API, peer and ingress ports are free", NULL);
-	if (view_cluster(doctor, &view)) /* the row cluster has ports that others took */
+	/* the row cluster has ports that others took */
+	if (target_choose(doctor->cli, &ignored) >= 0 && !doctor->cli->is_remote &&
+	    cli_connect(doctor->cli, &ignored) >= 0)
 		return row("ok", "JACO is running and uses its ports", NULL);
 	return row("warning",
 		   jaco_arena_printf(&doctor->cli->arena, "another program uses %s",

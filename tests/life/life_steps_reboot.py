@@ -59,8 +59,8 @@ def update_servers(act):
     that the update changes too."""
     company, servers = act.company, act.company.connected()
     with_engine, with_kernel = company.server_of("shop/db"), act.server()
-    each(lambda server: server.offer_updates(*["engine"] * (server is with_engine), *["kernel"] * (server is with_kernel)),
-         servers)
+    each(lambda server: server.offer_updates(*["engine"] * (server is with_engine),
+                                             *["kernel"] * (server is with_kernel)), servers)
     engines, start = {server: engine_of(server) for server in servers}, time.monotonic()
     has_room = len(company.uncordoned()) == len(servers) > 2
     act.hit(with_engine)

@@ -286,11 +286,10 @@ static void journal_read_file(struct listing *listing, const struct journal *jou
 			      const char *name)
 {
 	jaco_auto(jaco_buf) struct jaco_buf text = JACO_BUF_INIT;
-	struct jaco_err ignored = JACO_ERR_INIT;
 	char path[PATH_BYTES];
 
 	journal_path(journal, name, path);
-	if (jaco_fs_read(path, READ_MAX, &text, &ignored) < 0)
+	if (jaco_fs_read(path, READ_MAX, &text, NULL) < 0)
 		return; /* the file does not exist yet */
 	for (char *at = text.data, *end; at && !listing->out.more && (end = strchr(at, '\n'));
 	     at = end + 1) {

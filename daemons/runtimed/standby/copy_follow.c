@@ -70,11 +70,10 @@ static bool follow_load(struct copy_follow *follow)
 {
 	jaco_auto(jaco_buf) struct jaco_buf text = JACO_BUF_INIT;
 	struct wire_obs_standby *report = &follow->standby->report;
-	struct jaco_err ignored = JACO_ERR_INIT;
 	char path[PATH_MAX], *rest, *words[3];
 
 	standby_path(follow->standby, STATE, path);
-	if (jaco_fs_read(path, 128, &text, &ignored) < 0)
+	if (jaco_fs_read(path, 128, &text, NULL) < 0)
 		return false;
 	rest = text.data;
 	for (size_t i = 0; i < JACO_ARRAY_SIZE(words); i++)

@@ -191,7 +191,6 @@ bool log_archive_read_next(struct runtimed *rt, const struct wire_logs_query *qu
 {
 	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
 	jaco_auto(jaco_buf) struct jaco_buf lines = JACO_BUF_INIT;
-	struct jaco_err ignored = JACO_ERR_INIT;
 	size_t n, i = 0;
 	const struct saved_log *logs = log_archive_list(rt, &arena, &n);
 
@@ -201,7 +200,7 @@ bool log_archive_read_next(struct runtimed *rt, const struct wire_logs_query *qu
 	if (i == n || !jaco_str_copy(cursor->name, sizeof(cursor->name), logs[i].name))
 		return false;
 	(void)jaco_str_copy(cursor->replica, sizeof(cursor->replica), logs[i].replica);
-	if (jaco_fs_read(logs[i].path, FILE_BYTES_MAX, &lines, &ignored) < 0 || lines.n == 0)
+	if (jaco_fs_read(logs[i].path, FILE_BYTES_MAX, &lines, NULL) < 0 || lines.n == 0)
 		return true;
 	for (char *at = lines.data, *end;
 	     (end = memchr(at, '\n', lines.n - (size_t)(at - lines.data))); at = end + 1) {

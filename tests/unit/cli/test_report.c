@@ -140,7 +140,7 @@ JT_CASE(a_rollout_counts_the_old_ones_that_serve)
 	report = jaco_report_status(&world.view, NULL, NULL, NULL, &world.arena);
 	JT_TRUE(jaco_str_starts(report.summary, "1 deployment active, 2 replicas, but "));
 	JT_TRUE(strstr(report.summary, report.conditions.v[0].effect));
-	JT_STR(COMMANDS_IN(world, NODE_UNREACHABLE), 
+	JT_STR(COMMANDS_IN(world, NODE_UNREACHABLE),
 	       "jaco node remove n3 --force; jaco server replace n3 root@HOST");
 	put(&world, "/obs/node/n3/liveness", &wire_obs_liveness_desc,
 	    &(struct wire_obs_liveness){.state = JACO_LIVENESS_UNREACHABLE,
