@@ -78,7 +78,7 @@ static bool dial_take_switch(const sigset_t *signals)
 static bool dial_find_next_host(struct dial_acceptor *acceptor)
 {
 	struct jaco_err ignored = JACO_ERR_INIT;
-	const char *hosts[CONTEXT_SERVERS_MAX];
+	const char *hosts[CONTEXT_SERVERS_MAX] = {NULL};
 	size_t n = acceptor->n_hosts;
 	int found;
 

@@ -203,7 +203,7 @@ static int fleet_correct(struct cli *cli, struct fleet *fleet, struct jaco_err *
 
 static bool fleet_ask_servers(struct cli *cli, struct fleet *fleet)
 {
-	const char *hosts[CONTEXT_SERVERS_MAX];
+	const char *hosts[CONTEXT_SERVERS_MAX] = {NULL};
 	size_t n = fleet->context.n_servers;
 
 	for (size_t i = 0; i < n; i++)

@@ -12,8 +12,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
 	const char *text = jaco_arena_strndup(&arena, size ? (const char *)data : "", size);
 	const struct wire_deployment preview = {.name = "a-b", .preview_of = "a", .renamed = true};
-	const struct jaco_remedy_scope scope = {
-		&preview, {&(struct wire_pair){"n2", "root@a"}, 1}, &arena};
+	const struct jaco_remedy_scope scope = {&preview, &arena};
 	struct jaco_remedy remedy = {.text = NULL};
 	struct wire_fault *fault;
 	struct jaco_err err;
