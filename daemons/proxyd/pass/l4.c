@@ -240,7 +240,7 @@ static void l4_watch_answer(struct l4_conn *c, bool is_over)
 	} else if (!port || !is_over) {
 		return;
 	} else if (w->now_ms - c->waits_since_ms >= ANSWER_MS &&
-		   atomic_load(&port->answered_ms) < c->waits_since_ms &&
+		   atomic_load(&port->answered_ms) <= c->waits_since_ms &&
 		   (atomic_load(&port->answered[!c->client.has_spoken]) & client)) {
 		outcome_count(port, w->index, OUTCOME_TIMED_OUT, 0);
 		outcome_count(c->upstream->endpoint.outcome, w->index, OUTCOME_TIMED_OUT, 0);
