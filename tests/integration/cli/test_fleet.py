@@ -385,7 +385,7 @@ def test_the_list_of_servers_follows_the_cluster(fleet):
     """Someone else has removed the server old, and added n3 under another user."""
     fleet.use("prod", "bob@old", "bob@a", "web")
     nodes = {"ssh": "root@a"}, {"ssh": "root@10.0.0.2"}, {"ssh": "root@c"}
-    fleet.machines = {"bob@a": cluster("n1", *nodes), "web": {}, "bob@c": cluster("n3", *nodes),
+    fleet.machines = {"bob@a": cluster("n1", *nodes), "web": cluster("n2", *nodes), "bob@c": cluster("n3", *nodes),
                       "~/.ssh/config": {"web": "user bob\nhostname 10.0.0.2\nport 22"}}
     assert fleet.jaco("server", "exec", "--", "uptime").returncode == 0
     assert sorted(fleet.asked("uptime")) == ["bob@a", "bob@c", "web"]
@@ -435,7 +435,8 @@ def test_the_address_of_a_tunnel_is_not_recorded(fleet):
 def test_an_alias_stays_listed_while_jaco_is_stopped_there(fleet):
     fleet.use("prod", "a", "b", "web")
     nodes = {"ssh": "a"}, {"ssh": "b"}, {"ssh": "10.0.0.3"}
-    fleet.machines = {"a": cluster("n1", *nodes), "b": {}, "web": {"cluster status": {"status": 69}}}
+    fleet.machines = {"a": cluster("n1", *nodes), "b": cluster("n2", *nodes),
+                      "web": {"cluster status": {"status": 69}}}
     assert fleet.jaco("server", "exec", "--on", "web", "--", "uptime").returncode == 0
     assert fleet.contexts() == {"prod": ["ssh://a", "ssh://b", "ssh://web"]}
 
