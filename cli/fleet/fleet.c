@@ -196,7 +196,7 @@ static int fleet_correct(struct cli *cli, struct fleet *fleet, struct jaco_err *
 		fleet->nodes[fleet_find_node(fleet, NULL)] = unlisted;
 	for (size_t i = fleet->context.n_servers; i-- > 0;)
 		if (fleet->nodes[i] ? fleet_find_node(fleet, fleet->nodes[i]) != i
-				    : !n_unlisted && fleet->cluster.has_quorum && is_trusted)
+				    : !n_unlisted && fleet->cluster.has_quorum)
 			fleet_drop(fleet, i);
 	return 0;
 }
