@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """A member of three dies at each named fault point, before the step and after it, under
 load: what was acknowledged is there, and it comes back without help."""
+import os
 import threading
 
 import msgpack
@@ -68,12 +69,15 @@ def stir(cluster):
             pass
 
 
+def segments(node):
+    return [int(name[:-4]) for name in os.listdir(os.path.join(node.root, "lib/raftd/wal")) if name.endswith(".log")]
+
+
 def behind(cluster, victim):
-    """The victim is away until it can only be brought up by a snapshot."""
+    """The victim is away until the others have removed the part of their logs that it needs next."""
     victim.kill()
-    other = next(n for n in cluster.nodes if n is not victim)
-    seen = other.status()["revision"]
-    wait(lambda: other.status()["revision"] > seen + 600, 180)  # some 30 MB
+    newest = {node: max(segments(node)) for node in cluster.nodes if node is not victim}
+    wait(lambda: all(min(segments(node), default=0) > last + 1 for node, last in newest.items()), 180)
 
 
 @pytest.mark.parametrize("passes", (1, 2))
