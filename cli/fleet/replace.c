@@ -60,8 +60,8 @@ static void replace_inherit(const struct replace *replace, const char *old_host,
 			settings.portable);
 	if (*settings.bound)
 		out_say(cli,
-			"These are secret or belong to the old machine. If you need them, add "
-			"them to " CONFIG ":\n%s",
+			"These settings are not copied, because they are secret or specific to "
+			"the old machine:\n%s",
 			settings.bound);
 	replace_add_variables(
 		&variables, old,

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * node.c - what the administrator wants of a member: cordon, drain, labels. */
+ * node.c - changes a member's record: cordon, drain, handover, labels and SSH address. */
 #include <string.h>
 
 #include "daemons/raftd/data/whereabouts.h"

@@ -73,6 +73,8 @@ def test_a_url_is_stored_sealed_and_shown_to_nobody(cluster, hookd, chat, person
     fails("permission_denied", "", reader.call, "hooks.change", id=1)
     fails("permission_denied", "", tenant.call, "hooks.change", url=url)
     fails("permission_denied", "", tenant.call, "hooks.list")
+    for token in (reader, tenant):      # an administrator's machine would log in there
+        fails("permission_denied", "", token.call, "node.address", ssh="root@elsewhere")
     fails("permission_denied", "", node.rpc("proxyd").call, "hooks.list")
     fails("permission_denied", "", node.rpc().call, "kv.get", key="/secret/hooks")
     assert SECRET not in str([reader.call("hooks.list"), audit(node), daemon.log()])
