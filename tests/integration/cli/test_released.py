@@ -25,7 +25,7 @@ NETWORK = ("ip link set lo up; ip link add eth0 type veth peer name cable; ip li
 # What was true of that moment only.
 VOLATILE = {"state_hash", "revision", "age", "lag", "term", "skew_ms", "rss_bytes", "version", "updated", "state",
             "reason", "message", "applied", "mesh", "engine", "pressure", "heard", "last_heard", "cert_not_after",
-            "next", "since", "moment", "waits_for"}
+            "next", "since", "moment", "waits_for", "effect"}
 OF_A_MEMBER = {"audit", "get_subnets", "get_node_n1", "get_replicas"}  # a restored node is a new one
 GROWING = ("audit", "job_history", "get_replicas")  # anywhere in the list: a job that is due gets a replica
 
