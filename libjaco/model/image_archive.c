@@ -3,11 +3,33 @@
 
 #include <string.h>
 
+#include "libjaco/base/auto.h"
 #include "libjaco/base/str.h"
 
 #define LAYERS_MAX 256
 #define JSON_MAX   (1u << 20)  /* bytes of one file */
 #define MEMORY_MAX (16u << 20) /* for all names and JSON; the rest of the archive is ignored */
+
+/* Engines write the size of a file of 8 GiB or more in an extended header before it. */
+static void image_archive_take_pax_size(struct jaco_image_archive *archive, uint64_t *size)
+{
+	char *key, *value;
+
+	for (size_t at = 0, n;
+	     (n = jaco_tar_record(archive->pax + at, archive->n_pax - at, &key, &value)); at += n) {
+		archive->pax[at + n - 1] = '\0';
+		if (jaco_str_starts(key, "size="))
+			(void)jaco_str_to_u64(value, INT64_MAX, size);
+	}
+	archive->n_pax = 0;
+}
+
+static void image_archive_on_pax(struct jaco_image_archive *archive, const char *data, size_t n)
+{
+	n = JACO_MIN(n, sizeof(archive->pax) - archive->n_pax);
+	memcpy(archive->pax + archive->n_pax, data, n);
+	archive->n_pax += n;
+}
 
 static void image_archive_on_header(struct jaco_image_archive *archive)
 {
@@ -20,6 +42,7 @@ static void image_archive_on_header(struct jaco_image_archive *archive)
 			   !jaco_tar_number(head->size, sizeof(head->size), &size);
 	if (archive->is_over)
 		return;
+	image_archive_take_pax_size(archive, &size);
 	archive->tar.left = size;
 	if ((head->type != '0' && head->type != '\0') || head->prefix[0])
 		return;
@@ -54,6 +77,8 @@ size_t jaco_image_archive_take(struct jaco_image_archive *archive, const void *d
 		image_archive_on_header(archive);
 	else if (*out_part == JACO_TAR_CONTENT && archive->file)
 		image_archive_on_content(archive, data, n);
+	else if (*out_part == JACO_TAR_CONTENT && archive->tar.head.type == 'x')
+		image_archive_on_pax(archive, data, n);
 	return n;
 }
 

@@ -29,6 +29,8 @@ struct jaco_image_archive {
 	struct jaco_strmap files;     /* by name */
 	struct jaco_image_file *file; /* being read; NULL: another kind of entry */
 	bool is_over;                 /* the end, or a malformed header, has been read */
+	char pax[JACO_TAR_BLOCK];     /* the start of the last extended header */
+	size_t n_pax;
 
 	/* After jaco_image_archive_end(), arrays with the lowest layer first, or NULL: */
 	json_t *names;   /* of the layers' files, which may be missing; a part of @manifest */

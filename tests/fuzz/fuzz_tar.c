@@ -6,7 +6,6 @@
 #include "cli/stream/tar.h"
 #include "daemons/runtimed/engine/owners.h"
 #include "daemons/runtimed/image/splice.h"
-#include "daemons/runtimed/image/verify.h"
 #include "libjaco/base/assert.h"
 #include "libjaco/model/image_filter.h"
 
@@ -83,39 +82,51 @@ static bool drop_layers(struct input in, size_t step, struct jaco_buf *out)
 	return true;
 }
 
+static int splice_archive(struct splice *splice, struct input in, size_t step, struct jaco_buf *out)
+{
+	struct jaco_err err = JACO_ERR_INIT;
+
+	for (size_t at = 0; at < in.n; at += step)
+		if (splice_feed(splice, in.data + at, JACO_MIN(step, in.n - at), out, &err) < 0)
+			return jaco_err_pass(&err);
+	return splice_end(splice, out, &err);
+}
+
 /* The first half is the received archive, and the second one the local archive. */
 static bool splice_halves(struct input in, size_t step, struct jaco_buf *out)
 {
-	const size_t ends[] = {in.n / 2, in.n};
 	struct splice splice = {.is_local = false};
-	bool is_complete = false;
+	int rc = splice_archive(&splice, (struct input){in.data, in.n / 2}, step, out);
 
-	for (size_t i = 0; i < JACO_ARRAY_SIZE(ends) && !is_complete; i++) {
-		for (size_t at = i * ends[0]; at < ends[i]; at += step)
-			splice_feed(&splice, in.data + at, JACO_MIN(step, ends[i] - at), out);
-		is_complete = splice_end(&splice, out);
-	}
+	if (rc == -JACO_IMAGE_NOT_FOUND)
+		rc = splice_archive(&splice, (struct input){in.data + in.n / 2, in.n - in.n / 2},
+				    step, out);
 	splice_fini(&splice);
-	return is_complete;
+	return rc == 0;
 }
 
-/* No other name comes out, and a reader that knows pax and long names finds a complete archive. */
+/* The id is that of the first file.  The index has no tag, and a reader that knows pax and long
+ * names finds a complete archive. */
 static bool verify_image(struct input in, size_t step, struct jaco_buf *out)
 {
-	struct jaco_err err = JACO_ERR_INIT;
-	struct verify verify;
-	int rc = 0;
+	static const char blobs[] = "blobs/sha256/";
+	size_t skip = in.n > strlen(blobs) && memcmp(in.data, blobs, strlen(blobs)) == 0
+			      ? strlen(blobs)
+			      : 0;
+	char id[sizeof("sha256:") + 64] = "sha256:";
+	struct splice splice = {.verify.only_id = id};
+	const char *index = NULL;
+	int rc;
 
-	verify_begin(&verify, "jaco.local/shop/web:44136fa355b3678a1146ad16",
-		     "sha256:44136fa355b3678a1146ad16f7e8649e94fb4fc21fe77e8310c060f61caaff8a");
-	for (size_t at = 0; at < in.n && rc == 0; at += step)
-		rc = verify_feed(&verify, in.data + at, JACO_MIN(step, in.n - at), out, &err);
-	if (rc == 0)
-		rc = verify_end(&verify, out, &err);
-	verify_fini(&verify);
+	memcpy(id + strlen(id), in.data + skip, JACO_MIN(in.n - skip, (size_t)64));
+	rc = splice_archive(&splice, in, step, out);
+	splice_fini(&splice);
 	if (rc < 0)
 		return false;
-	JACO_ASSERT(!memmem(out->data, out->n, "\"nginx:latest\"", 14));
+	for (size_t at = 0; at < out->n; at += JACO_TAR_BLOCK)
+		if (strncmp(out->data + at, "manifest.json", JACO_TAR_BLOCK) == 0)
+			index = out->data + at + JACO_TAR_BLOCK;
+	JACO_ASSERT(index && !strstr(index, "RepoTags"));
 	JACO_ASSERT(read_entries((struct input){(const uint8_t *)out->data, out->n}) == 0);
 	return true;
 }

@@ -136,6 +136,7 @@ static void fetch_fail_not_found(struct image_fetch *fetch)
 /* --- verifying the result --- */
 
 static void fetch_next(struct image_fetch *fetch);
+static void fetch_failed(struct image_fetch *fetch, const struct jaco_err *err);
 
 static void fetch_on_result(void *ctx, const struct engine_image *image, const struct jaco_err *err)
 {
@@ -190,6 +191,10 @@ static void fetch_on_loaded(void *ctx, const char *id, const struct jaco_err *er
 		fetch_next(fetch);
 		return;
 	}
+	if (err && err->code == JACO_VALIDATION_FAILED) { /* the source's copy is false */
+		fetch_failed(fetch, err);
+		return;
+	}
 	if (err) { /* a local engine error: another source would not help */
 		struct jaco_err why = *err;
 
@@ -215,7 +220,10 @@ static void fetch_on_room(void *ctx)
 
 static void fetch_begin_load(struct image_fetch *fetch)
 {
-	fetch->load = loader_begin(fetch->rt, fetch->base, fetch_on_room, fetch_on_loaded, fetch);
+	struct loader_spec spec = {
+		.offered = fetch->holders.layers, .n_offered = fetch->n_here, .base = fetch->base};
+
+	fetch->load = loader_begin(fetch->rt, &spec, fetch_on_room, fetch_on_loaded, fetch);
 	fetch->load_run = jaco_sha256_begin();
 	jaco_str_copy(fetch->load_id, sizeof(fetch->load_id), fetch->holders.items[fetch->at].id);
 }
@@ -376,7 +384,8 @@ static void fetch_on_local_inspected(void *ctx, const struct engine_image *image
 	fetch_abort_load(fetch);
 	if (err)
 		fetch->scan = layers_scan_begin(fetch->rt, fetch->holders.layers,
-						fetch->holders.n_layers, fetch_on_layers, fetch);
+						fetch->holders.n_layers, NULL, fetch_on_layers,
+						fetch);
 	else if (fetch->newer_than_ms)
 		fetch->engine = engine_image_tag(fetch->rt->engine, image->id, fetch->image,
 						 fetch_on_tagged, fetch);

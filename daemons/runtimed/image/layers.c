@@ -3,11 +3,15 @@
  * layers.c - inspects one image after another, since the engine has no index of its layers. */
 #include "daemons/runtimed/image/layers.h"
 
+#include <string.h>
+
 #include "daemons/runtimed/slot/state.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
 #include "libjaco/base/strmap.h"
 #include "libjaco/io/life.h"
+#include "libjaco/model/imageref.h"
+#include "libjaco/model/name.h"
 
 #define IMAGES_MAX  256 /* images */
 #define REFUSED_MAX 16  /* most recently rejected images */
@@ -26,6 +30,7 @@ struct layers_scan {
 	struct jaco_timer begin;
 	char (*layers)[ENGINE_ID_BYTES];
 	size_t n_layers;
+	const struct wire_strs *scope;
 	bool is_refused;
 	char (*images)[ENGINE_ID_BYTES];
 	size_t n_images, cap, at;
@@ -93,11 +98,32 @@ static void layers_inspect_next(struct layers_scan *scan)
 						  layers_on_inspected, scan);
 }
 
+/* A built image belongs to its deployments, even if it is in a registry too. */
+static bool layers_is_in_scope(const struct engine_listed_image *image,
+			       const struct wire_strs *scope)
+{
+	bool is_built = jaco_str_starts(image->digest, JACO_BUILT);
+
+	for (size_t i = 0; i < image->n_names; i++) {
+		char owner[JACO_DEPLOYMENT_MAX + 1];
+		const char *path;
+
+		if (!jaco_str_starts(image->names[i], JACO_BUILT))
+			continue;
+		is_built = true;
+		path = image->names[i] + strlen(JACO_BUILT);
+		if (jaco_str_format(owner, sizeof(owner), "%.*s", (int)strcspn(path, "/"), path) &&
+		    jaco_name_is_in_scope(scope->v, scope->n, owner))
+			return true;
+	}
+	return !is_built && image->digest[0];
+}
+
 static void layers_on_image(void *ctx, const struct engine_listed_image *image)
 {
 	struct layers_scan *scan = ctx;
 
-	if (scan->n_images == IMAGES_MAX)
+	if (scan->n_images == IMAGES_MAX || (scan->scope && !layers_is_in_scope(image, scan->scope)))
 		return;
 	scan->images =
 		jaco_grow(scan->images, &scan->cap, scan->n_images + 1, sizeof(*scan->images));
@@ -145,11 +171,13 @@ static bool layers_was_refused(const struct runtimed *rt, uint64_t image)
 }
 
 struct layers_scan *layers_scan_begin(struct runtimed *rt, const char *const *layers, size_t n,
-				      layers_scan_fn *done, void *ctx)
+				      const struct wire_strs *scope, layers_scan_fn *done,
+				      void *ctx)
 {
 	struct layers_scan *scan = jaco_alloc(sizeof(*scan));
 
 	scan->rt = rt;
+	scan->scope = scope;
 	scan->done = done;
 	scan->ctx = ctx;
 	scan->is_refused = layers_was_refused(rt, layers_hash(layers, n));

@@ -8,6 +8,7 @@
 
 struct runtimed;
 struct layers_scan;
+struct wire_strs;
 
 /* The lowest @n of the requested layers are present, in the image with the id @base; "" if none. */
 typedef void layers_scan_fn(void *ctx, size_t n, const char *base);
@@ -15,9 +16,12 @@ typedef void layers_scan_fn(void *ctx, size_t n, const char *base);
 /* @done is called later, from the loop.  It gets 0 if a partial archive of this image has failed to
  * load.
  *
- * @layers  digests of the uncompressed layers, lowest first; copied */
+ * @layers  digests of the uncompressed layers, lowest first; copied
+ * @scope   the deployments of a confined sender, borrowed; NULL: all images count.  With a scope,
+ *          only the images of those deployments count, and those that came from a registry. */
 struct layers_scan *layers_scan_begin(struct runtimed *rt, const char *const *layers, size_t n,
-				      layers_scan_fn *done, void *ctx);
+				      const struct wire_strs *scope, layers_scan_fn *done,
+				      void *ctx);
 void layers_scan_cancel(struct layers_scan *scan);
 
 /* The engine rejected a partial archive of this image, so transfer all of it from now on.  Other

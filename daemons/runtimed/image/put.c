@@ -2,7 +2,7 @@
  *
  * put.c - serves image.put and image.send, which upload an image from a user's engine.
  *
- * The pieces arrive in order on one connection and go straight to the engine.  While the engine
+ * The pieces arrive in order on one connection and go to the loader.  While the loader
  * lags, their replies are delayed, and a sender has only a few pieces in flight. */
 #include "daemons/runtimed/image/put.h"
 
@@ -13,7 +13,6 @@
 #include "daemons/runtimed/image/layers.h"
 #include "daemons/runtimed/image/loader.h"
 #include "daemons/runtimed/image/image.h"
-#include "daemons/runtimed/image/verify.h"
 #include "daemons/runtimed/slot/state.h"
 #include "libjaco/base/log.h"
 #include "libjaco/base/mem.h"
@@ -45,8 +44,7 @@ struct image_upload {
 	struct wire_strs layers; /* owned by the call; the lowest @n_here are present */
 	size_t n_here;
 	bool is_loading;  /* more pieces are accepted */
-	bool is_verified; /* the sender may upload only this image; see @verify */
-	struct verify verify;
+	bool is_confined; /* the sender may upload only this image */
 	uint64_t bytes;
 	size_t n_pieces;
 	TAILQ_HEAD(, image_piece) pieces;
@@ -54,10 +52,7 @@ struct image_upload {
 
 static void upload_on_over(struct jaco_life *life)
 {
-	struct image_upload *upload = JACO_CONTAINER_OF(life, struct image_upload, life);
-
-	verify_fini(&upload->verify);
-	jaco_free(upload);
+	jaco_free(JACO_CONTAINER_OF(life, struct image_upload, life));
 }
 
 static void upload_drop_piece(struct image_piece *piece)
@@ -167,6 +162,7 @@ static void upload_on_room(void *ctx)
 static void upload_on_loaded(void *ctx, const char *id, const struct jaco_err *err)
 {
 	struct image_upload *upload = ctx;
+	struct jaco_err unnamed = JACO_ERR_INIT;
 
 	upload->loader = NULL;
 	upload->is_loading = false;
@@ -174,6 +170,12 @@ static void upload_on_loaded(void *ctx, const char *id, const struct jaco_err *e
 		layers_note_refusal(upload->rt, upload->layers.v, upload->layers.n);
 	if (err) {
 		upload_fail(upload, err);
+		return;
+	}
+	if (!*id && upload->is_confined) { /* the sender's id is not to be trusted */
+		jaco_err_set(&unnamed, JACO_DOCKER_ERROR,
+			     "the engine did not report the id of the loaded image");
+		upload_fail(upload, &unnamed);
 		return;
 	}
 	/* an engine with another image store reports a different id */
@@ -187,10 +189,14 @@ static void upload_on_layers(void *ctx, size_t n, const char *base)
 	struct image_upload *upload = ctx;
 	struct wire_image_row row = {.node = upload->rt->daemon->host,
 				     .layers = {upload->layers.v, n}};
+	struct loader_spec spec = {.only_id = upload->is_confined ? upload->id : NULL,
+				   .offered = upload->layers.v,
+				   .n_offered = n,
+				   .base = base};
 
 	upload->scan = NULL;
 	upload->n_here = n;
-	upload->loader = loader_begin(upload->rt, base, upload_on_room, upload_on_loaded, upload);
+	upload->loader = loader_begin(upload->rt, &spec, upload_on_room, upload_on_loaded, upload);
 	upload->is_loading = true;
 	/* client may send */
 	(void)jaco_call_event(upload->call, runtimed_image_put, &row, NULL);
@@ -202,15 +208,13 @@ static void upload_on_inspected(void *ctx, const struct engine_image *image,
 	struct image_upload *upload = ctx;
 
 	upload->engine = NULL;
-	/* a restricted sender must not tag an existing image */
-	if (!err && !upload->is_verified) {
+	if (!err)
 		upload_tag(upload);
-	} else if (err && err->code != JACO_IMAGE_NOT_FOUND) {
+	else if (err->code != JACO_IMAGE_NOT_FOUND)
 		upload_fail(upload, err);
-	} else {
+	else
 		upload->scan = layers_scan_begin(upload->rt, upload->layers.v, upload->layers.n,
-						 upload_on_layers, upload);
-	}
+						 NULL, upload_on_layers, upload);
 }
 
 static struct image_upload *upload_find(struct runtimed *rt, const struct jaco_call *call,
@@ -225,23 +229,6 @@ static struct image_upload *upload_find(struct runtimed *rt, const struct jaco_c
 	return NULL;
 }
 
-/* Errors: those of verify_feed() and verify_end(). */
-static int upload_feed(struct image_upload *upload, const struct wire_image_send *req,
-		       struct jaco_err *err)
-{
-	jaco_auto(jaco_buf) struct jaco_buf out = JACO_BUF_INIT;
-	struct wire_bin data = req->data;
-
-	if (upload->is_verified) {
-		if (verify_feed(&upload->verify, data.data, data.n, &out, err) < 0 ||
-		    (req->end && verify_end(&upload->verify, &out, err) < 0))
-			return -(int)err->code;
-		data = (struct wire_bin){out.data, out.n};
-	}
-	loader_feed(upload->loader, data.data, data.n);
-	return 0;
-}
-
 int runtimed_on_image_send(struct runtimed *rt, struct jaco_call *call,
 			   const struct wire_image_send *req, struct jaco_err *err)
 {
@@ -254,10 +241,7 @@ int runtimed_on_image_send(struct runtimed *rt, struct jaco_call *call,
 		return jaco_err_set(err, JACO_TOO_MANY_REQUESTS, "%d chunks are already waiting",
 				    PIECES_MAX);
 	upload->bytes += req->data.n;
-	if (upload_feed(upload, req, err) < 0) {
-		upload_fail(upload, err);
-		return -(int)err->code;
-	}
+	loader_feed(upload->loader, req->data.data, req->data.n);
 	if (req->end) {
 		upload->is_loading = false;
 		loader_feed_end(upload->loader);
@@ -313,13 +297,17 @@ int runtimed_on_image_put(struct runtimed *rt, struct jaco_call *call,
 	jaco_str_copy(upload->image, sizeof(upload->image), req->image);
 	jaco_str_copy(upload->id, sizeof(upload->id), req->id);
 	upload->layers = req->layers;
-	upload->is_verified = req->verify;
-	verify_begin(&upload->verify, upload->image, upload->id);
+	upload->is_confined = req->verify;
 	TAILQ_INIT(&upload->pieces);
 	TAILQ_INSERT_TAIL(&rt->uploads, upload, entry);
 	jaco_life_begin(&upload->life, rt->loop, upload_on_over);
 	jaco_call_on_cancel(call, upload_on_cancel, upload);
-	upload->engine = engine_image_inspect(rt->engine, req->id, upload_on_inspected, upload);
+	if (upload->is_confined) /* it must not get an existing image just by naming its id */
+		upload->scan = layers_scan_begin(rt, req->layers.v, req->layers.n,
+						 &req->deployments, upload_on_layers, upload);
+	else
+		upload->engine =
+			engine_image_inspect(rt->engine, req->id, upload_on_inspected, upload);
 	return 0;
 }
 

@@ -1,81 +1,20 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "daemons/runtimed/image/verify.h"
 
-#include <jansson.h>
 #include <string.h>
-#include <strings.h>
 
 #include "libjaco/base/str.h"
 
-#define INDEX_MAX (1u << 20)
-#define HEX_CHARS 64
-#define BLOBS     "blobs/sha256/"
+#define HEX_CHARS     64
+#define DIGEST        "sha256:"
+#define BLOBS         "blobs/sha256/"
+#define IMAGES_MAX    256 /* in one archive: the tags of a repository */
+#define MANIFESTS_MAX 64  /* that are read on the way from an id to its configuration */
 
-void verify_begin(struct verify *verify, const char *image, const char *id)
-{
-	*verify = (struct verify){
-		.image = image, .id = id, .index = JACO_BUF_BOUND(INDEX_MAX + JACO_TAR_BLOCK)};
-}
-
-/* --- names in the index --- */
-
-/* Engines match keys case-insensitively, and fold some non-ASCII letters too. */
-static bool verify_is_name_key(const char *key)
-{
-	for (const char *c = key; *c; c++)
-		if ((uint8_t)*c >= 0x80)
-			return true;
-	return strcasecmp(key, "RepoTags") == 0 || jaco_str_ends(key, ".name");
-}
-
-/* The first name in @node that is not @image; NULL: none.  jansson bounds the depth. */
-static const char *verify_find_other_name(const json_t *node, const char *image, bool is_name)
-{
-	const char *key, *other = NULL;
-	json_t *value;
-	size_t i;
-
-	if (json_is_string(node))
-		return is_name && strcmp(json_string_value(node), image) != 0
-			       ? json_string_value(node)
-			       : NULL;
-	json_array_foreach(node, i, value) if (!other) other =
-		verify_find_other_name(value, image, is_name);
-	json_object_foreach((json_t *)node, key, value) if (!other) other =
-		verify_find_other_name(value, image, is_name || verify_is_name_key(key));
-	return other;
-}
-
-/* True if @root lists only image @id: [{"Config": "HEX.json"}], [{"Config": "blobs/sha256/HEX"}] or
- * {"manifests": [{"digest": ID}]}. */
-static bool verify_lists_only(const json_t *root, const char *id)
-{
-	const json_t *list = json_is_array(root) ? root : json_object_get(root, "manifests");
-	const json_t *one = json_array_get(list, 0);
-	const char *text = json_string_value(json_is_array(root) ? json_object_get(one, "Config")
-								 : json_object_get(one, "digest"));
-
-	return text && json_array_size(list) == 1 && strstr(text, id + strlen("sha256:"));
-}
-
-static int verify_check_index(struct verify *verify, struct jaco_err *err)
-{
-	json_t *root = json_loadb(verify->index.data + JACO_TAR_BLOCK,
-				  verify->index.n - JACO_TAR_BLOCK, JSON_REJECT_DUPLICATES, NULL);
-	const char *other = verify_find_other_name(root, verify->image, false);
-
-	if (!root)
-		jaco_err_set(err, JACO_VALIDATION_FAILED, "%s in the image archive is not valid",
-			     verify->tar.head.name);
-	else if (other)
-		jaco_err_set(err, JACO_PERMISSION_DENIED,
-			     "the archive contains image %.200s: only %s may be sent", other,
-			     verify->image);
-	else
-		verify->is_listed |= verify_lists_only(root, verify->id);
-	json_decref(root);
-	return -(int)err->code;
-}
+struct verify_file {
+	const struct jaco_image_file *file;
+	struct blob_digests digests;
+};
 
 /* --- files --- */
 
@@ -85,138 +24,220 @@ static bool verify_is_hex(const char *text, const char *rest)
 	return strspn(text, "0123456789abcdef") == HEX_CHARS && jaco_str_eq(text + HEX_CHARS, rest);
 }
 
-/* Docker before 25 writes a layer that occurs twice in an image as a symlink. */
-static bool verify_is_layer_link(const char *name, const char *link)
+/* The digits of the digest that the file @name must have, or NULL. */
+static const char *verify_find_named_digest(const char *name)
 {
-	return verify_is_hex(name, "/layer.tar") && jaco_str_starts(link, "../") &&
-	       verify_is_hex(link + strlen("../"), "/layer.tar");
+	if (jaco_str_starts(name, BLOBS))
+		return verify_is_hex(name + strlen(BLOBS), "") ? name + strlen(BLOBS) : NULL;
+	return verify_is_hex(name, ".json") || verify_is_hex(name, ".tar") ? name : NULL;
 }
 
-/* Decide whether to keep the entry.  Dropped entries are unused, or only for obsolete engines. */
-static void verify_classify(struct verify *verify, const char *name, const char *link)
+bool verify_wants_file(const struct verify *verify, const char *name)
 {
-	const char *hex = jaco_str_starts(name, BLOBS) ? name + strlen(BLOBS) : name;
-	char type = verify->tar.head.type;
-	bool is_file = type == '0' || type == '\0';
-
-	verify->is_index =
-		is_file && (jaco_str_eq(name, "manifest.json") || jaco_str_eq(name, "index.json"));
-	verify->digest[0] = '\0';
-	if (hex != name ? verify_is_hex(hex, "")
-			: verify_is_hex(hex, ".json") || verify_is_hex(hex, ".tar"))
-		(void)jaco_str_format(verify->digest, sizeof(verify->digest), "%.*s", HEX_CHARS,
-				      hex);
-	verify->is_dropped = !(is_file ? verify->is_index || verify->digest[0] ||
-						 verify_is_hex(name, "/layer.tar") ||
-						 jaco_str_eq(name, "oci-layout")
-				       : type == '2' && verify_is_layer_link(name, link));
+	return (verify_find_named_digest(name) || verify_is_hex(name, "/layer.tar")) &&
+	       !jaco_strmap_find(&verify->by_name, name);
 }
 
-static int verify_header(struct verify *verify, struct jaco_buf *out, struct jaco_err *err)
+int verify_add_file(struct verify *verify, const struct jaco_image_file *file,
+		    const struct blob_digests *digests, struct jaco_err *err)
 {
-	struct jaco_tar_head *old = &verify->tar.head, head;
-	char name[sizeof(old->name) + 1], link[sizeof(old->link) + 1];
-	uint64_t size;
+	const char *named = verify_find_named_digest(file->name);
+	struct verify_file *one;
 
-	verify->is_over = old->name[0] == '\0';
-	if (verify->is_over)
-		return 0;
-	if (!jaco_tar_is_sealed(old) || !jaco_tar_number(old->size, sizeof(old->size), &size) ||
-	    !jaco_tar_fits(old->size, size))
+	if (named && !jaco_str_starts(named, digests->stored))
 		return jaco_err_set(err, JACO_VALIDATION_FAILED,
-				    "the image archive cannot be read, or a layer is larger than "
-				    "8 GiB");
-	(void)jaco_str_format(name, sizeof(name), "%.*s", (int)sizeof(old->name), old->name);
-	(void)jaco_str_format(link, sizeof(link), "%.*s", (int)sizeof(old->link), old->link);
-	verify_classify(verify, old->prefix[0] ? "" : name, link);
-	if (verify->is_index && size > INDEX_MAX)
-		return jaco_err_set(err, JACO_LIMIT_EXCEEDED,
-				    "%s in the image archive is larger than %u bytes", name,
-				    INDEX_MAX);
-	verify->tar.left = old->type == '2' ? 0 : size;
-	if (verify->is_dropped)
-		return 0;
-	head = jaco_tar_head(old->type == '2' ? '2' : '0', 0644, 0, 0, verify->tar.left, 0);
-	memcpy(head.name, old->name, sizeof(head.name));
-	if (head.type == '2')
-		memcpy(head.link, old->link, sizeof(head.link));
-	jaco_tar_seal(&head);
-	jaco_buf_reset(&verify->index);
-	jaco_buf_add(verify->is_index ? &verify->index : out, &head, sizeof(head));
-	if (verify->digest[0])
-		verify->run = jaco_sha256_begin();
+				    "file %s in the image archive does not match its checksum",
+				    file->name);
+	one = jaco_arena_alloc(&verify->arena, sizeof(*one));
+	*one = (struct verify_file){.file = file, .digests = *digests};
+	jaco_strmap_put(&verify->by_name, file->name, one);
+	jaco_strmap_put(&verify->by_digest, one->digests.stored, one);
+	if (digests->layer[0])
+		jaco_strmap_put(&verify->by_layer, one->digests.layer, one);
 	return 0;
 }
 
-static int verify_end_file(struct verify *verify, struct jaco_buf *out, struct jaco_err *err)
+static const struct verify_file *verify_find_name(const struct verify *verify, const json_t *name)
 {
-	static const char zeros[JACO_TAR_BLOCK];
-	char digest[JACO_SHA256_TEXT_BYTES];
+	return json_is_string(name) ? jaco_strmap_find(&verify->by_name, json_string_value(name))
+				    : NULL;
+}
 
-	if (verify->is_dropped)
-		return 0;
-	if (verify->run) {
-		jaco_sha256_end(verify->run, digest);
-		verify->run = NULL;
-		if (strcmp(digest, verify->digest) != 0)
+/* The digits of @digest, if it is the string "sha256:HEX"; else NULL. */
+static const char *verify_find_digits(const json_t *digest)
+{
+	const char *text = json_string_value(digest);
+
+	if (json_string_length(digest) != strlen(DIGEST) + HEX_CHARS ||
+	    !jaco_str_starts(text, DIGEST))
+		return NULL;
+	return verify_is_hex(text + strlen(DIGEST), "") ? text + strlen(DIGEST) : NULL;
+}
+
+static json_t *verify_parse(const struct verify_file *one)
+{
+	return one && one->file->json ? json_loadb(one->file->json, one->file->bytes,
+						   JSON_REJECT_DUPLICATES | JSON_ALLOW_NUL, NULL)
+				      : NULL;
+}
+
+/* True if an engine could read another member of @object than @key.  Go ignores the case of keys,
+ * and folds some letters outside ASCII too. */
+static bool verify_is_ambiguous(const json_t *object, const char *key)
+{
+	const char *other;
+	json_t *value;
+
+	json_object_foreach((json_t *)object, other, value)
+	{
+		if (!jaco_str_eq(other, key) && jaco_str_eq_nocase(other, key))
+			return true;
+		for (const char *c = other; *c; c++)
+			if ((uint8_t)*c >= 0x80)
+				return true;
+	}
+	return false;
+}
+
+/* --- layers --- */
+
+/* The file for the layer with these @digits; the manifest says that it is @name.  Another file has
+ * the layer if the engine's copy is compressed differently, or if the layer occurs twice.
+ * Errors: as verify_make_index(). */
+static int verify_find_layer(const struct verify *verify, const json_t *name, const char *digits,
+			     const struct verify_file **out, struct jaco_err *err)
+{
+	*out = verify_find_name(verify, name);
+	if (*out && !jaco_str_eq((*out)->digests.layer, digits))
+		return jaco_err_set(err, JACO_VALIDATION_FAILED,
+				    "file %s in the image archive is not the layer " DIGEST "%s",
+				    (*out)->file->name, digits);
+	if (!*out)
+		*out = jaco_strmap_find(&verify->by_layer, digits);
+	return 0;
+}
+
+/* Append the names of the layers' files to @out.  @digests and @names are arrays of equal size. */
+static int verify_list_layers(const struct verify *verify, const json_t *digests,
+			      const json_t *names, json_t *out, struct jaco_err *err)
+{
+	bool is_offered = true; /* this layer and all below it */
+
+	for (size_t i = 0; i < json_array_size(digests); i++) {
+		const char *digits = verify_find_digits(json_array_get(digests, i));
+		const struct verify_file *one;
+
+		if (!digits)
 			return jaco_err_set(err, JACO_VALIDATION_FAILED,
-					    "file %s in the image archive does not match its "
-					    "checksum",
-					    verify->digest);
-		verify->has_content |= jaco_str_ends(verify->id, digest);
-	}
-	if (verify->is_index && verify_check_index(verify, err) < 0)
-		return -(int)err->code;
-	if (verify->is_index)
-		jaco_buf_add(out, verify->index.data, verify->index.n);
-	jaco_buf_add(out, zeros, verify->tar.padding);
-	return 0;
-}
-
-static void verify_add_content(struct verify *verify, const void *data, size_t n,
-			       struct jaco_buf *out)
-{
-	if (verify->is_dropped)
-		return;
-	jaco_buf_add(verify->is_index ? &verify->index : out, data, n);
-	if (verify->run)
-		jaco_sha256_add(verify->run, data, n);
-}
-
-int verify_feed(struct verify *verify, const void *data, size_t n, struct jaco_buf *out,
-		struct jaco_err *err)
-{
-	const char *at = data;
-
-	for (size_t taken; n > 0 && !verify->is_over; at += taken, n -= taken) {
-		enum jaco_tar_part part;
-
-		taken = jaco_tar_take(&verify->tar, at, n, &part);
-		if (part == JACO_TAR_CONTENT)
-			verify_add_content(verify, at, taken, out);
-		else if (part != JACO_TAR_HEAD)
-			continue;
-		else if (verify_header(verify, out, err) < 0)
+					    "layer %zu of the image has no SHA-256 digest", i + 1);
+		if (verify_find_layer(verify, json_array_get(names, i), digits, &one, err) < 0)
 			return jaco_err_pass(err);
-		if (!verify->is_over && !verify->tar.left && verify_end_file(verify, out, err) < 0)
-			return jaco_err_pass(err);
+		is_offered &= i < verify->n_offered &&
+			      jaco_str_eq(verify->offered[i],
+					  json_string_value(json_array_get(digests, i)));
+		if (!one && !is_offered)
+			return jaco_err_set(err, JACO_IMAGE_NOT_FOUND,
+					    "the image archive lacks the layer " DIGEST "%s",
+					    digits);
+		json_array_append_new(out, one ? json_string(one->file->name)
+					       : json_sprintf("%s.tar", digits));
 	}
 	return 0;
 }
 
-int verify_end(struct verify *verify, struct jaco_buf *out, struct jaco_err *err)
+/* Replace the list of layers in @image, an entry of manifest.json, with the verified one. */
+static int verify_image(const struct verify *verify, json_t *image, struct jaco_err *err)
 {
-	static const char zeros[2 * JACO_TAR_BLOCK];
+	json_auto_t *config =
+		verify_parse(verify_find_name(verify, json_object_get(image, "Config")));
+	const json_t *rootfs = json_object_get(config, "rootfs");
+	const json_t *digests = json_object_get(rootfs, "diff_ids"); /* optional without layers */
+	const json_t *names = json_object_get(image, "Layers");
+	json_auto_t *verified = json_array();
 
-	if (!verify->is_over || !verify->is_listed || !verify->has_content)
+	if (!rootfs || verify_is_ambiguous(config, "rootfs") ||
+	    verify_is_ambiguous(rootfs, "diff_ids") ||
+	    json_array_size(digests) != json_array_size(names))
 		return jaco_err_set(err, JACO_VALIDATION_FAILED,
-				    "the archive does not contain image %s", verify->id);
-	jaco_buf_add(out, zeros, sizeof(zeros));
+				    "the image archive has no valid configuration for its layers");
+	if (verify_list_layers(verify, digests, names, verified, err) < 0)
+		return jaco_err_pass(err);
+	if (json_array_size(verified) > 0)
+		json_object_set(image, "Layers", verified);
+	return 0;
+}
+
+/* --- the image of a confined sender --- */
+
+/* True if the file with these @digits is @config, or a manifest or an index that leads to it.  On
+ * the containerd store, those are the ids of images.  At most *@budget files are read. */
+static bool verify_leads_to(const struct verify *verify, const char *digits,
+			    const struct verify_file *config, unsigned *budget)
+{
+	const struct verify_file *one =
+		digits ? jaco_strmap_find(&verify->by_digest, digits) : NULL;
+	json_auto_t *root = NULL;
+	const json_t *entries;
+
+	if (!one || *budget == 0)
+		return false;
+	if (jaco_str_eq(digits, config->digests.stored))
+		return true;
+	--*budget;
+	root = verify_parse(one);
+	entries = json_object_get(root, "manifests");
+	for (size_t i = 0; i <= json_array_size(entries); i++) {
+		const json_t *next = i < json_array_size(entries) ? json_array_get(entries, i)
+								  : json_object_get(root, "config");
+
+		if (verify_leads_to(verify, verify_find_digits(json_object_get(next, "digest")),
+				    config, budget))
+			return true;
+	}
+	return false;
+}
+
+/* A manifest.json with only the announced image and nothing about it but its files; or NULL. */
+static json_t *verify_extract_own(const struct verify *verify, const json_t *manifest)
+{
+	const json_t *image = json_array_get(manifest, 0);
+	const struct verify_file *config =
+		verify_find_name(verify, json_object_get(image, "Config"));
+	json_t *layers = json_object_get(image, "Layers");
+	unsigned budget = MANIFESTS_MAX;
+
+	if (json_array_size(manifest) != 1 || !config ||
+	    !jaco_str_starts(verify->only_id, DIGEST) ||
+	    !verify_leads_to(verify, verify->only_id + strlen(DIGEST), config, &budget))
+		return NULL;
+	return json_pack("[{s:s, s:o}]", "Config", config->file->name, "Layers",
+			 json_is_array(layers) ? json_copy(layers) : json_array());
+}
+
+int verify_make_index(const struct verify *verify, const json_t *manifest, struct verify_index *out,
+		      struct jaco_err *err)
+{
+	json_auto_t *verified =
+		verify->only_id ? verify_extract_own(verify, manifest) : json_deep_copy(manifest);
+
+	if (json_array_size(verified) == 0 || json_array_size(verified) > IMAGES_MAX)
+		return jaco_err_set(err, JACO_VALIDATION_FAILED,
+				    "the archive does not contain %s%s",
+				    verify->only_id ? "image " : "a list of its images",
+				    verify->only_id ? verify->only_id : "");
+	for (size_t i = 0; i < json_array_size(verified); i++)
+		if (verify_image(verify, json_array_get(verified, i), err) < 0)
+			return jaco_err_pass(err);
+	/* index.json names the same files as the original list, so it is useless after a change */
+	out->keeps_oci = !verify->only_id && json_equal(verified, manifest);
+	out->manifest = json_incref(verified);
 	return 0;
 }
 
 void verify_fini(struct verify *verify)
 {
-	jaco_sha256_discard(&verify->run);
-	jaco_buf_fini(&verify->index);
+	jaco_strmap_fini(&verify->by_name);
+	jaco_strmap_fini(&verify->by_digest);
+	jaco_strmap_fini(&verify->by_layer);
+	jaco_arena_fini(&verify->arena);
 }

@@ -1,44 +1,52 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * verify.h - filters the image archive of a sender that may upload only one specific image.
+ * verify.h - decides whether the files of an archive are the image that its index describes.
  *
- * An archive can put any tag on any image, and the engine trusts it.  So the engine gets only the
- * files that it needs to load an image, each with a rewritten header.  The end-of-archive block is
- * sent only if the archive has the expected image and no other name; without that block, the engine
- * loads nothing.
+ * Engines trust an index.  If it lists a digest that they have in any image, they use that content
+ * and never read the archive's.  So a node loads an image only under these rules:
  *
- * Supports the archives of `docker save` (its own format, and the OCI image layout since Docker 25)
- * and of `podman save`. */
+ * 1. A file that is named after a digest has that digest.
+ * 2. Each layer of the configuration is the hashed content of a file, or the node has offered it.
+ * 3. A confined sender delivers exactly the image that it announced.  The engine gets an index that
+ *    is written here, with that configuration and its layers, and no tag.
+ *
+ * Pure. */
 #pragma once
 
+#include <jansson.h>
 #include <stdbool.h>
-#include <stdint.h>
 
-#include "libjaco/base/buf.h"
-#include "libjaco/base/digest_run.h"
+#include "daemons/runtimed/image/blob.h"
+#include "libjaco/base/arena.h"
 #include "libjaco/base/err.h"
-#include "libjaco/base/tar.h"
+#include "libjaco/base/strmap.h"
+#include "libjaco/model/image_archive.h"
 
+/* Set the first three fields, which are borrowed, and zero the rest. */
 struct verify {
-	const char *image, *id; /* borrowed */
-	struct jaco_tar_reader tar;
-	char digest[JACO_SHA256_TEXT_BYTES]; /* expected for the current file; "": any */
-	struct jaco_sha256_run *run;
-	bool is_dropped, is_index, is_over;
-	bool is_listed, has_content; /* the expected image is in the index; its blob was seen */
-	struct jaco_buf index;       /* manifest.json or index.json */
+	const char *only_id;        /* "sha256:..." of a confined sender's image; NULL: any image */
+	const char *const *offered; /* lowest layers that the engine has, and needs no file for */
+	size_t n_offered;
+
+	struct jaco_arena arena;
+	struct jaco_strmap by_name, by_digest, by_layer; /* the files that the engine has got */
 };
 
-/* @image: the name; @id: "sha256:..." of the image's configuration or manifest. */
-void verify_begin(struct verify *verify, const char *image, const char *id);
+/* True if @name is a file of `docker save` or `podman save` that holds content, and is new. */
+bool verify_wants_file(const struct verify *verify, const char *name);
 
-/* Filter the next @n bytes, and append what the engine may receive to @out.
- * Errors: PERMISSION_DENIED - the archive has another name; VALIDATION_FAILED - it is malformed. */
-int verify_feed(struct verify *verify, const void *data, size_t n, struct jaco_buf *out,
-		struct jaco_err *err);
+/* Record a complete file; @file is borrowed.  Errors: VALIDATION_FAILED - rule 1. */
+int verify_add_file(struct verify *verify, const struct jaco_image_file *file,
+		    const struct blob_digests *digests, struct jaco_err *err);
 
-/* Finish the archive.  Errors: VALIDATION_FAILED - it does not contain the image. */
-int verify_end(struct verify *verify, struct jaco_buf *out, struct jaco_err *err);
+struct verify_index {
+	json_t *manifest; /* for the engine, as manifest.json; release it */
+	bool keeps_oci;   /* the archive's index.json may follow, which preserves the image's id */
+};
 
-/* Safe to call twice, or without verify_begin(). */
+/* Check @manifest, the archive's manifest.json or NULL, against the files so far.
+ * Errors: IMAGE_NOT_FOUND - a layer is missing; VALIDATION_FAILED - another rule is broken. */
+int verify_make_index(const struct verify *verify, const json_t *manifest, struct verify_index *out,
+		      struct jaco_err *err);
+
 void verify_fini(struct verify *verify);

@@ -2,7 +2,6 @@
 """Only new layers travel between Docker's classic and containerd stores, and the received images are complete."""
 import contextlib
 import gzip
-import hashlib
 import io
 import json
 import os
@@ -13,8 +12,10 @@ import tarfile
 
 import pytest
 
+import image_archives
 import lab
 import lab_cluster
+from image_archives import digest
 from lab import Rpc, RpcError
 from lab_stores import CLASSIC, CONTAINERD, has_containerd_store, run_on_laptop
 
@@ -23,7 +24,6 @@ STORES = {"n1": "containerd", "n2": "containerd", "n3": "classic", "n4": "classi
 SETTINGS = {"classic": CLASSIC, "containerd": CONTAINERD}
 LIBRARIES_BYTES = 3 << 20
 CHANGE_BYTES = 100 << 10
-PIECE_BYTES = 256 << 10
 
 
 class HostWithStore(lab.Host):
@@ -71,10 +71,6 @@ def assert_complete(host, image):
         config["rootfs"]["diff_ids"]
 
 
-def digest(data):
-    return "sha256:" + hashlib.sha256(data).hexdigest()
-
-
 def describe(host, name, service, node, **rollout):
     compose = {"services": {"web": dict(service, stop_signal="KILL")}}
     overlay = {"deployment": name, "acme": "off", "services": [
@@ -90,7 +86,7 @@ def route(request, cluster, laptop):
 
 
 def test_small_change_sends_only_its_layer(laptop, route):
-    """The token is confined to the deployment, so the upload is verified."""
+    """With a token that is confined to the deployment."""
     server, peer = route
     name = "%s-%s" % (laptop.store, server.name)
     folder = pathlib.Path(describe(server, name, {"build": "."}, peer.name)).parent
@@ -108,7 +104,8 @@ def test_small_change_sends_only_its_layer(laptop, route):
                        received_bytes(peer, "copied from another member", image))
 
     first, sizes = release("one")
-    assert all(0 < size - LIBRARIES_BYTES < CHANGE_BYTES for size in sizes), "each store has jaco/test:1, in some form"
+    assert sizes[0] - LIBRARIES_BYTES > CHANGE_BYTES, "no registry has jaco/test:1, so the token must send it once"
+    assert 0 < sizes[1] - LIBRARIES_BYTES < CHANGE_BYTES, "each store has jaco/test:1, in some form"
     # BuildKit fails at times if it unpacks an image while containerd collects the last one (moby/buildkit#6521).
     docker(laptop, "tag", name + "-web", name + "-web:first")
     second, sizes = release("two")
@@ -116,7 +113,7 @@ def test_small_change_sends_only_its_layer(laptop, route):
     print("node %s to node %s: %d bytes" % (STORES[server.name], STORES[peer.name], sizes[1]))
     assert max(sizes) < CHANGE_BYTES
     assert server.do("exec", name + "/web", "--", "cat", "/data/page") == "two"
-    if laptop.store == STORES[server.name]:
+    if laptop.store == STORES[server.name] == "classic":
         assert docker(server, "image", "inspect", "-f", "{{.Id}}", second).startswith("sha256:" + second.split(":")[1])
     server.delete(name)
     for host in route:
@@ -137,6 +134,8 @@ def test_image_of_docker_compose_is_pushed(cluster, laptop, tmp_path):
     run_on_laptop(laptop, lab.JACO, "--root", cluster.n2.root, "image", "push", image)
     assert received_bytes(cluster.n2, "received from a user", image) < CHANGE_BYTES
     assert_complete(cluster.n2, image)
+    if laptop.store == "containerd":
+        assert len({docker(host, "image", "inspect", "-f", "{{.Id}}", image) for host in (laptop, cluster.n2)}) == 1
 
 
 def commit_file(host, base, image, path):
@@ -180,26 +179,14 @@ def test_image_that_lacks_a_layer_is_reported_and_not_reused(cluster, tmp_path):
     assert_complete(host, child)
 
 
-def test_image_that_cannot_be_unpacked_is_not_kept(cluster, tmp_path):
+def test_image_that_cannot_be_unpacked_is_not_kept(cluster):
     """The next upload would find it, and send nothing."""
-    host, image, path = cluster.n2, "shop/broken:1", tmp_path / "image.tar"
-    commit_file(cluster.n3, "jaco/test:1", image, tmp_path / "first")
-    found = cluster.n3.api.call("GET", "/images/%s/json" % image)
-    save_without(cluster.n3, found["Id"], found["RootFS"]["Layers"][1:], path)
+    host, image = cluster.n2, image_archives.Image([b"no tar archive" * 100])
     before = docker(host, "images", "-qf", "dangling=true")
-    with contextlib.closing(Rpc(host.socket_of("raftd"))) as rpc:
-        put = rpc.request("image.put", session="s", image=image, id=found["Id"])
-        rpc.recv()
-        data = path.read_bytes()
-        for at in range(0, len(data), PIECE_BYTES):
-            rpc.call("image.send", session="s", data=data[at:at + PIECE_BYTES])
-        rpc.request("image.send", session="s", end=True)
-        with pytest.raises(RpcError, match="unpack") as refusal:
-            rpc.reply(put)
+    with contextlib.closing(Rpc(host.socket_of("raftd"))) as rpc, pytest.raises(RpcError, match="unpack") as refusal:
+        image_archives.upload(rpc, "shop/broken:1", image.id, image.archive())
     if "Error unpacking image" in str(refusal.value):  # Docker 26 does not say which image it has kept
         assert docker(host, "images", "-qf", "dangling=true") == before
-    run_on_laptop(cluster.n3, lab.JACO, "--root", host.root, "image", "push", image)
-    assert_complete(host, image)
 
 
 def test_all_layers_are_requested_after_the_local_ones_were_removed(cluster, tmp_path):

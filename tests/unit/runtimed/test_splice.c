@@ -1,119 +1,114 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "daemons/runtimed/image/splice.h"
 
-#include <string.h>
+#include "tests/unit/runtimed/image_archives.h"
 
-#include "libjaco/base/str.h"
-#include "tests/lib/test.h"
+#define OCI "index.json", "{\"new\":1}", "oci-layout", "{}"
 
-#define CONFIG(digests)         ("{\"rootfs\":{\"diff_ids\":[" digests "]}}")
-#define MANIFEST(config, names) ("[{\"Config\":\"" config "\",\"Layers\":[" names "]}]")
-
-/* Names and contents in turn; a content that starts with ">" makes a symbolic link. */
-#define FILES(...) ((const char *const[]){__VA_ARGS__, NULL})
-
-static const char zeros[2 * JACO_TAR_BLOCK];
-
-static void make_archive(const char *const *files, struct jaco_buf *tar)
+static void define_new_and_old(void)
 {
-	for (; *files; files += 2) {
-		bool is_link = files[1][0] == '>';
-		size_t n = is_link ? 0 : strlen(files[1]);
-		struct jaco_tar_head head = jaco_tar_head(is_link ? '2' : '0', 0644, 0, 0, n, 0);
-
-		(void)jaco_str_copy(head.name, sizeof(head.name), files[0]);
-		jaco_tar_seal(&head);
-		jaco_buf_add(tar, &head, sizeof(head));
-		jaco_buf_add(tar, files[1], n);
-		jaco_buf_add(tar, zeros, -n % JACO_TAR_BLOCK);
-	}
-	jaco_buf_add(tar, zeros, sizeof(zeros));
+	define('N', CONFIG(LAYER("A") "," LAYER("B")));
+	define('O', CONFIG(LAYER("A")));
 }
-
-static bool feed_archive(struct splice *splice, const char *const *files, size_t step,
-			 struct jaco_buf *out)
-{
-	jaco_auto(jaco_buf) struct jaco_buf tar = JACO_BUF_INIT;
-
-	make_archive(files, &tar);
-	for (size_t at = 0; at < tar.n; at += step)
-		splice_feed(splice, tar.data + at, JACO_MIN(step, tar.n - at), out);
-	return splice_end(splice, out);
-}
-
-/* @local is NULL if it must not be needed.  @expected is NULL if the image stays incomplete. */
-static void check(const char *const *received, const char *const *local,
-		  const char *const *expected)
-{
-	static const size_t steps[] = {1, 511, 513, 1u << 20};
-
-	for (size_t i = 0; i < JACO_ARRAY_SIZE(steps); i++) {
-		jaco_auto(jaco_buf) struct jaco_buf out = JACO_BUF_INIT, tar = JACO_BUF_INIT;
-		struct splice splice = {.is_local = false};
-
-		JT_EQ(feed_archive(&splice, received, steps[i], &out), local == NULL);
-		if (local)
-			JT_EQ(feed_archive(&splice, local, steps[i], &out), expected != NULL);
-		splice_fini(&splice);
-		if (!expected) {
-			JT_NULL(out.n ? memmem(out.data, out.n, "manifest.json", 13) : NULL);
-			continue;
-		}
-		make_archive(expected, &tar);
-		JT_EQ(out.n, tar.n);
-		JT_MEM(out.data, tar.data, tar.n);
-	}
-}
-
-#define NEW_CONFIG         "new", CONFIG("\"A\",\"B\"")
-#define NEW_MANIFEST       "manifest.json", MANIFEST("new", "\"a.gz\",\"b\"")
-#define OCI                "index.json", "{\"new\":1}", "oci-layout", "{}"
-#define OLD_CONFIG         "old", CONFIG("\"A\"")
-#define OLD_MANIFEST(name) "manifest.json", MANIFEST("old", "\"" name "\"")
 
 JT_CASE(same_file_keeps_the_oci_index)
 {
-	check(FILES(NEW_CONFIG, "b", "top", NEW_MANIFEST, OCI),
-	      FILES(OLD_CONFIG, "a.gz", "base", "b", "top", "index.json", "{}",
-		    OLD_MANIFEST("a.gz")),
-	      FILES(NEW_CONFIG, "b", "top", OLD_CONFIG, "a.gz", "base", OCI, NEW_MANIFEST));
+	define_new_and_old();
+	JT_EQ(LOAD(.received =
+			   FILES(BLOB("N"), BLOB("B"), MANIFEST("N", PATH("Z") "," PATH("B")), OCI),
+		   .local = FILES(BLOB("O"), BLOB("Z"), BLOB("B"), "index.json", "{}",
+				  MANIFEST("O", PATH("Z"))),
+		   .expected = FILES(BLOB("N"), BLOB("B"), BLOB("O"), BLOB("Z"), OCI,
+				     MANIFEST("N", PATH("Z") "," PATH("B")))),
+	      JACO_OK);
 }
 
 JT_CASE(differently_compressed_file_replaces_the_omitted_one)
 {
-	check(FILES(NEW_CONFIG, "b", "top", NEW_MANIFEST, OCI),
-	      FILES(OLD_CONFIG, "a", "base", OLD_MANIFEST("a")),
-	      FILES(NEW_CONFIG, "b", "top", OLD_CONFIG, "a", "base", "manifest.json",
-		    MANIFEST("new", "\"a\",\"b\"")));
+	define_new_and_old();
+	JT_EQ(LOAD(.received =
+			   FILES(BLOB("N"), BLOB("B"), MANIFEST("N", PATH("Z") "," PATH("B")), OCI),
+		   .local = FILES(BLOB("O"), BLOB("A"), MANIFEST("O", PATH("A"))),
+		   .expected = FILES(BLOB("N"), BLOB("B"), BLOB("O"), BLOB("A"),
+				     MANIFEST("N", PATH("A") "," PATH("B")))),
+	      JACO_OK);
 }
 
 JT_CASE(link_to_a_repeated_layer_is_resolved)
 {
-	check(FILES("new", CONFIG("\"A\",\"A\""), "a.gz", "base", "b", ">", NEW_MANIFEST), NULL,
-	      FILES("new", CONFIG("\"A\",\"A\""), "a.gz", "base", "manifest.json",
-		    MANIFEST("new", "\"a.gz\",\"a.gz\"")));
+	define('N', CONFIG(LAYER("A") "," LAYER("A")));
+	JT_EQ(LOAD(.received = FILES(BLOB("N"), "$B/layer.tar", "A", "2:$C/layer.tar", "",
+				     MANIFEST("N", "\"$B/layer.tar\",\"$C/layer.tar\"")),
+		   .expected = FILES(BLOB("N"), "$B/layer.tar", "A",
+				     MANIFEST("N", "\"$B/layer.tar\",\"$B/layer.tar\""))),
+	      JACO_OK);
 }
 
-JT_CASE(other_or_missing_local_layer_is_not_used)
+JT_CASE(false_or_missing_local_layer_is_not_used)
 {
-	const char *const *received = FILES(NEW_CONFIG, "b", "top", NEW_MANIFEST);
+	const char *const *received =
+		FILES(BLOB("N"), BLOB("B"), MANIFEST("N", PATH("A") "," PATH("B")));
 
-	check(received, FILES("old", CONFIG("\"C\""), "c", "other", OLD_MANIFEST("c")), NULL);
-	check(received, FILES(OLD_CONFIG, OLD_MANIFEST("a")), NULL);
+	define_new_and_old();
+	JT_EQ(LOAD(.received = received,
+		   .local = FILES(BLOB("O"), BLOB("C"), MANIFEST("O", PATH("C")))),
+	      JACO_IMAGE_NOT_FOUND);
+	JT_EQ(LOAD(.received = received, .local = FILES(BLOB("O"), MANIFEST("O", PATH("A")))),
+	      JACO_IMAGE_NOT_FOUND);
 }
 
-JT_CASE(malformed_manifest_is_not_passed)
+JT_CASE(engine_gets_only_content_and_the_checked_index)
 {
-	static const char *const manifests[] = {"",
-						"[",
-						"[]",
-						"[{\"Config\":1,\"Layers\":[]}]",
-						MANIFEST("new", "1,null"),
-						"[{\"Config\":\"new\",\"Layers\":[\"b\"]},{}]"};
+	define_new_and_old();
+	JT_EQ(LOAD(.only = 'O',
+		   .received = FILES("repositories", "{\"nginx\":{\"latest\":\"0\"}}",
+				     "2:manifest.json", "", "1:manifest.json", "",
+				     "./manifest.json", "[{\"RepoTags\":[\"nginx:latest\"]}]",
+				     "x:pax", "22 path=manifest.json\n", "5:blobs/", "", "$A/json",
+				     "{}", BLOB("O"), BLOB("A"), MANIFEST("O", PATH("A"))),
+		   .expected = FILES(BLOB("O"), BLOB("A"), MANIFEST("O", PATH("A")))),
+	      JACO_OK);
+}
 
-	for (size_t i = 0; i < JACO_ARRAY_SIZE(manifests); i++)
-		check(FILES(NEW_CONFIG, "b", "top", "manifest.json", manifests[i]),
-		      FILES(OLD_CONFIG, "a", "base", OLD_MANIFEST("a")), NULL);
+JT_CASE(second_file_of_a_name_does_not_replace_the_verified_one)
+{
+	define_new_and_old();
+	JT_EQ(LOAD(.received = FILES(BLOB("O"), "$C/layer.tar", "A", "$C/layer.tar", "B",
+				     MANIFEST("O", "\"$C/layer.tar\"")),
+		   .expected = FILES(BLOB("O"), "$C/layer.tar", "A",
+				     MANIFEST("O", "\"$C/layer.tar\""))),
+	      JACO_OK);
+}
+
+JT_CASE(truncated_archive_is_refused)
+{
+	jaco_auto(jaco_buf) struct jaco_buf tar = JACO_BUF_INIT, out = JACO_BUF_INIT;
+	struct splice splice = {.is_local = false};
+	struct jaco_err err = JACO_ERR_INIT;
+
+	define_new_and_old();
+	make_archive(FILES(BLOB("O"), MANIFEST("O", PATH("A")), BLOB("A")), &tar);
+	JT_EQ(splice_feed(&splice, tar.data, tar.n - sizeof(zeros) - 1, &out, &err), 0);
+	JT_EQ(splice_end(&splice, &out, &err), -JACO_VALIDATION_FAILED);
+	splice_fini(&splice);
+}
+
+JT_CASE(layer_of_8_gib_keeps_its_size)
+{
+	jaco_auto(jaco_buf) struct jaco_buf tar = JACO_BUF_INIT, out = JACO_BUF_INIT;
+	struct splice splice = {.is_local = false};
+	struct jaco_err err = JACO_ERR_INIT;
+	struct jaco_tar_head head;
+	uint64_t size;
+
+	define_new_and_old();
+	make_archive(FILES("x:pax", "19 size=9000000001\n", "$A/layer.tar", ""), &tar);
+	JT_EQ(splice_feed(&splice, tar.data, tar.n, &out, &err), 0);
+	splice_fini(&splice);
+	memcpy(&head, out.data, sizeof(head));
+	JT_TRUE(jaco_tar_is_sealed(&head) && jaco_tar_number(head.size, sizeof(head.size), &size) &&
+		size == 9000000001);
+	JT_EQ(out.n, sizeof(head) + sizeof(zeros));
 }
 
 JT_CASE(many_files_take_bounded_memory)
@@ -121,20 +116,22 @@ JT_CASE(many_files_take_bounded_memory)
 	jaco_auto(jaco_buf) struct jaco_buf tar = JACO_BUF_INIT, out = JACO_BUF_INIT;
 	static char json[1u << 20] = "";
 	struct splice splice = {.is_local = false};
+	struct jaco_err err = JACO_ERR_INIT;
 
 	memset(json, '[', sizeof(json) - 1);
-	make_archive(FILES("a", json), &tar);
-	for (size_t i = 0; i < 40; i++) {
-		splice_feed(&splice, tar.data, tar.n - sizeof(zeros), &out);
-		jaco_buf_reset(&out);
-	}
+	make_archive(FILES("name", json), &tar);
+	for (size_t i = 0; i < 40; i++)
+		JT_EQ(splice_feed(&splice, tar.data, tar.n - sizeof(zeros), &out, &err), 0);
 	JT_TRUE(splice.received.arena.used_bytes < 18u << 20);
-	JT_FALSE(splice_end(&splice, &out));
+	JT_EQ(splice_end(&splice, &out, &err), -JACO_VALIDATION_FAILED);
 	splice_fini(&splice);
 }
 
 JT_MAIN(JT_RUN(same_file_keeps_the_oci_index),
 	JT_RUN(differently_compressed_file_replaces_the_omitted_one),
 	JT_RUN(link_to_a_repeated_layer_is_resolved),
-	JT_RUN(other_or_missing_local_layer_is_not_used), JT_RUN(malformed_manifest_is_not_passed),
+	JT_RUN(false_or_missing_local_layer_is_not_used),
+	JT_RUN(engine_gets_only_content_and_the_checked_index),
+	JT_RUN(second_file_of_a_name_does_not_replace_the_verified_one),
+	JT_RUN(truncated_archive_is_refused), JT_RUN(layer_of_8_gib_keeps_its_size),
 	JT_RUN(many_files_take_bounded_memory))
