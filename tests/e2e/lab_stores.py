@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Docker's two image stores, and the commands of a current laptop."""
+"""Docker's two image stores, Podman, and the commands of a current laptop."""
 import contextlib
 import os
 import subprocess
@@ -12,6 +12,21 @@ CONTAINERD = {"features": {"containerd-snapshotter": True}}
 # For tests that work on both stores.  Debian 12's Docker ignores the feature, so those that are marked newer_engine
 # run on the containerd store, and the others on the classic one.  JACO_STORE=classic chooses that for any engine.
 PREFERRED = CLASSIC if os.environ.get("JACO_STORE") == "classic" else CONTAINERD
+
+
+class PodmanHost(lab.Host):
+    def start_engine(self):
+        """With the options of lab_podman.py."""
+        d = self.dir
+        with open(d + "/containers.conf", "w") as file:
+            file.write('[containers]\ndefault_ulimits = ["nofile=4096:4096", "nproc=4096:4096"]\n')
+        with open(d + "/podman.log", "a") as log:
+            self.engine = subprocess.Popen(
+                self.enter("podman", "--root", d + "/data", "--runroot", d + "/run", "--tmpdir", d + "/tmp",
+                           "--network-config-dir", d + "/networks", "--cgroup-manager", "cgroupfs", "--runtime", "runc",
+                           "--events-backend", "file", "system", "service", "--time=0", "unix://" + self.socket),
+                env=dict(os.environ, CONTAINERS_CONF=d + "/containers.conf", TMPDIR=d), stdout=log, stderr=log)
+        lab.wait_for("Podman's answer", lambda: self.api.call("GET", "/version"))
 
 
 def has_containerd_store(host):

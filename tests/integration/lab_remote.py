@@ -25,11 +25,11 @@ COMPOSE = """services:
 class Remote(Rpc):
     """MessagePack-RPC over TLS; says who it is when a token is given."""
 
-    def __init__(self, node, token=None, timeout=60):  # pylint: disable=super-init-not-called
+    def __init__(self, node, token=None, timeout=60, address=None):  # pylint: disable=super-init-not-called
         context = ssl.create_default_context(cafile=node.root + "/lib/raftd/ca.crt")
         context.check_hostname = False
         context.minimum_version = ssl.TLSVersion.TLSv1_3
-        self.sock = context.wrap_socket(plain(node, timeout))
+        self.sock = context.wrap_socket(socket.create_connection(address, timeout) if address else plain(node, timeout))
         self.unpacker = msgpack.Unpacker(raw=False, strict_map_key=False)
         self.next_id = 0
         if token:

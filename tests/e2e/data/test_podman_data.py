@@ -3,13 +3,13 @@
 import fcntl
 import json
 import os
-import subprocess
 
 import pytest
 
 import lab_backup
 import lab_cluster
 from lab import Host, wait_for, write_manifest
+from lab_stores import PodmanHost
 from trees import describe, plant, write
 
 COMPOSE = """services:
@@ -17,21 +17,6 @@ COMPOSE = """services:
        volumes: ["data:/data", "./own:/own", "./site:/site:ro", "./geo:/geo:ro"]}
 volumes: {data: {}}
 """
-
-
-class PodmanHost(Host):
-    def start_engine(self):
-        """With the options of lab_podman.py."""
-        d = self.dir
-        with open(d + "/containers.conf", "w") as file:
-            file.write('[containers]\ndefault_ulimits = ["nofile=4096:4096", "nproc=4096:4096"]\n')
-        with open(d + "/podman.log", "a") as log:
-            self.engine = subprocess.Popen(
-                self.enter("podman", "--root", d + "/data", "--runroot", d + "/run", "--tmpdir", d + "/tmp",
-                           "--network-config-dir", d + "/networks", "--cgroup-manager", "cgroupfs", "--runtime", "runc",
-                           "--events-backend", "file", "system", "service", "--time=0", "unix://" + self.socket),
-                env=dict(os.environ, CONTAINERS_CONF=d + "/containers.conf", TMPDIR=d), stdout=log, stderr=log)
-        wait_for("Podman's answer", lambda: self.api.call("GET", "/version"))
 
 
 @pytest.fixture
