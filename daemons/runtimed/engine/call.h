@@ -60,7 +60,7 @@ struct engine_call {
 		engine_volume_fn *volume;
 		engine_size_fn *size;
 		void (*compose)(void *ctx, const char *name, const char *project,
-				const char *volume, bool is_stack);
+				const char *volume, bool is_stack, const char *device);
 		void (*user)(void *ctx, const char *volume, const char *container);
 		void (*remote)(void *ctx, const char *remote);
 		void (*event)(void *ctx, const struct engine_event *event);

@@ -8,6 +8,7 @@
 
 #include "libjaco/base/str.h"
 #include "libjaco/model/ids.h"
+#include "libjaco/model/manifest/service.h"
 
 #define PROJECT "com.docker.compose.project"
 #define VOLUME  "com.docker.compose.volume"
@@ -28,6 +29,13 @@ static const char *compose_strip_stack(const char *name, const char *stack)
 	return jaco_str_starts(name, stack) && name[n] == '_' && name[n + 1] ? name + n + 1 : name;
 }
 
+static const char *compose_find_device(const json_t *options)
+{
+	return jaco_gate_is_free_type(compose_label(options, "type"), compose_label(options, "o"))
+		       ? NULL
+		       : compose_label(options, "device");
+}
+
 static void compose_finish_volumes(struct engine_call *call, const struct jaco_http_reply *reply,
 				   struct jaco_err *err)
 {
@@ -44,13 +52,14 @@ static void compose_finish_volumes(struct engine_call *call, const struct jaco_h
 		const char *project = stack ? stack : compose_label(labels, PROJECT);
 		const char *volume = stack && name ? compose_strip_stack(name, stack)
 						   : compose_label(labels, VOLUME);
+		const char *device = compose_find_device(json_object_get(entry, "Options"));
 
 		if (name && project && volume && strlen(name) < ENGINE_NAME_BYTES &&
 		    strlen(project) < ENGINE_NAME_BYTES && strlen(volume) < ENGINE_NAME_BYTES)
-			call->each.compose(call->ctx, name, project, volume, stack);
+			call->each.compose(call->ctx, name, project, volume, stack, device);
 		else if (name && (!project || jaco_volume_is_anonymous(name)) &&
 			 strlen(name) < ENGINE_NAME_BYTES)
-			call->each.compose(call->ctx, name, NULL, NULL, false);
+			call->each.compose(call->ctx, name, NULL, NULL, false, device);
 	}
 	engine_call_complete(call, err);
 }
@@ -58,7 +67,7 @@ static void compose_finish_volumes(struct engine_call *call, const struct jaco_h
 struct engine_call *engine_compose_volumes(struct engine *engine,
 					   void (*each)(void *ctx, const char *name,
 							const char *project, const char *volume,
-							bool is_stack),
+							bool is_stack, const char *device),
 					   engine_done_fn *done, void *ctx)
 {
 	struct engine_call *call = engine_call_begin(engine, compose_finish_volumes, done, ctx);

@@ -282,11 +282,11 @@ struct engine_call *engine_find_largest(struct engine *engine, engine_largest_fn
 /* --- compose.c: volumes and containers of docker compose --- */
 
 /* List volumes with their project and their name in it.  Both are NULL for a named volume that
- * belongs to no project. */
+ * belongs to no project.  @device is the path or device of the node that it mounts, or NULL. */
 struct engine_call *engine_compose_volumes(struct engine *engine,
 					   void (*each)(void *ctx, const char *name,
 							const char *project, const char *volume,
-							bool is_stack),
+							bool is_stack, const char *device),
 					   engine_done_fn *done, void *ctx);
 
 /* List running containers that are not the cluster's and mount @volume.  If @volume is NULL, list

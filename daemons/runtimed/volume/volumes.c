@@ -69,7 +69,7 @@ static bool volumes_is_reported(const struct runtimed *rt, const char *name)
 }
 
 static void volumes_on_compose_volume(void *ctx, const char *name, const char *project,
-				      const char *volume, bool is_stack)
+				      const char *volume, bool is_stack, const char *device)
 {
 	struct volumes *volumes = ((struct runtimed *)ctx)->volumes;
 	struct wire_obs_volumes *found = &volumes->found;
@@ -78,6 +78,12 @@ static void volumes_on_compose_volume(void *ctx, const char *name, const char *p
 		unpack_on_listed(ctx, name);
 		return;
 	}
+	if (device && found->bound.n < REPORTED_MAX)
+		*JACO_ARENA_APPEND(&volumes->arena, found->bound.v, found->bound.n) =
+			(struct wire_pair){jaco_arena_strdup(&volumes->arena, name),
+					   strlen(device) > JACO_PLACE_MAX
+						   ? "/"
+						   : jaco_arena_strdup(&volumes->arena, device)};
 	if (!project) {
 		if (volumes_is_reported(ctx, name))
 			volumes_add_named(volumes, name);
@@ -143,6 +149,7 @@ static void volumes_on_users_listed(void *ctx, const struct jaco_err *err)
 	rt->volumes->is_known |= !err;
 	JACO_SORT(found->volumes.v, found->volumes.n, name);
 	JACO_SORT(found->others.v, found->others.n, name);
+	JACO_SORT(found->bound.v, found->bound.n, key);
 	jaco_sort_by_text(found->named.v, found->named.n, sizeof(*found->named.v), 0);
 	runtimed_poke_awake(rt); /* a replica may be waiting for a volume */
 	if (err)

@@ -353,6 +353,9 @@ struct jaco_gate {
  * @scope  the deployments of the token; NULL: all */
 bool jaco_gate_is_shut(const struct jaco_gate *gate, const struct jaco_strings *scope);
 
+/* Is a volume with the driver_opts type and o on a file server or in memory?  Both may be NULL. */
+bool jaco_gate_is_free_type(const char *type, const char *options);
+
 /* jobs: of jaco.yaml: a service that runs at its times, and not between them. */
 struct jaco_job {
 	const char *schedule; /* jaco_cron_parse() takes it */

@@ -554,7 +554,7 @@ FINDS_NOTHING(engine_image_list, void (*each)(void *, const struct engine_listed
 FINDS_NOTHING(engine_logs, const char *id, const struct engine_logs_options *options,
 	      demux_line_fn *on_line)
 FINDS_NOTHING(engine_compose_volumes,
-	      void (*each)(void *, const char *, const char *, const char *, bool))
+	      void (*each)(void *, const char *, const char *, const char *, bool, const char *))
 FINDS_NOTHING(engine_volume_users, const char *cluster_id, const char *volume,
 	      void (*each)(void *, const char *, const char *))
 FINDS_NOTHING(engine_volume_remote, const char *name, void (*each)(void *, const char *))

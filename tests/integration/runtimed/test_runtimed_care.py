@@ -186,6 +186,21 @@ def test_nfs_volume_cannot_be_moved(lab):
     lab.api.call("DELETE", "/volumes/served")
 
 
+def test_node_reports_the_path_that_a_volume_is_bound_to(lab):
+    options = {"bound": {"type": "none", "o": "bind", "device": "/opt"},
+               "disguised": {"type": "tmpfs", "o": "ro,rbind", "device": "/etc"},
+               "memory": {"type": "tmpfs", "device": "tmpfs"}, "plain": {}}
+    for name in options:
+        lab.api.call("POST", "/volumes/create", {"Name": name, "Driver": "local", "DriverOpts": options[name]})
+    wait_engine(lab)
+    rpc = lab.runtimed.rpc()
+    rpc.send("volume.list")
+    seen = rpc.receive()[2][0]["event"]["seen"]
+    for name in options:
+        lab.api.call("DELETE", "/volumes/" + name)
+    assert seen["bound"] == {"bound": "/opt", "disguised": "/etc"}
+
+
 def test_volume_copy_is_refused_while_a_one_off_command_runs(lab):
     lab.apply("services: {app: {image: jaco/test:1, entrypoint: [sh, -c], command: [\"exec sleep 1000\"], "
               "volumes: [\"data:/data\"]}}\nvolumes: {data: {}}\n")

@@ -170,13 +170,25 @@ static bool has_option(const char *options, const char *name)
 	return false;
 }
 
+static bool gate_is_bind(const char *options)
+{
+	return has_option(options, "bind") || has_option(options, "rbind");
+}
+
+bool jaco_gate_is_free_type(const char *type, const char *options)
+{
+	static const char *const free_types[] = {"nfs", "nfs4", "cifs", "smb3", "tmpfs"};
+
+	return type && IS_IN(type, free_types) && !gate_is_bind(options);
+}
+
 /* The directory that a volume is a bind mount of; NULL: it is none. */
 static const char *bound_path(const struct resolve *resolve, const struct jaco_volume *volume)
 {
 	const char *options = jaco_pairs_get(&volume->driver_opts, "o");
 	const char *device = jaco_pairs_get(&volume->driver_opts, "device");
 
-	return has_option(options, "bind") || has_option(options, "rbind")
+	return gate_is_bind(options)
 		       ? jaco_compose_clean_path(resolve->read->arena, device ? device : "/")
 		       : NULL;
 }
@@ -186,7 +198,6 @@ static const char *bound_path(const struct resolve *resolve, const struct jaco_v
  * host. */
 static const char *why_volume(struct resolve *resolve, const struct jaco_volume *volume)
 {
-	static const char *const free_types[] = {"nfs", "nfs4", "cifs", "smb3", "tmpfs"};
 	const char *type = jaco_pairs_get(&volume->driver_opts, "type");
 	const char *options = jaco_pairs_get(&volume->driver_opts, "o");
 	const char *device = jaco_pairs_get(&volume->driver_opts, "device");
@@ -198,7 +209,7 @@ static const char *why_volume(struct resolve *resolve, const struct jaco_volume 
 		return is_gated_path(bound)
 			       ? jaco_arena_printf(resolve->read->arena, "bind mount of %s", bound)
 			       : NULL;
-	if (type && jaco_str_is_in(type, free_types, JACO_ARRAY_SIZE(free_types)))
+	if (jaco_gate_is_free_type(type, options))
 		return NULL;
 	return jaco_arena_printf(resolve->read->arena, "volume %s of type %s", volume->name,
 				 type ? type : "none");
