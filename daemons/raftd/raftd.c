@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "daemons/raftd/access/audit.h"
+#include "daemons/raftd/access/rights.h"
 #include "daemons/raftd/access/scope.h"
 #include "daemons/raftd/api/dashboard.h"
 #include "daemons/raftd/api/relayed.h"
@@ -183,7 +184,7 @@ int raftd_listen(struct raftd *raftd, struct jaco_err *err)
 	char path[108], group[40];
 
 	server->authorize = api_authorize;
-	server->admit = scope_admit;
+	server->admit = rights_admit;
 	server->fallback = relayed_call;
 	server->find = jaco_method_find;
 	server->hook_ctx = raftd;

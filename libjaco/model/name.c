@@ -120,6 +120,13 @@ int jaco_name_check_volume(const char *name, struct jaco_err *err)
 	return check_word(name, "volume", err);
 }
 
+bool jaco_name_is_engine_volume(const char *name)
+{
+	return jaco_ascii_is_alnum(*name) && strlen(name) < 256 &&
+	       !name[strspn(name, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
+				  "0123456789_.-")];
+}
+
 int jaco_name_check_host(const char *name, struct jaco_err *err)
 {
 	size_t n = strlen(name);

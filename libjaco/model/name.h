@@ -33,6 +33,9 @@ int jaco_name_check_shared_network(const char *name, struct jaco_err *err);
 /* Named volume, config, secret: the same alphabet as a service. */
 int jaco_name_check_volume(const char *name, struct jaco_err *err);
 
+/* Do engines accept @name as the name of a volume? */
+bool jaco_name_is_engine_volume(const char *name);
+
 /* A member of the cluster: [a-zA-Z0-9]([a-zA-Z0-9._-]*[a-zA-Z0-9])?, at most JACO_HOST_MAX. */
 int jaco_name_check_host(const char *name, struct jaco_err *err);
 

@@ -11,6 +11,7 @@ foreach check, title : {
     'spdx': 'files say their licence and purpose',
     'compose-keys': 'every compose key has an outcome, a field and a test',
     'reach': 'every manifest key says what a confined token may write',
+    'rights': 'every field of a request says what a token may name',
     'refusals': 'every sentence of a refusal is expected by some test',
     'unread': 'what can be written is read, or said to do nothing yet',
     'called': 'headers declare nothing that a single file uses',

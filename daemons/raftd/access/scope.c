@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * scope.c - one rule per kind of request; what no rule allows is denied. */
+ * scope.c - matches names against a token's deployments, and hides parts of records from it. */
 #include "daemons/raftd/access/scope.h"
 
 #include <string.h>
@@ -9,7 +9,6 @@
 #include "daemons/raftd/request/api.h"
 #include "libjaco/base/log.h"
 #include "libjaco/base/str.h"
-#include "libjaco/model/imageref.h"
 #include "libjaco/model/name.h"
 
 #define REVISIONS "/revision/"
@@ -21,12 +20,6 @@
 #define NODES     "/obs/node/"
 #define AUDIT     "/audit/"
 #define RECORDS   "/deployment/"
-
-static int denied(const struct jaco_call *call, struct jaco_err *err, const char *what)
-{
-	return jaco_err_set(err, JACO_PERMISSION_DENIED, "the token of %s may not %s",
-			    call->identity, what);
-}
 
 const struct jaco_strings *scope_names(const struct jaco_call *call)
 {
@@ -43,13 +36,6 @@ bool scope_covers(const struct jaco_call *call, const char *deployment)
 {
 	return !call->scope ||
 	       (deployment && jaco_name_is_in_scope(call->scope->v, call->scope->n, deployment));
-}
-
-/* @path begins with the name of a deployment and a slash. */
-static bool covers_path(const struct jaco_call *call, const char *path)
-{
-	return strchr(path, '/') &&
-	       scope_covers(call, jaco_arena_strndup(call->arena, path, strcspn(path, "/")));
 }
 
 int scope_check(const struct jaco_call *call, const char *deployment, struct jaco_err *err)
@@ -74,55 +60,45 @@ int scope_refuse_network(const struct jaco_call *call, const char *name, struct 
 			    call->identity, name, name);
 }
 
-/* The text field @name of a message; NULL when there is none or it is absent. */
-static const char *text_of(const struct jaco_desc *desc, const void *msg, const char *name)
-{
-	for (size_t i = 0; i < desc->n_fields; i++) {
-		const struct jaco_field *field = &desc->fields[i];
-		const char *value;
-
-		if (field->kind != JACO_KIND_STR || strcmp(field->name, name) != 0)
-			continue;
-		memcpy(&value, (const char *)msg + field->offset, sizeof(value));
-		return value;
-	}
-	return NULL;
-}
-
 /* --- the veil --- */
 
-/* Does the record belong to somebody else?  One that does not say whose it is does. */
-static bool is_foreign(const struct jaco_call *call, const struct wire_entry *entry,
-		       struct jaco_arena *arena)
-{
-	const struct jaco_desc *desc = jaco_keyspace_find(entry->key)->desc;
-	void *record = jaco_arena_alloc(arena, desc->size);
-
-	if (jaco_unpack(desc, entry->value.data, entry->value.n, arena, record, NULL) < 0)
-		return true;
-	return !scope_covers(
-		call, text_of(desc, record, desc == &wire_deployment_desc ? "name" : "deployment"));
-}
+#define OWNED_BY(type, field) &type##_desc, offsetof(struct type, field)
+#define UNOWNED(type)         &type##_desc, 0
 
 static const struct veil {
 	const char *prefix, *end; /* of the key */
 	const struct jaco_desc *desc;
+	size_t owner; /* offset of the name of its deployment; 0: it has none */
 	redact_fn *redact;
 	bool from_readers; /* also what is their own */
 	bool from_others;  /* who has a scope, and not this in it */
 } veils[] = {
-	/* check_key() keeps others away from revisions */
-	{REVISIONS, "", &wire_revision_desc, redact_revision, true, false},
-	{ROUTES, "", &wire_route_desc, redact_route, true, true},
-	{AUDIT, "", &wire_audit_desc, redact_audit, true, false},
-	{RECORDS, "", &wire_deployment_desc, redact_deployment, false, true},
-	{OBSERVED, "", &wire_obs_replica_desc, redact_obs_replica, false, true},
-	{ROLLOUTS, "", &wire_rollout_desc, redact_rollout, false, true},
-	{RESTARTS, "", &wire_restart_desc, redact_restart, false, true},
-	{CRONS, "", &wire_cron_desc, redact_cron, false, true},
-	{NODES, "/hooks", &wire_obs_hooks_desc, redact_obs_hooks, false, true},
-	{"/operation/", "", &wire_operation_desc, redact_operation, false, true},
+	/* rights.def keeps others away from revisions */
+	{REVISIONS, "", OWNED_BY(wire_revision, deployment), redact_revision, true, false},
+	{ROUTES, "", OWNED_BY(wire_route, deployment), redact_route, true, true},
+	{AUDIT, "", UNOWNED(wire_audit), redact_audit, true, false},
+	{RECORDS, "", OWNED_BY(wire_deployment, name), redact_deployment, false, true},
+	{OBSERVED, "", OWNED_BY(wire_obs_replica, deployment), redact_obs_replica, false, true},
+	{ROLLOUTS, "", OWNED_BY(wire_rollout, deployment), redact_rollout, false, true},
+	{RESTARTS, "", UNOWNED(wire_restart), redact_restart, false, true},
+	{CRONS, "", OWNED_BY(wire_cron, deployment), redact_cron, false, true},
+	{NODES, "/hooks", UNOWNED(wire_obs_hooks), redact_obs_hooks, false, true},
+	{"/operation/", "", OWNED_BY(wire_operation, deployment), redact_operation, false, true},
 };
+
+/* Does the record belong to somebody else?  One that does not say whose it is does. */
+static bool is_foreign(const struct jaco_call *call, const struct veil *veil,
+		       const struct wire_entry *entry, struct jaco_arena *arena)
+{
+	char *record = jaco_arena_alloc(arena, veil->desc->size);
+	const char *owner;
+
+	if (!veil->owner ||
+	    jaco_unpack(veil->desc, entry->value.data, entry->value.n, arena, record, NULL) < 0)
+		return true;
+	memcpy(&owner, record + veil->owner, sizeof(owner));
+	return !scope_covers(call, owner);
+}
 
 /* What stands between @call and the value, or NULL. */
 static const struct veil *find_veil(const struct jaco_call *call, const struct wire_entry *entry,
@@ -136,8 +112,9 @@ static const struct veil *find_veil(const struct jaco_call *call, const struct w
 			continue;
 		if (veil->from_readers && call->read_only)
 			return veil;
-		return veil->from_others && call->scope && is_foreign(call, entry, arena) ? veil
-											  : NULL;
+		return veil->from_others && call->scope && is_foreign(call, veil, entry, arena)
+			       ? veil
+			       : NULL;
 	}
 	return NULL;
 }
@@ -215,184 +192,4 @@ void scope_veil(const struct jaco_call *call, struct wire_entry *entry, struct j
 	entry->value = (struct wire_bin){jaco_arena_memdup(arena, rc < 0 ? "" : out.data,
 							   rc < 0 ? 0 : out.n),
 					 rc < 0 ? 0 : out.n};
-}
-
-/* --- reading keys --- */
-
-static int check_key(const struct jaco_call *call, const char *key, struct jaco_err *err)
-{
-	const char *deployment = key + sizeof(REVISIONS) - 1;
-
-	if (call->scope && (jaco_str_starts(key, AUDIT) || jaco_str_starts(AUDIT, key)))
-		return denied(call, err, "read the whole audit log");
-	if (!jaco_str_starts(key, REVISIONS))
-		return jaco_str_starts(REVISIONS, key) ? denied(call, err, "read all revisions")
-						       : 0;
-	if (!call->scope)
-		return 0;
-	if (!strchr(deployment, '/'))
-		return denied(call, err, "read all revisions");
-	return covers_path(call, deployment)
-		       ? 0
-		       : denied(call, err, "read revisions of other deployments");
-}
-
-static int check_watch(const struct jaco_call *call, const struct wire_watch *req,
-		       struct jaco_err *err)
-{
-	for (size_t i = 0; i < req->prefixes.n; i++) {
-		if (check_key(call, req->prefixes.v[i], err) < 0)
-			return -(int)err->code;
-		/* one by one and without their values they may be had */
-		if (call->read_only && jaco_str_starts(req->prefixes.v[i], REVISIONS))
-			return denied(call, err, "watch revisions");
-	}
-	return 0;
-}
-
-/* --- logs --- */
-
-/* Does one of its deployments have that replica? */
-static int check_replica(struct raftd *raftd, const struct jaco_call *call, const char *id,
-			 struct jaco_err *err)
-{
-	for (size_t i = 0; i < call->scope->n; i++) {
-		const char *allowed = call->scope->v[i];
-		size_t n = strcspn(allowed, "*");
-		const char *prefix = jaco_arena_printf(call->arena, "/replica/%.*s%s", (int)n,
-						       allowed, allowed[n] ? "" : "/");
-		char key[JACO_KEY_MAX + 1] = "";
-		struct wire_replica replica;
-
-		while (store_next(&raftd->node.store, prefix, key, &wire_replica_desc, call->arena,
-				  &replica, NULL, err) > 0)
-			if (strcmp(replica.id, id) == 0)
-				return 0;
-	}
-	return jaco_err_set(err, JACO_PERMISSION_DENIED,
-			    "the token of %s does not cover the deployment of replica %s",
-			    call->identity, id);
-}
-
-/* --- the rules --- */
-
-static int check_reading(const struct jaco_call *call, const struct jaco_method *method,
-			 const void *req, struct jaco_err *err)
-{
-	if (method == &wire_raftd_kv_get)
-		return check_key(call, ((const struct wire_get *)req)->key, err);
-	if (method == &wire_raftd_kv_range)
-		return check_key(call, ((const struct wire_range *)req)->prefix, err);
-	if (method == &wire_raftd_kv_watch)
-		return check_watch(call, req, err);
-	if (method == &wire_hookd_load_history && call->scope &&
-	    ((const struct wire_load_query *)req)->nodes)
-		return denied(call, err, "read the load of nodes");
-	return 0;
-}
-
-/* Methods that name no deployment, and show only the shape of the cluster or filter their
- * answer. */
-static bool is_for_every_token(const struct jaco_method *method)
-{
-	static const struct jaco_method *const allowed[] = {
-		&wire_daemon_hello,         &wire_daemon_status,        &wire_fwd_can,
-		&wire_fwd_ruleset,          &wire_hookd_events_list,    &wire_ipamd_list,
-		&wire_ipamd_preflight,      &wire_meshd_status,         &wire_raftd_audit_list,
-		&wire_raftd_auth,           &wire_raftd_cert_list,      &wire_raftd_cluster_status,
-		&wire_raftd_kv_get,         &wire_raftd_kv_range,       &wire_raftd_kv_watch,
-		&wire_raftd_leader_watch,   &wire_runtimed_volume_list, &wire_hookd_status_report,
-		&wire_hookd_load_history,   &wire_raftd_token_self,     &wire_runtimed_volume_sizes,
-		&wire_raftd_node_drain_plan};
-
-	for (size_t i = 0; i < JACO_ARRAY_SIZE(allowed); i++)
-		if (method == allowed[i])
-			return true;
-	return false;
-}
-
-/* What `jaco apply --build` asks of the nodes for images of its deployments.  Pieces go to the
- * image that the same identity has begun. */
-static bool is_own_image(const struct jaco_call *call, const struct jaco_method *method,
-			 const void *req)
-{
-	const char *image = text_of(method->in, req, "image");
-
-	if (method == &wire_runtimed_image_send)
-		return true;
-	if ((method != &wire_runtimed_image_put && method != &wire_runtimed_image_list) ||
-	    !image || !jaco_str_starts(image, JACO_BUILT))
-		return false;
-	return jaco_imageref_is_valid(image) && covers_path(call, image + strlen(JACO_BUILT));
-}
-
-/* Requests that name what they are about may only name what is in scope. */
-static int check_naming(struct raftd *raftd, const struct jaco_call *call,
-			const struct jaco_method *method, const void *req, struct jaco_err *err)
-{
-	const char *deployment = text_of(method->in, req, "deployment");
-	const char *replica = text_of(method->in, req, "replica");
-
-	if (deployment && scope_check(call, deployment, err) < 0)
-		return -(int)err->code;
-	/* a volume that is filled has none; who opened the session has been asked, and it is his */
-	if (method == &wire_runtimed_exec_send && jaco_str_eq(replica, "-"))
-		return 0;
-	if (replica && check_replica(raftd, call, replica, err) < 0)
-		return -(int)err->code;
-	if (deployment || replica || is_own_image(call, method, req) ||
-	    method == &wire_raftd_deploy_apply) /* it checks by itself */
-		return 0;
-	if (!is_for_every_token(method))
-		return denied(call, err, "do this: it does not concern one of its deployments");
-	return 0;
-}
-
-static bool is_reading(const struct jaco_method *method, const void *req)
-{
-	if (method == &wire_raftd_deploy_apply)
-		return ((const struct wire_apply *)req)->dry_run;
-	return method->flags & METHOD_READ;
-}
-
-static int check(struct raftd *raftd, struct jaco_call *call, const struct jaco_method *method,
-		 const void *req, struct jaco_err *err)
-{
-	if (call->read_only && method == &wire_runtimed_backup_open)
-		return denied(call, err, "list or read backups: it is read-only");
-	if (call->read_only && !is_reading(method, req))
-		return denied(call, err, "change anything: it is read-only");
-	if (check_reading(call, method, req, err) < 0)
-		return -(int)err->code;
-	return call->scope ? check_naming(raftd, call, method, req, err) : 0;
-}
-
-/* A call passed on to a daemon by name is what it carries. */
-static int check_carried(struct raftd *raftd, struct jaco_call *call,
-			 const struct wire_daemon_call *req, struct jaco_err *err)
-{
-	const struct jaco_method *method = jaco_method_find(req->method);
-	void *carried;
-
-	if (!method)
-		return 0; /* the relay says so */
-	if (call->scope && method == &wire_hookd_events_list) /* only relayed.c filters it */
-		return denied(call, err, "read the events of all deployments");
-	if (call->scope && method == &wire_hookd_status_report) /* likewise */
-		return denied(call, err, "read the status of all deployments");
-	carried = jaco_arena_alloc(call->arena, method->in->size);
-	if (jaco_unpack(method->in, req->params.data, req->params.n, call->arena, carried, err) < 0)
-		return -(int)err->code;
-	return check(raftd, call, method, carried, err);
-}
-
-int scope_admit(void *ctx, struct jaco_call *call, const struct jaco_method *method,
-		const void *req, struct jaco_err *err)
-{
-	if ((!call->read_only && !call->scope) || method == &wire_raftd_session_begin ||
-	    method == &wire_raftd_session_end)
-		return 0;
-	if (method == &wire_raftd_daemon_call)
-		return check_carried(ctx, call, req, err);
-	return check(ctx, call, method, req, err);
 }

@@ -1,19 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * scope.h - what a token that may not do everything may do.
+ * scope.h - what a token that may not do everything covers and sees.  rights.h admits its requests.
  *
- * A read-only token calls what only reads, and a dry run; revisions and routes reach it without
- * their values.
+ * Revisions and routes reach a read-only token without their values.
  * A scoped token acts on its deployments and reads the shape of the rest - names, states, routes -
  * but not the revisions, messages, audit entries or output of other deployments. */
 #pragma once
 
 #include "daemons/raftd/raftd.h"
 #include "libjaco/model/manifest/service.h"
-
-/* jaco_server.admit.  Errors: PERMISSION_DENIED. */
-int scope_admit(void *ctx, struct jaco_call *call, const struct jaco_method *method,
-		const void *req, struct jaco_err *err);
 
 /* The deployments of @call, in its arena; NULL: all. */
 const struct jaco_strings *scope_names(const struct jaco_call *call);

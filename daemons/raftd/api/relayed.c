@@ -1,12 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * relayed.c - admits calls for other daemons, and audits those that reach data or images. */
+ * relayed.c - passes calls on to other daemons, and audits those that reach data or images. */
 #include "daemons/raftd/api/relayed.h"
 
-#include <string.h>
-
 #include "daemons/raftd/access/exec.h"
-#include "daemons/raftd/access/scope.h"
+#include "daemons/raftd/access/rights.h"
 #include "daemons/raftd/data/expected.h"
 #include "daemons/raftd/forward/relay.h"
 #include "daemons/raftd/request/api.h"
@@ -25,8 +23,9 @@ static void relayed_on_audited(struct raftd *raftd, struct jaco_call *call, uint
 /* Removing volumes is irreversible and leaves no other trace, so audit it and drop their /volume/
  * records.  A deployment that was applied again keeps its data, even on nodes without replicas. */
 static int relayed_audit_removal(struct raftd *raftd, struct jaco_call *call,
-				 const struct wire_volume_query *query, struct jaco_err *err)
+				 const void *request, struct jaco_err *err)
 {
+	const struct wire_volume_query *query = request;
 	struct draft txn = api_begin(raftd, call);
 	struct wire_deployment record;
 	uint64_t revision = 0;
@@ -58,20 +57,10 @@ static int relayed_audit(struct raftd *raftd, struct jaco_call *call, enum jaco_
 	return api_commit(&txn, call, NULL, relayed_on_audited, NULL, err);
 }
 
-/* A confined token covers only the volumes that are named after its deployment @owner. */
-static int relayed_check_volume(const struct jaco_call *call, const char *owner, const char *volume,
-				struct jaco_err *err)
-{
-	if (!call->scope ||
-	    jaco_str_starts(volume, jaco_arena_printf(call->arena, "jaco_%s_", owner)))
-		return 0;
-	return jaco_err_set(err, JACO_PERMISSION_DENIED, "the token of %s does not cover volume %s",
-			    call->identity, volume);
-}
-
 static int relayed_audit_volume(struct raftd *raftd, struct jaco_call *call,
-				const struct wire_volume_open *open, struct jaco_err *err)
+				const void *request, struct jaco_err *err)
 {
+	const struct wire_volume_open *open = request;
 	const char *const pairs[] = {"deployment",
 				     open->deployment,
 				     "node",
@@ -80,14 +69,14 @@ static int relayed_audit_volume(struct raftd *raftd, struct jaco_call *call,
 				     open->volume,
 				     NULL};
 
-	if (relayed_check_volume(call, open->deployment, open->volume, err) < 0)
-		return jaco_err_pass(err);
 	return relayed_audit(raftd, call, JACO_AUDIT_EXEC, pairs, err);
 }
 
 static int relayed_audit_volume_removal(struct raftd *raftd, struct jaco_call *call,
-					const struct wire_volume_remove *req, struct jaco_err *err)
+					const void *request, struct jaco_err *err)
 {
+	const struct wire_volume_remove *req = request;
+
 	return relayed_audit(raftd, call, JACO_AUDIT_DELETE,
 			     (const char *const[]){"volume", req->volume, "deployment",
 						   req->deployment, "node", req->node, NULL},
@@ -96,8 +85,9 @@ static int relayed_audit_volume_removal(struct raftd *raftd, struct jaco_call *c
 
 /* Only stopping the containers is audited. */
 static int relayed_audit_users(struct raftd *raftd, struct jaco_call *call,
-			       const struct wire_volume_users *req, struct jaco_err *err)
+			       const void *request, struct jaco_err *err)
 {
+	const struct wire_volume_users *req = request;
 	const char *const pairs[] = {"node", req->node, "stop_users_of", req->volume, NULL};
 
 	return req->stop ? relayed_audit(raftd, call, JACO_AUDIT_EXEC, pairs, err)
@@ -106,13 +96,10 @@ static int relayed_audit_users(struct raftd *raftd, struct jaco_call *call,
 
 /* A backup gives access to the data of the deployment. */
 static int relayed_audit_backup(struct raftd *raftd, struct jaco_call *call,
-				const struct wire_backup_open *open, struct jaco_err *err)
+				const void *request, struct jaco_err *err)
 {
-	const char *owner = open->owner ? open->owner : open->deployment;
+	const struct wire_backup_open *open = request;
 
-	if (scope_check(call, owner, err) < 0 ||
-	    (open->volume && relayed_check_volume(call, owner, open->volume, err) < 0))
-		return -(int)err->code;
 	return relayed_audit(raftd, call, JACO_AUDIT_EXEC,
 			     (const char *const[]){"deployment", open->deployment, "node",
 						   open->node, "read_backup", open->part,
@@ -136,9 +123,9 @@ static int relayed_replace_request(struct jaco_call *call, const struct jaco_des
 
 /* Uploading an image can change which program runs under its name. */
 static int relayed_audit_image(struct raftd *raftd, struct jaco_call *call,
-			       const struct wire_image_put *req, struct jaco_err *err)
+			       const void *request, struct jaco_err *err)
 {
-	struct wire_image_put put = *req;
+	struct wire_image_put put = *(const struct wire_image_put *)request;
 
 	put.verify = call->scope != NULL;
 	if (relayed_replace_request(call, &wire_image_put_desc, &put, err) < 0)
@@ -149,38 +136,41 @@ static int relayed_audit_image(struct raftd *raftd, struct jaco_call *call,
 			     err);
 }
 
-/* These methods filter their answers themselves, so pass them the deployments of a confined token.
- * daemon.call does not get here: it refuses streams, and scope.c refuses the others. */
-static int relayed_limit_query(struct jaco_call *call, const struct jaco_method *method,
-			       const void *req, struct jaco_err *err)
+static int relayed_audit_exec(struct raftd *raftd, struct jaco_call *call, const void *request,
+			      struct jaco_err *err)
 {
-	union {
-		struct wire_past_query events;
-		struct wire_status_query status;
-		struct wire_load_query load;
-		struct wire_sizes_query sizes;
-	} query;
-	struct wire_strs *scope = NULL;
+	return exec_admit(raftd, call, request, relayed_on_audited, err);
+}
 
-	if (method == &wire_hookd_events_list)
-		scope = &query.events.deployments;
-	else if (method == &wire_hookd_status_report)
-		scope = &query.status.deployments;
-	else if (method == &wire_hookd_load_history)
-		scope = &query.load.deployments;
-	else if (method == &wire_runtimed_volume_sizes)
-		scope = &query.sizes.deployments;
-	if (!call->scope || !scope)
-		return 0;
-	memcpy(&query, req, method->in->size);
-	*scope = *call->scope;
-	return relayed_replace_request(call, method->in, &query, err);
+/* Writes the audit record of a call, and passes the call on. */
+typedef int relayed_audit_fn(struct raftd *raftd, struct jaco_call *call, const void *request,
+			     struct jaco_err *err);
+
+static relayed_audit_fn *relayed_find_audit(const struct jaco_method *method)
+{
+	static const struct {
+		const struct jaco_method *method;
+		relayed_audit_fn *audit;
+	} audits[] = {{&wire_runtimed_backup_open, relayed_audit_backup},
+		      {&wire_runtimed_exec_open, relayed_audit_exec},
+		      {&wire_runtimed_image_put, relayed_audit_image},
+		      {&wire_runtimed_volume_open, relayed_audit_volume},
+		      {&wire_runtimed_volume_remove, relayed_audit_volume_removal},
+		      {&wire_runtimed_volume_users, relayed_audit_users},
+		      {&wire_runtimed_volumes_remove, relayed_audit_removal}};
+
+	for (size_t i = 0; i < JACO_ARRAY_SIZE(audits); i++)
+		if (audits[i].method == method)
+			return audits[i].audit;
+	return NULL;
 }
 
 int relayed_call(void *ctx, struct jaco_call *call, const void *req, struct jaco_err *err)
 {
 	struct raftd *raftd = ctx;
 	const struct jaco_method *method = jaco_method_find(call->method_name);
+	relayed_audit_fn *audit = relayed_find_audit(method);
+	const void *filled;
 
 	if (!method || !relay_owner(call->method_name))
 		return jaco_err_set(err, JACO_UNKNOWN_METHOD, "no method %s here",
@@ -189,31 +179,10 @@ int relayed_call(void *ctx, struct jaco_call *call, const void *req, struct jaco
 	if (!(method->roles & (call->role | (call->role & ROLE_ADMIN ? ROLE_RAFTD : 0))))
 		return jaco_err_set(err, JACO_PERMISSION_DENIED, "%s may not call %s",
 				    call->identity, call->method_name);
-	if (method == &wire_runtimed_volume_send && !(call->role & ROLE_RUNTIMED))
-		return jaco_err_set(err, JACO_PERMISSION_DENIED,
-				    "%s may not call %s: it is for nodes. Use volume.open",
-				    call->identity, call->method_name);
-	if (method == &wire_runtimed_standby_source && !(call->role & ROLE_RUNTIMED))
-		return jaco_err_set(err, JACO_PERMISSION_DENIED,
-				    "%s may not call %s: it is for nodes", call->identity,
-				    call->method_name);
-	if (relayed_limit_query(call, method, req, err) < 0)
-		return -(int)err->code;
-	if (method == &wire_runtimed_exec_open)
-		return exec_admit(raftd, call, req, relayed_on_audited, err);
-	if (method == &wire_runtimed_volume_open)
-		return relayed_audit_volume(raftd, call, req, err);
-	if (method == &wire_runtimed_backup_open)
-		return relayed_audit_backup(raftd, call, req, err);
-	if (method == &wire_runtimed_volume_users)
-		return relayed_audit_users(raftd, call, req, err);
-	if (method == &wire_runtimed_volume_remove)
-		return relayed_audit_volume_removal(raftd, call, req, err);
-	if (method == &wire_runtimed_image_put)
-		return relayed_audit_image(raftd, call, req, err);
-	return method == &wire_runtimed_volumes_remove
-		       ? relayed_audit_removal(raftd, call, req, err)
-		       : relay_pass(raftd->relay, call, err);
+	filled = rights_fill(call, method->in, req);
+	if (filled != req && relayed_replace_request(call, method->in, filled, err) < 0)
+		return jaco_err_pass(err);
+	return audit ? audit(raftd, call, filled, err) : relay_pass(raftd->relay, call, err);
 }
 
 /* --- daemon.call: methods that every daemon has, addressed by daemon name --- */
@@ -245,6 +214,11 @@ int raftd_on_daemon_call(struct raftd *raftd, struct jaco_call *call,
 	if (!(method->roles & (ROLE_ADMIN | ROLE_RAFTD)))
 		return jaco_err_set(err, JACO_PERMISSION_DENIED, "%s may not call %s",
 				    call->identity, req->method);
+	if (relayed_find_audit(method))
+		return jaco_err_set(err, JACO_PERMISSION_DENIED,
+				    "daemon.call cannot carry %s, which is audited. Call it "
+				    "directly, without --daemon",
+				    req->method);
 	return relay_ask(raftd->relay, call, req->daemon, req->method, req->params,
 			 relayed_on_daemon_reply, err);
 }

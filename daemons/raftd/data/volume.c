@@ -8,6 +8,7 @@
 #include "libjaco/base/str.h"
 #include "libjaco/model/ids.h"
 #include "libjaco/model/manifest/pieces.h"
+#include "libjaco/model/name.h"
 #include "libjaco/rules/copies.h"
 
 #define OVERRIDES_MARK VOLUME_APPENDED_MARK "where data is that was taken over.\nx-jaco-volumes:\n"
@@ -74,14 +75,7 @@ bool volume_has_same_files(const struct wire_revision *a, const struct wire_revi
 				   volume_strip_list(b->compose, arena));
 }
 
-/* Accept only names that engines accept: the name is later written into YAML without escaping. */
-static bool volume_is_valid_name(const char *name)
-{
-	return jaco_ascii_is_alnum(*name) && strlen(name) < 256 &&
-	       !name[strspn(name, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
-				  "0123456789_.-")];
-}
-
+/* The names are later written into YAML without escaping. */
 int volume_check_names(const struct jaco_manifest *manifest, const struct wire_dict *volumes,
 		       struct jaco_err *err)
 {
@@ -89,7 +83,7 @@ int volume_check_names(const struct jaco_manifest *manifest, const struct wire_d
 		const struct wire_pair *pair = &volumes->v[i];
 
 		if (!jaco_manifest_volume(manifest, pair->key) ||
-		    !volume_is_valid_name(pair->value))
+		    !jaco_name_is_engine_volume(pair->value))
 			return jaco_err_set(err, JACO_VALIDATION_FAILED,
 					    "volumes: %.63s cannot be mapped to %.200s", pair->key,
 					    pair->value);
@@ -214,8 +208,8 @@ int volume_append_anonymous(struct raftd *raftd, struct jaco_arena *arena,
 	for (size_t i = 0; i < req->anonymous.n; i++) {
 		const struct wire_pair *pair = &req->anonymous.v[i];
 
-		if (!volume_is_valid_name(pair->key) || !wire_dict_get(&req->volumes, pair->key) ||
-		    strlen(pair->value) > JACO_PATH_MAX)
+		if (!jaco_name_is_engine_volume(pair->key) ||
+		    !wire_dict_get(&req->volumes, pair->key) || strlen(pair->value) > JACO_PATH_MAX)
 			return jaco_err_set(err, JACO_VALIDATION_FAILED,
 					    "anonymous: cannot import %.63s", pair->key);
 		volume_append_mount(&list, pair->key, pair->value);

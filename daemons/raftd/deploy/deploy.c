@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "daemons/raftd/access/node_path.h"
 #include "daemons/raftd/access/scope.h"
 #include "daemons/raftd/data/volume.h"
 #include "daemons/raftd/deploy/certificate.h"
@@ -321,7 +322,6 @@ static int load_sent(struct apply *apply, struct wire_apply *req, struct jaco_er
 	struct wire_bin sent = req->compose = volume_strip(req->compose);
 
 	if (load(apply, err) < 0 ||
-	    (req->secrets_of && scope_check(apply->call, req->secrets_of, err) < 0) ||
 	    secret_open(apply->raftd->seal_key,
 			req->secrets_of ? req->secrets_of : apply->manifest->deployment,
 			&req->compose, apply->call->arena, err) < 0 ||
@@ -344,6 +344,30 @@ static int keep_anonymous(struct apply *apply, struct wire_apply *req, struct ja
 	return rc > 0 ? load(apply, err) : rc;
 }
 
+/* Does the current revision mount @engine_name, without driver_opts of its own? */
+static bool deploy_has_plain_volume(const struct jaco_manifest *old, const char *engine_name)
+{
+	const struct jaco_volume *volume =
+		old ? JACO_FIND(old->volumes, old->n_volumes, .engine_name, engine_name) : NULL;
+
+	return volume && volume->driver_opts.n == 0 && jaco_pieces_access_by_any(old, engine_name);
+}
+
+/* Files without driver_opts still get the directory that an existing volume is bound to.  A token
+ * keeps such a volume if an administrator has applied it that way. */
+static int deploy_check_bound_volumes(const struct apply *apply, struct jaco_err *err)
+{
+	for (size_t i = 0; i < apply->manifest->n_volumes; i++) {
+		const char *name = apply->manifest->volumes[i].engine_name;
+
+		if (jaco_pieces_access_by_any(apply->manifest, name) &&
+		    !deploy_has_plain_volume(apply->old_manifest, name) &&
+		    node_path_check_volume(apply->raftd, apply->call, name, err) < 0)
+			return jaco_err_pass(err);
+	}
+	return 0;
+}
+
 /* The records decide which data is used, whatever revision the files come from. */
 static int keep_volumes(struct apply *apply, struct wire_apply *req, struct jaco_err *err)
 {
@@ -358,7 +382,9 @@ static int keep_volumes(struct apply *apply, struct wire_apply *req, struct jaco
 			  apply->cause->restored ? NULL : apply->old_manifest, req, &apply->volumes,
 			  err) < 0)
 		return -(int)err->code;
-	return apply->volumes.n > 0 ? load(apply, err) : 0;
+	if (apply->volumes.n > 0 && load(apply, err) < 0)
+		return jaco_err_pass(err);
+	return deploy_check_bound_volumes(apply, err);
 }
 
 static int deploy_choose_upgrade(struct apply *apply, struct wire_apply *req, struct jaco_err *err)

@@ -5,7 +5,6 @@
 #include <string.h>
 
 #include "daemons/raftd/access/exec.h"
-#include "daemons/raftd/access/scope.h"
 #include "daemons/raftd/data/move.h"
 #include "daemons/raftd/data/storage.h"
 #include "daemons/raftd/deploy/feature_gate.h"
@@ -161,8 +160,7 @@ static const struct jaco_backup *draft_find_backup(const struct operation_draft 
 	const struct jaco_service *job;
 	struct wire_deployment record;
 
-	if (scope_check(draft->call, of, err) < 0 ||
-	    deploy_read(draft->raftd, draft->call, of, &record, NULL, err) < 0)
+	if (deploy_read(draft->raftd, draft->call, of, &record, NULL, err) < 0)
 		return NULL;
 	manifest = deploy_read_manifest(draft->raftd, draft->call, &record, err);
 	if (!manifest)

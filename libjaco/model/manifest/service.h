@@ -353,6 +353,11 @@ struct jaco_gate {
  * @scope  the deployments of the token; NULL: all */
 bool jaco_gate_is_shut(const struct jaco_gate *gate, const struct jaco_strings *scope);
 
+/* May a token for all deployments mount the clean @path of a node without that right?
+ *
+ * @deployment  that mounts it; NULL: any */
+bool jaco_gate_is_free_path(const char *path, const char *deployment);
+
 /* Is a volume with the driver_opts type and o on a file server or in memory?  Both may be NULL. */
 bool jaco_gate_is_free_type(const char *type, const char *options);
 

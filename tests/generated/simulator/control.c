@@ -4,7 +4,7 @@
  * members.  A transaction is committed at once, to a state machine in memory. */
 #include <string.h>
 
-#include "daemons/raftd/access/scope.h"
+#include "daemons/raftd/access/rights.h"
 #include "daemons/raftd/api/relayed.h"
 #include "daemons/raftd/cluster/leave.h"
 #include "daemons/raftd/deploy/feature_gate.h"
@@ -329,7 +329,7 @@ static int control_admit(void *ctx, struct jaco_call *call, const struct jaco_me
 {
 	(void)jaco_str_copy(raftd.node.host, sizeof(raftd.node.host),
 			    method == &wire_raftd_deploy_secrets ? node_find_asker(req) : HOST);
-	return scope_admit(ctx, call, method, req, err);
+	return rights_admit(ctx, call, method, req, err);
 }
 
 static void control_listen(const char *name, uint32_t role)

@@ -144,19 +144,21 @@ static bool is_gated_path(const char *path)
  * root there: passwords, keys, programs, times of cron, sockets, processes.  And a container can
  * leave a symbolic link in any directory that it may write to, which the next mount follows.  So
  * it is one whose parent belongs to the administrator and is never mounted this way itself. */
-static bool is_free_path(const struct resolve *resolve, const char *path)
+bool jaco_gate_is_free_path(const char *path, const char *deployment)
 {
-	const char *const parents[] = {"/srv/", jaco_arena_printf(resolve->read->arena,
-								  "/var/lib/jaco/files/%s/",
-								  resolve->read->deployment)};
+	static const char files[] = "/var/lib/jaco/files/";
+	const char *name = jaco_str_starts(path, "/srv/") ? path + strlen("/srv/") : NULL;
 
-	for (size_t i = 0; i < JACO_ARRAY_SIZE(parents); i++) {
-		size_t n = strlen(parents[i]);
+	if (jaco_str_starts(path, files)) {
+		const char *owner = path + strlen(files);
+		size_t n = strcspn(owner, "/");
+		bool is_own = !deployment ||
+			      (strlen(deployment) == n && jaco_str_starts(owner, deployment));
 
-		if (strncmp(path, parents[i], n) == 0 && path[n] && !strchr(path + n, '/'))
-			return true;
+		if (owner[n] && is_own)
+			name = owner + n + 1;
 	}
-	return false;
+	return name && *name && !strchr(name, '/');
 }
 
 /* The value of @name in mount options "a,b=c", as mount(8) takes them. */
@@ -337,7 +339,7 @@ static void check_mount(struct resolve *resolve, struct jaco_service *service,
 		gate.is_of_scope = !is_gated_path(mount->source);
 		gate.bound = gate.is_of_scope ? mount->source : NULL;
 	}
-	gate.is_of_node = path && !is_free_path(resolve, path);
+	gate.is_of_node = path && !jaco_gate_is_free_path(path, resolve->read->deployment);
 	if (gate.why)
 		add_gate(resolve, service, &gate);
 }
