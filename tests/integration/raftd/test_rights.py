@@ -394,3 +394,27 @@ def test_method_without_a_row_is_refused_to_a_confined_token(lab):
     for name, method in METHODS.items():
         if method.symbol not in calls and method.message == "nothing":
             assert not is_admitted(lab.confined, name, {}), name
+
+
+# --- images of other deployments ----------------------------------------------------------------
+
+IMAGE_PLACES = {
+    "image": "services: {web: {image: '%s'}}",
+    "mount": "services: {web: {image: x, volumes: [{type: image, source: '%s', target: /i}]}}",
+    "platform": "services: {web: {image: 'jaco.local/mine/web:1', x-jaco-platforms: {linux/arm64: '%s'}}}",
+    "seed": "services: {web: {image: x}}\nx-jaco-directories: {d: {path: /srv/d, source: ./d, seed: '%s'}}",
+}
+
+
+@pytest.mark.parametrize("place", IMAGE_PLACES)
+def test_files_of_a_confined_token_name_no_image_of_another_deployment(lab, place):
+    def is_applied(image):
+        try:
+            return lab.confined.call("deploy.apply", **dict(REQUESTS["apply"],
+                                                            compose=(IMAGE_PLACES[place] % image).encode()))
+        except RpcError as error:
+            assert error.code in ("permission_denied", "validation_failed"), error
+            return False
+    sent = "jaco.local/%s/files/" + "c" * SENT + ":" + TAG
+    assert is_applied(sent % "mine")
+    assert not list(filter(is_applied, [sent % "theirs", "theirs-web", *FOREIGN_IMAGES]))

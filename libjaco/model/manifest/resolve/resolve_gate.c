@@ -291,6 +291,11 @@ static void check_image(struct resolve *resolve, struct jaco_service *service, c
 		if (!jaco_str_eq(gate.owner, resolve->read->deployment))
 			gate.why = jaco_arena_printf(arena, "an image of deployment \"%.40s\"",
 						     gate.owner);
+		if (strchr(image, '@')) { /* some engines find it under any name */
+			gate.owner = NULL;
+			gate.why = jaco_arena_printf(arena, "%.80s, a built image with a digest",
+						     image);
+		}
 	} else if (strlen(image) < SHORT_ID_DIGITS && !image[strspn(image, HEX_DIGITS)]) {
 		gate.why = jaco_arena_printf(
 			arena, "%s, a possible ID of an image (if it is a name, write %s:latest)",
