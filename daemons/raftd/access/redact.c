@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "libjaco/base/str.h"
+#include "libjaco/model/imageref.h"
 #include "libjaco/model/manifest/yaml/yaml.h"
 
 #define NAME_LETTERS "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_.-/"
@@ -172,6 +173,15 @@ static void hide_words(const char **words)
 		*words = REDACTED;
 }
 
+/* Engines find an image by its id, which also begins the tag of a built image, and some by its
+ * digest under any name. */
+static void redact_image(const char **image)
+{
+	if (*image && (jaco_str_starts(*image, JACO_BUILT) || strstr(*image, "sha256:") ||
+		       strchr(*image, '@') || !(*image)[strspn(*image, "0123456789abcdef")]))
+		*image = REDACTED;
+}
+
 void redact_audit(void *record, struct jaco_arena *arena)
 {
 	struct wire_audit *audit = record;
@@ -185,11 +195,41 @@ void redact_audit(void *record, struct jaco_arena *arena)
 	audit->payload.v = pairs;
 }
 
+static void redact_service(struct wire_service *service)
+{
+	redact_image(&service->image);
+	hide_words(&service->followed);
+	for (size_t i = 0; i < service->images.n; i++)
+		redact_image(&service->images.v[i].value);
+	for (size_t i = 0; i < service->files.n; i++)
+		redact_image(&service->files.v[i]);
+}
+
 void redact_deployment(void *record, struct jaco_arena *arena)
 {
 	struct wire_deployment *deployment = record;
 
 	hide_words(&deployment->message);
+	for (size_t i = 0; i < deployment->services.n; i++)
+		redact_service(&deployment->services.v[i]);
+	for (size_t i = 0; i < deployment->retired.n; i++)
+		redact_service(&deployment->retired.v[i]);
+}
+
+static void redact_generation(struct wire_replica_gen *gen)
+{
+	redact_image(&gen->image);
+	hide_words(&gen->content);
+}
+
+void redact_replica(void *record, struct jaco_arena *arena)
+{
+	struct wire_replica *replica = record;
+
+	for (size_t i = 0; i < replica->generations.n; i++)
+		redact_generation(&replica->generations.v[i]);
+	if (replica->previous)
+		redact_generation(replica->previous);
 }
 
 void redact_obs_replica(void *record, struct jaco_arena *arena)
@@ -203,7 +243,8 @@ void redact_obs_replica(void *record, struct jaco_arena *arena)
 		hide_words(&gen->not_pulled);
 		gen->fault = NULL;
 		gen->diagnosis = NULL;
-		/* some engines find an image by its digest under any name */
+		hide_words(&gen->not_followed);
+		redact_image(&gen->image);
 		hide_words(&gen->content);
 		hide_words(&gen->newer);
 	}
@@ -227,6 +268,7 @@ void redact_cron(void *record, struct jaco_arena *arena)
 {
 	struct wire_cron *cron = record;
 
+	redact_image(&cron->tested);
 	for (size_t i = 0; i < cron->runs.n; i++)
 		hide_words(&cron->runs.v[i].message);
 }

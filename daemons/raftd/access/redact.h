@@ -26,11 +26,14 @@ redact_fn redact_route;
 /* The event without the command of a registry login.  Of an exec, only the program is recorded. */
 redact_fn redact_audit;
 
-/* The deployment without the message of its revision. */
+/* The deployment without the message of its revision, and without the digests and ids of images. */
 redact_fn redact_deployment;
 
+/* The replica without the digests and ids of images. */
+redact_fn redact_replica;
+
 /* The record without the reason why something failed: it quotes what a container or its
- * health check said last.  States, codes and times stay. */
+ * health check said last.  Digests and ids of images go too.  States, codes and times stay. */
 redact_fn redact_obs_replica;
 redact_fn redact_rollout;
 redact_fn redact_restart;

@@ -13,6 +13,7 @@
 
 #define REVISIONS "/revision/"
 #define ROUTES    "/route/"
+#define REPLICAS  "/replica/"
 #define OBSERVED  "/obs/replica/"
 #define ROLLOUTS  "/rollout/"
 #define RESTARTS  "/restart/"
@@ -78,6 +79,7 @@ static const struct veil {
 	{ROUTES, "", OWNED_BY(wire_route, deployment), redact_route, true, true},
 	{AUDIT, "", UNOWNED(wire_audit), redact_audit, true, false},
 	{RECORDS, "", OWNED_BY(wire_deployment, name), redact_deployment, false, true},
+	{REPLICAS, "", OWNED_BY(wire_replica, deployment), redact_replica, false, true},
 	{OBSERVED, "", OWNED_BY(wire_obs_replica, deployment), redact_obs_replica, false, true},
 	{ROLLOUTS, "", OWNED_BY(wire_rollout, deployment), redact_rollout, false, true},
 	{RESTARTS, "", UNOWNED(wire_restart), redact_restart, false, true},

@@ -418,3 +418,27 @@ def test_files_of_a_confined_token_name_no_image_of_another_deployment(lab, plac
     sent = "jaco.local/%s/files/" + "c" * SENT + ":" + TAG
     assert is_applied(sent % "mine")
     assert not list(filter(is_applied, [sent % "theirs", "theirs-web", *FOREIGN_IMAGES]))
+
+
+def test_confined_token_reads_no_digest_of_another_deployment(lab):
+    built = "jaco.local/%s/web:" + TAG
+    for name in ("pr-built", "built"):
+        image = built % name
+        lab.admin.call("deploy.apply", jaco=b"deployment: " + name.encode(), compose=("""services:
+  web: {image: '%s', x-jaco-platforms: {linux/arm64: '%s'}}
+  pinned: {image: 'x@%s', volumes: [{type: image, source: 'jaco.local/%s/files/%s:%s', target: /i}]}
+  named: {image: 'nginx:1'}
+""" % (image, image, DIGEST, name, "c" * SENT, TAG)).encode())
+        gen = {"generation": 1, "image": image, "content": DIGEST}
+        wanted = dict(gen, host="n1", revision=1, spec_hash="0", intent="run")
+        whose = {"id": name + "-web-0", "deployment": name, "service": "web"}
+        keys = ["/replica/%s/web/0" % name, "/cron/%s/drill" % name, "/obs/replica/%s-web-0@n1" % name]
+        lab.put(keys[0], generations=[wanted], previous=wanted, **whose)
+        lab.put(keys[1], deployment=name, job="drill", clock="-", tested=image)
+        lab.report(keys[2], host="n1", generations=[dict(gen, state="running", since=1, newer=DIGEST)], **whose)
+        for key in ["/deployment/" + name, *keys]:
+            for rpc, may_see in ((lab.confined, name != "built"), (lab.confined_reader, name != "built"),
+                                 (lab.reader, True)):
+                value = rpc.call("kv.get", key=key)["entry"]["value"]
+                assert (TAG.encode() in value) == may_see and name.encode() in value, (key, value)
+                assert not key.startswith("/deployment/") or b"nginx:1" in value
