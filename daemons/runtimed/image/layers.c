@@ -123,7 +123,8 @@ static void layers_on_image(void *ctx, const struct engine_listed_image *image)
 {
 	struct layers_scan *scan = ctx;
 
-	if (scan->n_images == IMAGES_MAX || (scan->scope && !layers_is_in_scope(image, scan->scope)))
+	if (scan->n_images == IMAGES_MAX ||
+	    (scan->scope && !layers_is_in_scope(image, scan->scope)))
 		return;
 	scan->images =
 		jaco_grow(scan->images, &scan->cap, scan->n_images + 1, sizeof(*scan->images));

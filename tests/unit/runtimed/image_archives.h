@@ -2,9 +2,9 @@
  *
  * image_archives.h - makes image archives from a short notation, and passes them through splice.c.
  *
- * In names and contents, a capital letter after "$" stands for the digits of a digest: $A, $B and $C
- * are layers, $Z is layer A in another compression, and $N, $O and $M are the files that define()
- * gave these letters.  A content that is just such a letter is that file. */
+ * In names and contents, a capital letter after "$" stands for the digits of a digest.  $A, $B and
+ * $C are layers, $Z is layer A in another compression, and define() gives the other letters their
+ * files.  A content that is just such a letter is that file. */
 #pragma once
 
 #include <string.h>
