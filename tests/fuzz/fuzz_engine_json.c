@@ -72,6 +72,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		engine_json_id(text, size, out.id, &err);
 		engine_json_descriptor(text, size, out.id, &err);
 		engine_json_image(text, size, size & 1, &out.image, &err);
+		(void)engine_json_image_has_digest(text, size, "web@sha256:1");
 		break;
 	case 7:
 		engine_json_version(text, size, &out.info, &err);

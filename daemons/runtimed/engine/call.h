@@ -76,6 +76,7 @@ struct engine_call {
 	struct demux demux;                   /* for logs */
 	unsigned n_polls;                     /* inspections of a command that is about to exit */
 	char loaded[ENGINE_ID_BYTES];         /* id of a loaded image without a name */
+	char exact[JACO_IMAGE_MAX + 1];       /* name with a digest that the image must have */
 	struct jaco_err stream_err;           /* error reported inside a stream */
 	struct jaco_strings queue;            /* volumes left to remove, create or look up; owned */
 	struct jaco_buf then_path, then_body; /* request to send after the volumes */

@@ -35,6 +35,9 @@ static void docker_finish_image(struct engine_call *call, const struct jaco_http
 	if (err->code == JACO_OK)
 		(void)engine_json_image(reply->body, reply->body_bytes,
 					call->engine->info.is_podman, &image, err);
+	if (err->code == JACO_OK && call->exact[0] &&
+	    !engine_json_image_has_digest(reply->body, reply->body_bytes, call->exact))
+		jaco_err_set(err, JACO_IMAGE_NOT_FOUND, "no such image: %s", call->exact);
 	if (engine_call_end(call))
 		call->done.image(call->ctx, err->code ? NULL : &image, err->code ? err : NULL);
 }
@@ -294,6 +297,17 @@ struct engine_call *engine_image_inspect(struct engine *engine, const char *imag
 	if (engine->info.api_offered >= ENGINE_API_ORIGINS)
 		jaco_str_format(where, sizeof(where), "/v1.%d/images/", ENGINE_API_ORIGINS);
 	engine_call_get(call, where, image, "/json", ENGINE_QUICK_MS);
+	return call;
+}
+
+struct engine_call *engine_image_inspect_strict(struct engine *engine, const char *image,
+						engine_image_fn *done, void *ctx)
+{
+	struct engine_call *call = engine_image_inspect(engine, image, done, ctx);
+
+	/* Docker checks the repository itself, and with containerd it may list no digests. */
+	if (engine->info.is_podman && strchr(image, '@'))
+		(void)jaco_str_copy(call->exact, sizeof(call->exact), image);
 	return call;
 }
 

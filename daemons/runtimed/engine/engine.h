@@ -140,9 +140,13 @@ struct engine_call *engine_network_connect(struct engine *engine, const char *na
 					   const struct jaco_buf *body, engine_done_fn *done,
 					   void *ctx);
 
-/* Errors: IMAGE_NOT_FOUND. */
+/* Podman ignores the repository of a name with a digest.  Errors: IMAGE_NOT_FOUND. */
 struct engine_call *engine_image_inspect(struct engine *engine, const char *image,
 					 engine_image_fn *done, void *ctx);
+
+/* Like engine_image_inspect(), but a digest finds only an image of the named repository. */
+struct engine_call *engine_image_inspect_strict(struct engine *engine, const char *image,
+						engine_image_fn *done, void *ctx);
 
 /* @auth: the value of X-Registry-Auth, or NULL.  @progress may be NULL.  Errors: IMAGE_PULL_FAILED,
  * with the registry's message. */

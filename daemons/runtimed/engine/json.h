@@ -55,6 +55,9 @@ struct engine_postgres engine_json_postgres(const json_t *config);
 int engine_json_image(const char *data, size_t n, bool is_podman, struct engine_image *out_image,
 		      struct jaco_err *err);
 
+/* True if that reply lists @name, such as "web:1@sha256:...", among the image's digests. */
+bool engine_json_image_has_digest(const char *data, size_t n, const char *name);
+
 /* {"Descriptor": {"digest": ...}}: what a tag means in its registry. */
 int engine_json_descriptor(const char *data, size_t n, char out_digest[static ENGINE_ID_BYTES],
 			   struct jaco_err *err);

@@ -7,6 +7,7 @@
 
 #include "daemons/runtimed/engine/json_cursor.h"
 #include "libjaco/base/str.h"
+#include "libjaco/model/imageref.h"
 
 /* "linux/arm/v7", as registries write it. */
 static void parse_image_platform(const struct json_cursor *at, const char *arch_name,
@@ -181,6 +182,36 @@ int engine_json_image(const char *data, size_t n, bool is_podman, struct engine_
 	}
 	*out_image = image;
 	return 0;
+}
+
+/* Podman completes a name without a host with localhost, or with a registry of its settings. */
+static bool digest_has_name(const char *listed, const char *name)
+{
+	char has[JACO_REGKEY_BYTES], wanted[JACO_REGKEY_BYTES];
+	const char *path = strchr(listed, '/');
+
+	if (!strchr(listed, '@') || !jaco_str_eq(strchr(listed, '@'), strchr(name, '@')) ||
+	    !jaco_imageref_repository(listed, has) || !jaco_imageref_repository(name, wanted))
+		return false;
+	if (jaco_str_eq(has, wanted))
+		return true;
+	return path && !jaco_str_starts(has, JACO_BUILT) && !jaco_str_starts(has, "docker.io/") &&
+	       jaco_str_starts(wanted, "docker.io/") && !jaco_str_starts(name, "docker.io/") &&
+	       jaco_imageref_repository(path + 1, has) && jaco_str_eq(has, wanted);
+}
+
+bool engine_json_image_has_digest(const char *data, size_t n, const char *name)
+{
+	json_auto_t *root = json_loadb(data, n, JSON_ALLOW_NUL, NULL);
+	const json_t *digests = json_object_get(root, "RepoDigests");
+
+	for (size_t i = 0; i < json_array_size(digests); i++) {
+		const char *listed = json_string_value(json_array_get(digests, i));
+
+		if (listed && digest_has_name(listed, name))
+			return true;
+	}
+	return false;
 }
 
 int engine_json_version(const char *data, size_t n, struct engine_info *out_info,

@@ -4,6 +4,7 @@
  * Archives are streamed, and a slow reader pauses the engine. */
 #include "daemons/runtimed/image/export.h"
 
+#include "daemons/runtimed/image/lookup.h"
 #include "daemons/runtimed/image/prune.h"
 #include "daemons/runtimed/image/resume.h"
 #include "daemons/runtimed/slot/state.h"
@@ -169,8 +170,7 @@ int runtimed_on_image_list(struct runtimed *rt, struct jaco_call *call,
 		export->is_removing = prune_is_removing(rt, req->image);
 		prune_expect(rt, req->image);
 	}
-	export->engine = req->image ? engine_image_inspect(rt->engine, req->image,
-							   image_list_on_inspected, export)
+	export->engine = req->image ? lookup_image(rt, req->image, image_list_on_inspected, export)
 				    : engine_image_list(rt->engine, image_list_on_image,
 							image_export_reply, export);
 	return 0;

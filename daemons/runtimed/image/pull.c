@@ -9,6 +9,7 @@
 #include "daemons/runtimed/image/prune.h"
 #include "daemons/runtimed/image/credential.h"
 #include "daemons/runtimed/image/disk.h"
+#include "daemons/runtimed/image/lookup.h"
 #include "daemons/runtimed/image/platform.h"
 #include "daemons/runtimed/image/tag.h"
 #include "daemons/runtimed/image/fetch.h"
@@ -170,9 +171,9 @@ void image_inspect(struct image *image)
 	bool is_by_name = image_is_tag(image) && !image->is_fresh;
 
 	if (!image_is_busy(image))
-		image->call = engine_image_inspect(
-			image->rt->engine, is_by_name ? image->name : image_reference(image),
-			image_on_inspected, image);
+		image->call =
+			lookup_image(image->rt, is_by_name ? image->name : image_reference(image),
+				     image_on_inspected, image);
 }
 
 static void pull_report_progress(struct image *image, const char *text)

@@ -7,6 +7,7 @@
 
 #include "daemons/runtimed/image/challenge.h"
 #include "daemons/runtimed/image/credential.h"
+#include "daemons/runtimed/image/lookup.h"
 #include "daemons/runtimed/slot/state.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
@@ -99,8 +100,7 @@ static void tag_find(struct tag_query *query, const char *digest)
 	}
 	(void)jaco_str_copy(query->digest, sizeof(query->digest), digest);
 	jaco_buf_printf(&exact, "%s@%s", query->repository, digest);
-	query->call =
-		engine_image_inspect(query->rt->engine, jaco_buf_str(&exact), on_tag_image, query);
+	query->call = lookup_image(query->rt, jaco_buf_str(&exact), on_tag_image, query);
 }
 
 static void on_tag_engine(void *ctx, const char *digest, const struct jaco_err *err)

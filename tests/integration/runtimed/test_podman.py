@@ -81,6 +81,38 @@ def test_empty_entrypoint_clears_that_of_the_image(lab):
     lab.wait_healthy(lab.want("web"))
 
 
+@pytest.mark.parametrize("repository, policy, code", [
+    ("127.0.0.1:1/other", "missing", "image_pull_failed"),
+    ("crm/web", "never", "image_not_found"),    # Podman 5 matches only the end of a name
+    ("jaco.local/crm/web", "never", None), ("jaco/test", "never", None)])
+def test_digest_finds_no_image_of_another_repository(lab, repository, policy, code):
+    lab.api.call("POST", "/images/jaco/test:1/tag?repo=jaco.local/crm/web&tag=1")
+    try:
+        image = repository + "@" + lab.api.call("GET", "/images/jaco/test:1/json")["RepoDigests"][0].partition("@")[2]
+        lab.apply(WEB.replace("jaco/test:1", image) + "    pull_policy: %s\n" % policy)
+        seen = lab.wait_told(lab.want("web", image=image),
+                             lambda gen: gen.get("healthy") or gen.get("code", "").startswith("image_"), "ends")
+        assert (seen.get("code") or None) == code, seen
+    finally:
+        lab.api.call("POST", "/v4.0.0/libpod/images/jaco/test:1/untag?repo=jaco.local/crm/web&tag=1")
+
+
+def test_pinned_image_without_a_repository_is_found(lab):
+    """As after a copy from another node."""
+    docker = ["docker", "-H", "unix://" + lab.engine.socket]
+    made = run(*docker, "create", "jaco/test:1").stdout.strip()
+    image = lab.api.call("POST", "/v4.0.0/libpod/commit?format=docker&container=" + made)["Id"]
+    run(*docker, "rm", made)
+    found = lab.api.call("GET", "/v4.0.0/libpod/images/%s/json" % image)
+    pin = "127.0.0.1:1/web@" + found["Digest"]
+    assert not found["RepoDigests"]
+    if "Id" not in lab.api.call("GET", "/images/%s/json" % pin, ok=(200, 404)):
+        return      # Podman 5 does not find it either
+    lab.apply(WEB)
+    seen = lab.wait_healthy(lab.want("web", content=pin))
+    assert lab.api.inspect(seen["container_id"])["Image"].endswith(found["Id"])
+
+
 def test_missing_bind_source_is_not_created_if_the_file_forbids_it(lab):
     with tempfile.TemporaryDirectory(dir="/run") as parent:     # runtimed does not judge /tmp
         source = parent + "/disk"

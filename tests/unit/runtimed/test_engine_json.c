@@ -102,6 +102,39 @@ JT_CASE(a_guest_names_the_container_it_joined)
 	JT_STR(c.shares[ENGINE_SHARE_NETWORK], "b1");
 }
 
+JT_CASE(a_digest_counts_only_in_its_repository)
+{
+	static const struct {
+		const char *listed, *name;
+		bool counts;
+	} cases[] = {
+		{"web@sha256:1", "web@sha256:1", true},
+		{"web@sha256:1", "docker.io/library/web:2@sha256:1", true},
+		{"docker.io/library/web@sha256:1", "web@sha256:1", true},
+		{"localhost/web@sha256:1", "web@sha256:1", true},
+		{"quay.io/acme/web@sha256:1", "acme/web:2@sha256:1", true},
+		{"jaco.local/crm/web@sha256:1", "jaco.local/crm/web@sha256:1", true},
+		{"web@sha256:1", "web@sha256:2", false},
+		{"web", "web@sha256:1", false},
+		{"acme/web@sha256:1", "web@sha256:1", false},
+		{"docker.io/acme/web@sha256:1", "web@sha256:1", false},
+		{"localhost/web@sha256:1", "docker.io/web@sha256:1", false},
+		{"localhost/web@sha256:1", "quay.io/web@sha256:1", false},
+		{"jaco.local/crm/web@sha256:1", "busybox@sha256:1", false},
+		{"jaco.local/crm/web@sha256:1", "crm/web@sha256:1", false},
+	};
+	char json[256];
+
+	for (size_t i = 0; i < JACO_ARRAY_SIZE(cases); i++) {
+		jaco_str_format(json, sizeof(json), "{\"RepoDigests\":[7,\"x@sha256:1\",\"%s\"]}",
+				cases[i].listed);
+		JT_EQ(engine_json_image_has_digest(json, strlen(json), cases[i].name),
+		      cases[i].counts);
+	}
+	JT_FALSE(engine_json_image_has_digest("{}", 2, "web@sha256:1"));
+	JT_FALSE(engine_json_image_has_digest("[", 1, "web@sha256:1"));
+}
+
 JT_CASE(an_image_of_a_registry_is_told_from_what_was_built)
 {
 	static const struct {
@@ -435,9 +468,9 @@ JT_MAIN(JT_RUN(only_tcp_ports_count_as_exposed), JT_RUN(the_data_directory_names
 	JT_RUN(a_check_that_fails_without_a_word_has_its_status),
 	JT_RUN(a_guest_names_the_container_it_joined),
 	JT_RUN(an_image_of_a_registry_is_told_from_what_was_built),
-	JT_RUN(a_registry_says_what_a_tag_means), JT_RUN(an_image_names_its_volumes),
-	JT_RUN(an_image_says_what_it_is_for_and_made_of), JT_RUN(every_truncation_is_an_error),
-	JT_RUN(wrong_types_are_named), JT_RUN(a_listing_passes_by_what_is_not_ours),
-	JT_RUN(events_are_told_apart), JT_RUN(networks_show_what_we_compare),
-	JT_RUN(podmans_networks_show_it_too), JT_RUN(refusals_are_quoted),
-	JT_RUN(a_refusal_for_want_of_chains_says_what_to_do))
+	JT_RUN(a_digest_counts_only_in_its_repository), JT_RUN(a_registry_says_what_a_tag_means),
+	JT_RUN(an_image_names_its_volumes), JT_RUN(an_image_says_what_it_is_for_and_made_of),
+	JT_RUN(every_truncation_is_an_error), JT_RUN(wrong_types_are_named),
+	JT_RUN(a_listing_passes_by_what_is_not_ours), JT_RUN(events_are_told_apart),
+	JT_RUN(networks_show_what_we_compare), JT_RUN(podmans_networks_show_it_too),
+	JT_RUN(refusals_are_quoted), JT_RUN(a_refusal_for_want_of_chains_says_what_to_do))
