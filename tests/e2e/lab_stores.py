@@ -20,12 +20,15 @@ class PodmanHost(lab.Host):
         d = self.dir
         with open(d + "/containers.conf", "w") as file:
             file.write('[containers]\ndefault_ulimits = ["nofile=4096:4096", "nproc=4096:4096"]\n')
+        with open(d + "/registries.conf", "w") as file:     # lab_registry.py has no TLS
+            file.write('[[registry]]\nlocation = "127.0.0.1:5000"\ninsecure = true\n')
         with open(d + "/podman.log", "a") as log:
             self.engine = subprocess.Popen(
                 self.enter("podman", "--root", d + "/data", "--runroot", d + "/run", "--tmpdir", d + "/tmp",
                            "--network-config-dir", d + "/networks", "--cgroup-manager", "cgroupfs", "--runtime", "runc",
                            "--events-backend", "file", "system", "service", "--time=0", "unix://" + self.socket),
-                env=dict(os.environ, CONTAINERS_CONF=d + "/containers.conf", TMPDIR=d), stdout=log, stderr=log)
+                env=dict(os.environ, CONTAINERS_CONF=d + "/containers.conf", TMPDIR=d,
+                         CONTAINERS_REGISTRIES_CONF=d + "/registries.conf"), stdout=log, stderr=log)
         lab.wait_for("Podman's answer", lambda: self.api.call("GET", "/version"))
 
 

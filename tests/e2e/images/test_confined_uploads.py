@@ -91,7 +91,8 @@ def read_file(host, image, path):
 
 
 def list_only_the_manifest():
-    index = make_index(dict(describe(OCI % "manifest", PRIVATE.manifest), platform={"os": "linux", "architecture": "amd64"}))
+    platform = {"os": "linux", "architecture": "amd64"}
+    index = make_index(dict(describe(OCI % "manifest", PRIVATE.manifest), platform=platform))
     return digest(index), pack({"oci-layout": b'{"imageLayoutVersion":"1.0.0"}', blob_path(digest(index)): index,
                                 "index.json": make_index(describe(OCI % "index", index))})
 
@@ -169,7 +170,8 @@ def test_false_image_on_a_node_is_neither_copied_nor_used_as_a_base(cluster):
     def describe_wiki(image):
         service = {"image": image, "pull_policy": "never", "entrypoint": ["/bin/sleep", "600"], "stop_signal": "KILL"}
         return lab.write_manifest(host, "wiki", json.dumps({"services": {"web": service}}), json.dumps({
-            "deployment": "wiki", "services": [{"name": "web", "placement": "hosts", "hosts": ["n3"], "rollout": {"monitor": "0s"}}]}))
+            "deployment": "wiki",
+            "services": [{"name": "web", "placement": "hosts", "hosts": ["n3"], "rollout": {"monitor": "0s"}}]}))
     before = list_images(cluster.n3)
     host.do("apply", describe_wiki("shop/false:1"))
     lab.wait_for("the refusal", lambda: "is not the layer" in host.do("status", "wiki"))
@@ -180,3 +182,65 @@ def test_false_image_on_a_node_is_neither_copied_nor_used_as_a_base(cluster):
         upload_as_admin(host, "shop/release:1", release, release.archive(omit=1))
     assert upload_as_admin(host, "shop/release:1", release, release.archive()) == []
     host.apply(describe_wiki("shop/release:1"))
+
+
+# --- images by digest ---------------------------------------------------------------------------
+
+SLEEPER = {"entrypoint": ["/bin/sleep", "600"], "stop_signal": "KILL"}
+
+
+def apply_on(rpc, deployment, node, service):
+    web = {"name": "web", "placement": "hosts", "hosts": [node], "rollout": {"monitor": "0s"}}
+    rpc.call("deploy.apply", jaco=json.dumps({"deployment": deployment, "services": [web]}).encode(),
+             compose=json.dumps({"services": {"web": {**SLEEPER, **service}}}).encode())
+
+
+def find_digest(host, name):
+    return host.api.call("GET", "/images/%s/json" % name)["RepoDigests"][0].partition("@")[2]
+
+
+def is_outcome(replica):
+    return replica["state"] in ("running", "failed") or replica.get("code", "").startswith(("image_", "docker_"))
+
+
+@pytest.mark.parametrize("place", ["image", "mount"])
+def test_digest_finds_no_image_of_another_repository(cluster, host, rpc, place):
+    """Podman finds it by the end of its name, also when another node asks for a copy."""
+    deployment, own = "shop-pr-%s-%s" % (place, host.name), Image([BASE, OWN])
+    name = "crm/web@" + find_digest(cluster.n3, PRIVATE.name("crm"))
+    service = {"image": name}
+    if place == "mount":
+        upload(rpc, own.name(deployment), own.id, own.archive())
+        service = {"image": own.name(deployment), "volumes": [{"type": "image", "source": name, "target": "/crm"}]}
+    apply_on(rpc, deployment, host.name, dict(service, pull_policy="never"))
+    try:
+        row = lab.wait_for("the outcome", lambda: next(filter(is_outcome, host.replicas(deployment)), None))
+        assert row.get("code") == "image_not_found" and name + " is not on this node" in row["message"], row
+        assert not host.containers(jaco__deployment=deployment)
+    finally:
+        host.delete(deployment)
+
+
+def test_digest_in_two_repositories_is_pulled_from_each(cluster, host, rpc):
+    image = Image([BASE, pack({"public": host.name.encode()})], is_compressed=True)
+    deployment = "shop-pr-two-" + host.name
+    registry = lab.begin(*host.enter(sys.executable, lab.TOP + "/tests/e2e/lab_registry.py", "5000"),
+                         stdin=subprocess.PIPE, stdout=subprocess.PIPE)
+    assert registry.stdout.readline() == b"up\n"
+    for repository in "first", "second":
+        files = {"blobs/uploads/%d?digest=%s" % (i, digest(data)): data
+                 for i, data in enumerate([image.config, *image.blobs])}
+        for path, data in {**files, "manifests/1": image.manifest}.items():
+            subprocess.run(host.enter("curl", "-sf", "--noproxy", "*", "-X", "PUT", "-H", "Authorization: Bearer me",
+                                      "-H", "Content-Type: " + OCI % "manifest", "--data-binary", "@-",
+                                      "http://127.0.0.1:5000/v2/%s/%s" % (repository, path)), input=data, check=True)
+        name = "127.0.0.1:5000/%s:1@%s" % (repository, digest(image.manifest))
+        apply_on(rpc, deployment + repository, host.name, {"image": name})
+        lab.wait_for("the replica", lambda: host.running(deployment + repository, 1))
+        assert [row for row in list_holders(host, name) if row["node"] == host.name]
+        host.delete(deployment + repository)
+
+
+def list_holders(host, name):
+    with contextlib.closing(Rpc(host.socket_of("raftd"))) as rpc:
+        return [row for row in rpc.stream("image.list", image=name) if "id" in row]
