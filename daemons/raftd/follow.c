@@ -7,7 +7,7 @@
 #include "daemons/raftd/api/dashboard.h"
 #include "daemons/raftd/deploy/certificate.h"
 #include "daemons/raftd/cluster/leave.h"
-#include "daemons/raftd/deploy/feature_gate.h"
+#include "daemons/raftd/admission/feature_gate.h"
 #include "daemons/raftd/link/raftmsg.h"
 #include "daemons/raftd/member/member.h"
 #include "daemons/raftd/member/removed.h"

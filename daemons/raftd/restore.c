@@ -16,7 +16,7 @@
 #include <sys/sysinfo.h>
 #include <unistd.h>
 
-#include "daemons/raftd/deploy/feature_gate.h"
+#include "daemons/raftd/admission/feature_gate.h"
 #include "daemons/raftd/kv/machine.h"
 #include "daemons/raftd/link/identity.h"
 #include "daemons/raftd/request/api.h"

@@ -11,7 +11,7 @@
 #include <openssl/evp.h>
 
 #include "daemons/raftd/deploy/certificate.h"
-#include "daemons/raftd/deploy/feature_gate.h"
+#include "daemons/raftd/admission/feature_gate.h"
 #include "daemons/raftd/request/api.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"

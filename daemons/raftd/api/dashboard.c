@@ -9,7 +9,7 @@
 
 #include <string.h>
 
-#include "daemons/raftd/deploy/feature_gate.h"
+#include "daemons/raftd/admission/feature_gate.h"
 #include "daemons/raftd/forward/daemon_health.h"
 #include "daemons/raftd/request/api.h"
 #include "daemons/raftd/store/draft.h"

@@ -4,7 +4,7 @@
 #include <libpsl.h>
 #include <string.h>
 
-#include "daemons/raftd/deploy/feature_gate.h"
+#include "daemons/raftd/admission/feature_gate.h"
 #include "daemons/raftd/raftd.h"
 #include "daemons/raftd/request/api.h"
 #include "libjaco/base/str.h"

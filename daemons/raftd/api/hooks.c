@@ -3,7 +3,7 @@
  * hooks.c - keeps the URLs of the cluster's hooks sealed in the store; only hookd gets them. */
 #include <string.h>
 
-#include "daemons/raftd/deploy/feature_gate.h"
+#include "daemons/raftd/admission/feature_gate.h"
 #include "daemons/raftd/request/api.h"
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/keys.h"

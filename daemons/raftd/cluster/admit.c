@@ -14,7 +14,7 @@
 #include "daemons/raftd/cluster/join.h"
 #include "daemons/raftd/cluster/join_token.h"
 #include "daemons/raftd/data/volume.h"
-#include "daemons/raftd/deploy/secret.h"
+#include "daemons/raftd/admission/secret.h"
 #include "daemons/raftd/member/ca.h"
 #include "daemons/raftd/member/selfcheck.h"
 #include "daemons/raftd/request/api.h"

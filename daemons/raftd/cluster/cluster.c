@@ -12,7 +12,7 @@
 #include <sys/utsname.h>
 #include <unistd.h>
 
-#include "daemons/raftd/deploy/feature_gate.h"
+#include "daemons/raftd/admission/feature_gate.h"
 #include "daemons/raftd/deploy/registry.h"
 #include "daemons/raftd/follow.h"
 #include "daemons/raftd/forward/daemon_health.h"

@@ -14,7 +14,7 @@
 #include <unistd.h>
 
 #include "daemons/raftd/cluster/join_token.h"
-#include "daemons/raftd/deploy/feature_gate.h"
+#include "daemons/raftd/admission/feature_gate.h"
 #include "daemons/raftd/follow.h"
 #include "daemons/raftd/member/member.h"
 #include "daemons/raftd/member/removed.h"

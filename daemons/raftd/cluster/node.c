@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "daemons/raftd/data/whereabouts.h"
-#include "daemons/raftd/deploy/feature_gate.h"
+#include "daemons/raftd/admission/feature_gate.h"
 #include "daemons/raftd/member/absence.h"
 #include "daemons/raftd/member/member.h"
 #include "daemons/raftd/operation/promotion.h"

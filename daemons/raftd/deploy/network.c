@@ -4,7 +4,7 @@
  *
  * An apply may join a network while it is removed.  The network then lives on through that member,
  * as it would if the apply had come first and its declarer had left. */
-#include "daemons/raftd/deploy/feature_gate.h"
+#include "daemons/raftd/admission/feature_gate.h"
 #include "daemons/raftd/request/network_members.h"
 #include "libjaco/base/time.h"
 #include "libjaco/daemon/keys.h"

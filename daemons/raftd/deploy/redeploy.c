@@ -5,9 +5,9 @@
 #include <string.h>
 
 #include "daemons/raftd/data/volume.h"
-#include "daemons/raftd/deploy/feature_gate.h"
-#include "daemons/raftd/deploy/revision.h"
-#include "daemons/raftd/deploy/secret.h"
+#include "daemons/raftd/admission/feature_gate.h"
+#include "daemons/raftd/admission/revision.h"
+#include "daemons/raftd/admission/secret.h"
 #include "daemons/raftd/request/deployment.h"
 #include "libjaco/base/str.h"
 #include "libjaco/rules/operation.h"

@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-#include "daemons/raftd/deploy/feature_gate.h"
+#include "daemons/raftd/admission/feature_gate.h"
 #include "daemons/raftd/request/deployment.h"
 #include "libjaco/base/log.h"
 #include "libjaco/base/str.h"

@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "daemons/raftd/access/redact.h"
-#include "daemons/raftd/deploy/feature_gate.h"
+#include "daemons/raftd/admission/feature_gate.h"
 #include "daemons/raftd/request/api.h"
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"

@@ -7,7 +7,7 @@
 #include "daemons/raftd/data/expected.h"
 #include "daemons/raftd/data/move.h"
 #include "daemons/raftd/data/volume.h"
-#include "daemons/raftd/deploy/feature_gate.h"
+#include "daemons/raftd/admission/feature_gate.h"
 #include "daemons/raftd/operation/operation_draft.h"
 #include "daemons/raftd/operation/promotion.h"
 #include "daemons/raftd/operation/volume_switch.h"

@@ -7,7 +7,7 @@
 #include "daemons/raftd/access/exec.h"
 #include "daemons/raftd/data/move.h"
 #include "daemons/raftd/data/storage.h"
-#include "daemons/raftd/deploy/feature_gate.h"
+#include "daemons/raftd/admission/feature_gate.h"
 #include "daemons/raftd/operation/promotion.h"
 #include "daemons/raftd/request/deployment.h"
 #include "libjaco/base/skew.h"

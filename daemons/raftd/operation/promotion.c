@@ -3,7 +3,7 @@
 
 #include "daemons/raftd/data/move.h"
 #include "daemons/raftd/data/volume.h"
-#include "daemons/raftd/deploy/feature_gate.h"
+#include "daemons/raftd/admission/feature_gate.h"
 #include "daemons/raftd/request/deployment.h"
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"

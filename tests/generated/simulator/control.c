@@ -7,7 +7,7 @@
 #include "daemons/raftd/access/rights.h"
 #include "daemons/raftd/api/relayed.h"
 #include "daemons/raftd/cluster/leave.h"
-#include "daemons/raftd/deploy/feature_gate.h"
+#include "daemons/raftd/admission/feature_gate.h"
 #include "daemons/raftd/forward/relay.h"
 #include "daemons/raftd/forward/spread.h"
 #include "daemons/raftd/member/member.h"

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "daemons/raftd/deploy/revision.h"
+#include "daemons/raftd/admission/revision.h"
 
 #include <string.h>
 

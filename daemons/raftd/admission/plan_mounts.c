@@ -5,8 +5,8 @@
 #include <string.h>
 
 #include "daemons/raftd/data/directory.h"
-#include "daemons/raftd/deploy/colocate.h"
-#include "daemons/raftd/deploy/plan_rows.h"
+#include "daemons/raftd/admission/colocate.h"
+#include "daemons/raftd/admission/plan_rows.h"
 #include "libjaco/daemon/keys.h"
 #include "libjaco/model/manifest/mounts.h"
 #include "libjaco/model/manifest/pieces.h"

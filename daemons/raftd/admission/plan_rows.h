@@ -3,7 +3,7 @@
  * plan_rows.h - the rows of a plan that need more than the two manifests. */
 #pragma once
 
-#include "daemons/raftd/deploy/apply.h"
+#include "daemons/raftd/admission/apply.h"
 #include "libjaco/base/str.h"
 
 struct plan_rows {

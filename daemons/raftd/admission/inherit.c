@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "daemons/raftd/deploy/inherit.h"
+#include "daemons/raftd/admission/inherit.h"
 
-#include "daemons/raftd/deploy/revision.h"
+#include "daemons/raftd/admission/revision.h"
 #include "libjaco/base/str.h"
 #include "libjaco/model/imageref.h"
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "daemons/raftd/deploy/secret.h"
+#include "daemons/raftd/admission/secret.h"
 
 #include <string.h>
 

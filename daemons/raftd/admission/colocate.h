@@ -4,7 +4,7 @@
  * and finds the services that must change their node.  libjaco/rules/sites.h decides where to. */
 #pragma once
 
-#include "daemons/raftd/deploy/apply.h"
+#include "daemons/raftd/admission/apply.h"
 
 /* Read @apply->copies, for the revision in force.  Errors: INTERNAL. */
 int colocate_read(struct apply *apply, struct jaco_err *err);

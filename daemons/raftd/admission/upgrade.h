@@ -8,7 +8,7 @@
  * rollback to the old data. */
 #pragma once
 
-#include "daemons/raftd/deploy/apply.h"
+#include "daemons/raftd/admission/apply.h"
 
 /* Set @apply->upgrade, once the volumes are chosen.  Returns 1 if it has changed them, for a
  * switch or a rollback, and the files must be parsed again; else 0.

@@ -4,7 +4,7 @@
 #pragma once
 
 #include "daemons/raftd/data/volume.h"
-#include "daemons/raftd/deploy/sharing.h"
+#include "daemons/raftd/admission/sharing.h"
 #include "daemons/raftd/request/deployment.h"
 #include "libjaco/rules/copies.h"
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "daemons/raftd/deploy/feature_gate.h"
+#include "daemons/raftd/admission/feature_gate.h"
 
 #include <stdlib.h>
 

@@ -3,7 +3,7 @@
  * revision.h - which revisions of a deployment are kept, and which one a rollback returns to. */
 #pragma once
 
-#include "daemons/raftd/deploy/apply.h"
+#include "daemons/raftd/admission/apply.h"
 #include "daemons/raftd/request/api.h"
 
 /* Set the rollback target of @out, the revision that follows @old: the last revision that came up,

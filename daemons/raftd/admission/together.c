@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * together.c - see together.h. */
-#include "daemons/raftd/deploy/together.h"
+#include "daemons/raftd/admission/together.h"
 
 #include "daemons/raftd/data/volume.h"
-#include "daemons/raftd/deploy/feature_gate.h"
+#include "daemons/raftd/admission/feature_gate.h"
 #include "daemons/raftd/request/deployment.h"
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/keys.h"

@@ -3,7 +3,7 @@
  * commit.h - writes an admitted apply as one transaction, then replies with @answer. */
 #pragma once
 
-#include "daemons/raftd/deploy/apply.h"
+#include "daemons/raftd/admission/apply.h"
 
 /* Store the files as a new revision, and make it the current one. */
 int commit_revision(struct apply *apply, struct wire_applied *answer, struct jaco_err *err);

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * plan_answer.c - differences and findings as messages, within the bound of one. */
-#include "daemons/raftd/deploy/plan_answer.h"
+#include "daemons/raftd/admission/plan_answer.h"
 
 #include <string.h>
 
-#include "daemons/raftd/deploy/plan_rows.h"
-#include "daemons/raftd/deploy/together.h"
+#include "daemons/raftd/admission/plan_rows.h"
+#include "daemons/raftd/admission/together.h"
 #include "libjaco/base/limits.h"
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/keys.h"

@@ -3,7 +3,7 @@
  * inherit.h - carries the state of a deployment over to its next revision. */
 #pragma once
 
-#include "daemons/raftd/deploy/apply.h"
+#include "daemons/raftd/admission/apply.h"
 
 /* `jaco scale` holds until an apply changes the number; restart counts go on. */
 void inherit_overrides(const struct apply *apply, struct wire_deployment *deployment);

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "daemons/raftd/deploy/sharing.h"
+#include "daemons/raftd/admission/sharing.h"
 
 #include <string.h>
 
 #include "daemons/raftd/access/scope.h"
-#include "daemons/raftd/deploy/feature_gate.h"
+#include "daemons/raftd/admission/feature_gate.h"
 #include "daemons/raftd/request/network_members.h"
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"

@@ -3,7 +3,7 @@
  * plan_answer.h - writes the plan of an admitted apply into its answer. */
 #pragma once
 
-#include "daemons/raftd/deploy/apply.h"
+#include "daemons/raftd/admission/apply.h"
 
 /* Fill the deployment, the changes, the findings and the data of @out, as far as one message has
  * room.  Errors: INTERNAL - the store cannot be read. */

@@ -3,7 +3,7 @@
  * protection.h - warns where the standbys of a plan protect less than the user expects. */
 #pragma once
 
-#include "daemons/raftd/deploy/apply.h"
+#include "daemons/raftd/admission/apply.h"
 
 /* Add the warnings to the findings of @apply.  Errors: those of the store. */
 int protection_warn(struct apply *apply, struct jaco_err *err);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "daemons/raftd/deploy/colocate.h"
+#include "daemons/raftd/admission/colocate.h"
 
 #include <string.h>
 

@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * facts.c - reads the store on behalf of admission. */
-#include "daemons/raftd/deploy/facts.h"
+#include "daemons/raftd/admission/facts.h"
 
 #include <string.h>
 
 #include "daemons/raftd/access/scope.h"
 #include "daemons/raftd/data/storage.h"
-#include "daemons/raftd/deploy/feature_gate.h"
+#include "daemons/raftd/admission/feature_gate.h"
 #include "daemons/raftd/request/api.h"
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/keys.h"

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "daemons/raftd/deploy/rerun.h"
+#include "daemons/raftd/admission/rerun.h"
 
 #include <string.h>
 

@@ -1,15 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "daemons/raftd/deploy/commit.h"
+#include "daemons/raftd/admission/commit.h"
 
 #include <string.h>
 
 #include "daemons/raftd/data/directory.h"
 #include "daemons/raftd/deploy/certificate.h"
-#include "daemons/raftd/deploy/inherit.h"
-#include "daemons/raftd/deploy/rerun.h"
-#include "daemons/raftd/deploy/revision.h"
-#include "daemons/raftd/deploy/secret.h"
-#include "daemons/raftd/deploy/upgrade.h"
+#include "daemons/raftd/admission/inherit.h"
+#include "daemons/raftd/admission/rerun.h"
+#include "daemons/raftd/admission/revision.h"
+#include "daemons/raftd/admission/secret.h"
+#include "daemons/raftd/admission/upgrade.h"
 #include "libjaco/base/log.h"
 #include "libjaco/base/time.h"
 #include "libjaco/daemon/keys.h"

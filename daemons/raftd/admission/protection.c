@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "daemons/raftd/deploy/protection.h"
+#include "daemons/raftd/admission/protection.h"
 
 #include <string.h>
 
