@@ -1,13 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "daemons/raftd/follow.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 #include "daemons/raftd/access/audit.h"
+#include "daemons/raftd/admission/claim_certificate.h"
 #include "daemons/raftd/api/dashboard.h"
-#include "daemons/raftd/deploy/certificate.h"
 #include "daemons/raftd/cluster/leave.h"
-#include "daemons/raftd/admission/feature_gate.h"
+#include "daemons/raftd/deploy/certificate.h"
 #include "daemons/raftd/link/raftmsg.h"
 #include "daemons/raftd/member/member.h"
 #include "daemons/raftd/member/removed.h"
@@ -17,6 +18,7 @@
 #include "daemons/raftd/store/takeover.h"
 #include "libjaco/base/log.h"
 #include "libjaco/base/str.h"
+#include "libjaco/daemon/keys.h"
 #include "libjaco/io/fs.h"
 
 static void follow_on_change(void *ctx, const struct machine_change *change)
@@ -32,6 +34,21 @@ static void follow_on_change(void *ctx, const struct machine_change *change)
 	if (kv_bytes_start(change->key, KV_TEXT("/cert/")) ||
 	    kv_bytes_start(change->key, KV_TEXT(CERTIFICATE_MARKER)))
 		certificate_review(raftd);
+}
+
+/* While an upgrade can still be undone, report only the feature level of the previous version, so
+ * that nothing is stored that it would misread. */
+static void follow_limit_features(struct raftd *raftd)
+{
+	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
+	struct jaco_err ignored = JACO_ERR_INIT;
+	struct wire_node self;
+
+	raftd->is_on_trial = getenv("JACO_UPGRADE_TRIAL") &&
+			     store_get(&raftd->node.store, jaco_keys_node(&arena, raftd->node.host),
+				       &wire_node_desc, &arena, &self, NULL, &ignored) > 0;
+	if (raftd->is_on_trial)
+		raftd->node.knows = JACO_MIN(raftd->node.knows, self.knows);
 }
 
 /* A raft group becomes a cluster once /cluster/meta exists. */
@@ -177,7 +194,7 @@ int follow_open(struct raftd *raftd, struct jaco_err *err)
 	    store_open(&raftd->node.store, &raftd->node.daemon->loop, raftd->node.dir, &events,
 		       err) < 0)
 		return -(int)err->code;
-	feature_gate_limit_for_trial(raftd);
+	follow_limit_features(raftd);
 	follow_check_initialised(raftd);
 	caught_up_begin(raftd);
 	watch_reset(&raftd->node.hub);

@@ -33,7 +33,7 @@ struct raftd_leader_reader {
 struct raftd_remote {
 	struct ssl_ctx_st *context; /* NULL until there is an identity */
 	struct jaco_timer review;   /* arm it when an identity or a token has changed */
-	uint64_t certificate_ino; /* of the file that the context was made from */
+	uint64_t certificate_ino;   /* of the file that the context was made from */
 	int64_t certificate_time;
 	bool tokens_changed; /* a change below /token/ was applied */
 	uint64_t n_failures; /* tokens refused */
@@ -48,16 +48,16 @@ struct raftd_port {
 struct raftd_selfcheck {
 	int (*listen_api)(struct raftd *raftd, struct jaco_err *err);
 	struct jaco_timer timer;
-	struct jaco_time since;      /* this process runs */
+	struct jaco_time since; /* this process runs */
 	struct raftd_port ports[FACE_USES];
-	char iface[IF_NAMESIZE];     /* that has peer_addr; "" not known */
+	char iface[IF_NAMESIZE]; /* that has peer_addr; "" not known */
 	struct jaco_err trouble;
 };
 
 /* api/dashboard.h */
 struct raftd_dashboard {
 	struct jaco_timer timer; /* armed: its route or file is not as it should be */
-	bool is_refused;        /* a deployment has its domain */
+	bool is_refused;         /* a deployment has its domain */
 };
 
 struct raftd {
@@ -71,17 +71,17 @@ struct raftd {
 	struct submits submits;
 	struct jaco_timer member;
 	char settings[JACO_SETTINGS_MAX + 1]; /* of jacod.yaml, when it was last valid YAML */
-	bool was_member;        /* /node/ had us */
-	bool is_refused;        /* this node was put out, and nobody talks to it any more */
+	bool was_member;                      /* /node/ had us */
+	bool is_refused; /* this node was put out, and nobody talks to it any more */
 	struct jaco_timer cut;
-	bool is_publishing;     /* our own /node/ record */
-	bool is_going_down;     /* this process has announced the absence of its node */
-	bool is_stepping;       /* a change of the voters waits for its commit */
+	bool is_publishing;      /* our own /node/ record */
+	bool is_going_down;      /* this process has announced the absence of its node */
+	bool is_stepping;        /* a change of the voters waits for its commit */
 	uint64_t cert_not_after; /* of this node's certificate, ms; 0: not known */
 	struct jaco_timer renew;
 	int64_t renew_looked_ms, renew_due_ms; /* wall: its last check, and the next */
-	bool members_changed;   /* a change below /node/ was applied */
-	bool meta_changed;      /* of /cluster/meta */
+	bool members_changed;                  /* a change below /node/ was applied */
+	bool meta_changed;                     /* of /cluster/meta */
 	struct joining *joining;
 	struct identity *joining_key; /* see join.c */
 	struct recovery *recovery;
@@ -91,9 +91,9 @@ struct raftd {
 	TAILQ_HEAD(, raftd_leader_reader) leader_readers;
 	TAILQ_HEAD(, audit_reader) audit_readers;
 	struct jaco_timer retention;
-	bool is_on_trial;          /* the upgrade to this version can still be undone */
-	struct jaco_timer refresh; /* of what an older version made of manifests */
-	bool is_refreshed;         /* since it became the leader */
+	bool is_on_trial;               /* the upgrade to this version can still be undone */
+	struct jaco_timer refresh;      /* of what an older version made of manifests */
+	bool is_refreshed;              /* since it became the leader */
 	struct jaco_timer certificates; /* deploy/certificate.h */
 	char api_addr[JACO_ADDR_MAX + 1];
 	struct raftd_remote remote;
@@ -103,7 +103,7 @@ struct raftd {
 	struct raftd_selfcheck selfcheck;
 	struct spread *spread;
 	struct jaco_metrics_server *metrics; /* of all daemons of the node; NULL: off */
-	size_t n_backups; /* being sent */
+	size_t n_backups;                    /* being sent */
 	unsigned tries; /* of the call whose handler runs again after a conflict */
 };
 
@@ -115,13 +115,6 @@ struct raftd {
 		for (struct type record;                                                           \
 		     ((rc) = store_next(&(raftd)->node.store, prefix, key_, &type##_desc, arena,   \
 					&(record), NULL, err)) > 0;)
-
-/* The same where an error only ends the loop. */
-#define RAFTD_FOREACH_READABLE(raftd, prefix, type, record, arena)                                 \
-	for (char key_[JACO_KEY_MAX + 1] = "", *once_ = key_; once_; once_ = NULL)                 \
-		for (struct type record;                                                           \
-		     store_next(&(raftd)->node.store, prefix, key_, &type##_desc, arena,           \
-				&(record), NULL, &JACO_ERR_INIT) > 0;)
 
 /* Open what is on disk; make sockets.  @raftd is zeroed but for its lock_fd, which is -1.
  * Errors: INTERNAL - damaged store, INVALID configuration, CONFLICT - another raftd runs on this

@@ -48,7 +48,7 @@ static void subview_copy_own(const struct selection *s, const char *space, const
 	}
 }
 
-int jaco_subview_compare(const void *a, const void *b)
+static int subview_compare(const void *a, const void *b)
 {
 	const struct jaco_view_entry *const *x = a, *const *y = b;
 
@@ -69,7 +69,7 @@ static size_t subview_copy_space(const struct selection *s, const char *space, s
 		subview_copy_own(s, space, s->names[i]);
 	if (s->out->n > first + 1) /* "a-b/" comes before "a/" */
 		qsort(s->out->v + first, s->out->n - first, sizeof(struct jaco_view_entry *),
-		      jaco_subview_compare);
+		      subview_compare);
 	after = jaco_arena_strdup(s->arena, space);
 	after[strlen(after) - 1]++;
 	return jaco_view_lower(s->view, after);

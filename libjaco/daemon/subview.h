@@ -17,6 +17,3 @@ bool jaco_subview_select(struct jaco_view *out, const struct jaco_view *view,
 /* The same for one deployment, without the other members of its shared networks. */
 void jaco_subview_of(struct jaco_view *out, const struct jaco_view *view, const char *deployment,
 		     struct jaco_arena *arena);
-
-/* For qsort(): the order of two pointers to entries, by their keys. */
-int jaco_subview_compare(const void *a, const void *b);

@@ -45,7 +45,7 @@ static bool exec_has_shut_gate(const struct jaco_service *service, const struct 
 
 static const char *exec_next_in_chain(const struct jaco_service *service)
 {
-	return service->copy_of		  ? service->copy_of
+	return service->copy_of           ? service->copy_of
 	       : service->network_service ? service->network_service
 					  : service->beside;
 }
@@ -68,7 +68,7 @@ bool exec_is_privileged(const struct jaco_call *call, const struct jaco_manifest
 }
 
 /* As in an apply, a network that leads to nobody needs no right. */
-static int exec_check_network(struct raftd *raftd, struct jaco_call *call,
+static int exec_check_network(const struct jaco_view *census, struct jaco_call *call,
 			      const struct wire_deployment *deployment, const char *name,
 			      struct jaco_err *err)
 {
@@ -77,9 +77,7 @@ static int exec_check_network(struct raftd *raftd, struct jaco_call *call,
 
 	if (!network || scope_has_network(call, network->shared))
 		return 0;
-	if (network_members_read(raftd, network->shared, deployment->name, call->arena, &others,
-				 err) < 0)
-		return jaco_err_pass(err);
+	others = network_members_read(census, network->shared, deployment->name);
 	return network_members_exist(&others) ? scope_refuse_network(call, network->shared, err)
 					      : 0;
 }
@@ -88,22 +86,25 @@ int exec_check_networks(struct raftd *raftd, struct jaco_call *call,
 			const struct jaco_manifest *manifest, const char *name,
 			struct jaco_err *err)
 {
-	struct wire_deployment deployment;
-	int rc = call->scope ? store_get(&raftd->node.store,
-					 deploy_key(call->arena, manifest->deployment),
-					 &wire_deployment_desc, call->arena, &deployment, NULL, err)
-			     : 0;
+	const struct wire_deployment *deployment;
+	const struct jaco_view *census;
 
-	for (size_t i = 0; rc > 0 && name && i <= manifest->n_services; i++) {
+	if (!call->scope)
+		return 0;
+	census = store_census(&raftd->node.store, err);
+	if (!census)
+		return jaco_err_pass(err);
+	deployment = jaco_keys_find_deployment(census, manifest->deployment);
+	for (size_t i = 0; deployment && name && i <= manifest->n_services; i++) {
 		const struct jaco_service *service = jaco_manifest_service(manifest, name);
 
 		for (size_t k = 0; service && k < service->n_attachments; k++)
-			if (exec_check_network(raftd, call, &deployment,
+			if (exec_check_network(census, call, deployment,
 					       service->attachments[k].network, err) < 0)
 				return jaco_err_pass(err);
 		name = service ? exec_next_in_chain(service) : NULL;
 	}
-	return JACO_MIN(rc, 0);
+	return 0;
 }
 
 /* Would the caller need privileges to deploy the service as it was in @revision?  Assumes so if the

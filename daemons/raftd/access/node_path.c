@@ -3,7 +3,6 @@
 
 #include <string.h>
 
-#include "daemons/raftd/request/api.h"
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/keys.h"
 #include "libjaco/model/manifest/compose/compose.h"
@@ -26,25 +25,21 @@ int node_path_refuse(const struct jaco_call *call, const char *path, struct jaco
 			    call->identity);
 }
 
-int node_path_check_volume(struct raftd *raftd, const struct jaco_call *call, const char *volume,
-			   struct jaco_err *err)
+int node_path_check_volume(const struct api_facts *facts, const struct jaco_call *call,
+			   const char *volume, struct jaco_err *err)
 {
 	if (call->allow_privileged)
 		return 0;
-	RAFTD_FOREACH_READABLE(raftd, jaco_keys_node(call->arena, ""), wire_node, node,
-			       call->arena) {
-		jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
-		struct wire_obs_volumes seen;
-		const char *path = read_observed(&raftd->node.records, node.host, "volumes",
-						 &wire_obs_volumes_desc, &arena, &seen)
-					   ? wire_dict_get(&seen.bound, volume)
-					   : NULL;
+	JACO_VIEW_FOREACH_RECORD(facts->view, "/node/", wire_node, node) {
+		const struct wire_obs_volumes *seen =
+			api_facts_find_report(facts, node->host, "volumes");
+		const char *path = seen ? wire_dict_get(&seen->bound, volume) : NULL;
 
 		if (path && !node_path_is_allowed(call, path))
 			return jaco_err_set(err, JACO_PERMISSION_DENIED,
 					    "cannot use volume %.100s: it is bound to %.100s on "
 					    "%s, and " UNPRIVILEGED,
-					    volume, path, node.host, call->identity);
+					    volume, path, node->host, call->identity);
 	}
 	return 0;
 }

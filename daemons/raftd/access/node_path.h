@@ -5,7 +5,7 @@
  * Without --allow-privileged, these are the paths that it could mount (resolve_gate.c). */
 #pragma once
 
-#include "daemons/raftd/raftd.h"
+#include "daemons/raftd/request/api_facts.h"
 
 bool node_path_is_allowed(const struct jaco_call *call, const char *path);
 
@@ -15,5 +15,5 @@ int node_path_refuse(const struct jaco_call *call, const char *path, struct jaco
 /* Check that no node reports the engine's @volume as bound to a path that @call may not reach.  The
  * files cannot tell: a volume keeps the driver_opts that it was created with.
  * Errors: PERMISSION_DENIED. */
-int node_path_check_volume(struct raftd *raftd, const struct jaco_call *call, const char *volume,
-			   struct jaco_err *err);
+int node_path_check_volume(const struct api_facts *facts, const struct jaco_call *call,
+			   const char *volume, struct jaco_err *err);

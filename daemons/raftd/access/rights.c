@@ -82,15 +82,15 @@ static int rights_rule_deployment(struct rights *rights, const char *value, stru
 	return scope_check(call, value, err);
 }
 
-static bool rights_has_replica(const struct rights *rights, const char *pattern, const char *id)
+static bool rights_has_replica(const struct rights *rights, const struct jaco_view *census,
+			       const char *pattern, const char *id)
 {
-	struct jaco_arena *arena = rights->call->arena;
 	size_t n = strcspn(pattern, "*");
-	const char *prefix =
-		jaco_arena_printf(arena, "/replica/%.*s%s", (int)n, pattern, pattern[n] ? "" : "/");
+	const char *prefix = jaco_arena_printf(rights->call->arena, "/replica/%.*s%s", (int)n,
+					       pattern, pattern[n] ? "" : "/");
 
-	RAFTD_FOREACH_READABLE(rights->raftd, prefix, wire_replica, replica, arena)
-		if (jaco_str_eq(replica.id, id) && scope_covers(rights->call, replica.deployment))
+	JACO_VIEW_FOREACH_RECORD(census, prefix, wire_replica, replica)
+		if (jaco_str_eq(replica->id, id) && scope_covers(rights->call, replica->deployment))
 			return true;
 	return false;
 }
@@ -101,9 +101,13 @@ static int rights_rule_replica(struct rights *rights, const char *value, struct 
 {
 	const struct wire_strs *scope = rights->call->scope;
 	bool is_own = !scope || jaco_str_eq(value, "-");
+	const struct jaco_view *census =
+		is_own ? NULL : store_census(&rights->raftd->node.store, err);
 
+	if (!is_own && !census)
+		return jaco_err_pass(err);
 	for (size_t i = 0; !is_own && i < scope->n; i++)
-		is_own = rights_has_replica(rights, scope->v[i], value);
+		is_own = rights_has_replica(rights, census, scope->v[i], value);
 	if (!is_own)
 		return rights_deny_name(rights->call, "the deployment of replica", value, err);
 	rights->names_own = true;
@@ -168,13 +172,16 @@ static int rights_rule_volume(struct rights *rights, const char *value, struct j
 static int rights_check_volume(const struct rights *rights, struct jaco_err *err)
 {
 	const struct jaco_call *call = rights->call;
+	const struct api_facts *facts;
 
 	if (call->scope &&
 	    (!rights->deployment ||
 	     !jaco_str_starts(rights->volume,
 			      jaco_arena_printf(call->arena, VOLUMES "%s_", rights->deployment))))
 		return rights_deny_name(call, "volume", rights->volume, err);
-	return node_path_check_volume(rights->raftd, call, rights->volume, err);
+	facts = api_facts_read(rights->raftd, NULL, call->arena, err);
+	return facts ? node_path_check_volume(facts, call, rights->volume, err)
+		     : jaco_err_pass(err);
 }
 
 /* A deployment also owns its anonymous volumes, and those that it created under a fixed name. */

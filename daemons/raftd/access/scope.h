@@ -7,8 +7,9 @@
  * but not the revisions, messages, audit entries or output of other deployments. */
 #pragma once
 
-#include "daemons/raftd/raftd.h"
 #include "libjaco/model/manifest/service.h"
+#include "libjaco/wire/rpc.h"
+#include "libjaco/wire/wire.h"
 
 /* The deployments of @call, in its arena; NULL: all. */
 const struct jaco_strings *scope_names(const struct jaco_call *call);

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * apply.h - the state of one apply: deploy.c fills it, commit.c writes it. */
+ * apply.h - the state of one apply, which admission.c fills from top to bottom. */
 #pragma once
 
-#include "daemons/raftd/data/volume.h"
+#include "daemons/raftd/admission/admission.h"
 #include "daemons/raftd/admission/sharing.h"
+#include "daemons/raftd/data/volume.h"
 #include "daemons/raftd/request/deployment.h"
-#include "libjaco/rules/copies.h"
 
 /* A database that gets another major version, see upgrade.h. */
 struct apply_upgrade {
@@ -16,32 +16,46 @@ struct apply_upgrade {
 };
 
 struct apply {
-	struct raftd *raftd;
-	struct jaco_call *call;
-	const struct wire_apply *req;
+	/* What is asked. */
+	const struct api_facts *facts;
+	const struct jaco_call *call;
 	const struct deploy_cause *cause;
-	struct jaco_findings findings;
-	const struct jaco_manifest *manifest;
+	struct jaco_arena *arena;
+	struct wire_apply *req; /* a copy; admission adds the volumes that it switches to */
+	struct documents files;
+	struct jaco_cluster_facts cluster; /* what the manifest is checked against */
+
+	/* What is in force. */
 	struct wire_deployment old; /* when had_old */
 	uint64_t old_revision;      /* of its key; 0 absent */
 	bool had_old;
 	bool is_born; /* the old one is being deleted: only its numbers are gone on from */
-	struct wire_revision old_text, next;      /* next: what others set */
+	struct wire_revision old_text;
+	struct documents old_files;               /* with open secrets */
 	const struct jaco_manifest *old_manifest; /* NULL: none, or no longer readable */
-	struct wire_bin stored;                   /* the compose document, with secrets sealed */
-	struct wire_dict volumes;                 /* the engine names chosen for its data */
-	bool may_record;                          /* all members read them from the revision */
-	bool may_seal;                            /* all members can open them */
+	struct jaco_copies copies;                /* where its data is */
+
+	/* What is to be. */
+	struct jaco_findings findings;
+	const struct jaco_manifest *manifest;
 	struct wire_strs kept_secrets;
-	struct wire_deployment *after; /* its record, with the numbers of jaco scale */
-	struct jaco_copies copies;     /* where its data is */
-	struct wire_dict adopted;      /* volumes that were anonymous, each with <service>:<path> */
-	struct wire_dict moves;        /* services that go to their data, each with that node */
-	struct sharing sharing;
+	struct wire_dict adopted; /* volumes that were anonymous, each with <service>:<path> */
 	struct apply_upgrade upgrade;
+	bool may_record;        /* all members read the volumes from the revision */
+	bool may_seal;          /* all members can open sealed secrets */
+	struct wire_bin stored; /* the compose document, with secrets sealed */
+	struct sharing sharing;
+	struct wire_deployment *after; /* its record, with the numbers of jaco scale */
+	struct wire_dict moves;        /* services that go to their data, each with that node */
 	struct jaco_diff diff;
-	char plan[JACO_HASH_MAX + 1];
+	struct wire_revision next; /* the fields of the new revision that inherit.c decides */
 };
+
+/* The record in force, unless there is none or it is being deleted. */
+static inline const struct wire_deployment *apply_find_current(const struct apply *apply)
+{
+	return apply->had_old && !apply->is_born ? &apply->old : NULL;
+}
 
 static inline bool is_pooled(const struct jaco_manifest *manifest)
 {
@@ -53,10 +67,9 @@ static inline bool is_pooled(const struct jaco_manifest *manifest)
 
 static inline bool has_same_files(const struct apply *apply)
 {
-	struct wire_revision files = {.jaco = apply->req->jaco,
+	struct wire_revision files = {.jaco = apply->files.jaco,
 				      .compose = apply->stored,
 				      .pooled = is_pooled(apply->manifest)};
 
-	return apply->old_manifest &&
-	       volume_has_same_files(&apply->old_text, &files, apply->call->arena);
+	return apply->old_manifest && volume_has_same_files(&apply->old_text, &files, apply->arena);
 }

@@ -4,7 +4,6 @@
 #include <string.h>
 
 #include "daemons/raftd/data/move.h"
-#include "daemons/raftd/data/whereabouts.h"
 #include "libjaco/base/str.h"
 #include "libjaco/model/manifest/pieces.h"
 #include "libjaco/rules/sites.h"
@@ -12,9 +11,9 @@
 
 #define ADOPTED_MAX 64 /* apply.volumes in raftd.def */
 
-int colocate_read(struct apply *apply, struct jaco_err *err)
+void colocate_read(struct apply *apply)
 {
-	struct jaco_arena *arena = apply->call->arena;
+	struct jaco_arena *arena = apply->arena;
 	struct wire_deployment *record = jaco_arena_alloc(arena, sizeof(*record));
 
 	record->name = apply->manifest->deployment;
@@ -22,11 +21,9 @@ int colocate_read(struct apply *apply, struct jaco_err *err)
 		jaco_records_set_pieces(&apply->old, apply->old_manifest, arena);
 		record = &apply->old;
 	}
-	if (whereabouts_read(apply->raftd, record, apply->req, arena, &apply->copies, err) < 0)
-		return jaco_err_pass(err);
+	apply->copies = api_facts_get_copies(apply->facts, record);
 	if (apply->old_manifest)
 		jaco_copies_update(&apply->copies);
-	return 0;
 }
 
 /* --- anonymous volumes --- */
@@ -77,10 +74,11 @@ static bool colocate_is_new(const struct apply *apply, const struct jaco_volume 
 					   false);
 }
 
-void colocate_adopt(struct apply *apply, struct wire_apply *req)
+void colocate_adopt(struct apply *apply)
 {
+	struct wire_apply *req = apply->req;
 	const struct jaco_manifest *manifest = apply->manifest;
-	struct jaco_arena *arena = apply->call->arena;
+	struct jaco_arena *arena = apply->arena;
 
 	for (size_t i = 0; !req->no_adopt && !manifest->preview_of && i < manifest->n_services; i++)
 		for (size_t k = 0; k < manifest->services[i].n_mounts; k++) {
@@ -137,7 +135,7 @@ static const char *colocate_describe(const struct apply *apply, struct jaco_site
 {
 	const struct wire_piece *piece = jaco_records_piece(apply->after, tie.place);
 
-	return jaco_arena_printf(apply->call->arena, "%.120s is on %s",
+	return jaco_arena_printf(apply->arena, "%.120s is on %s",
 				 !piece        ? "an anonymous volume"
 				 : piece->name ? piece->name
 					       : piece->place,
@@ -158,20 +156,19 @@ static const char *colocate_find_move(const struct apply *apply, struct jaco_sit
 	struct move_plan plan;
 
 	if (!move.part ||
-	    move_plan(apply->raftd, apply->call->arena, &move, &apply->old, apply->old_manifest,
-		      &plan, &ignored) < 0 ||
+	    move_plan(apply->facts, &move, &apply->old, apply->old_manifest, &plan, &ignored) < 0 ||
 	    plan.questions.n > 0)
 		return NULL;
-	return jaco_arena_printf(apply->call->arena, "first run: jaco volume move %s/%s %s",
+	return jaco_arena_printf(apply->arena, "first run: jaco volume move %s/%s %s",
 				 move.deployment, move.part, move.node);
 }
 
 static void colocate_warn(struct apply *apply, const char *name, const char *text)
 {
 	jaco_findings_warn(&apply->findings, jaco_manifest_service(apply->manifest, name)->pos,
-			   jaco_arena_printf(apply->call->arena, "services.%s.volumes", name), NULL,
-			   "%s, so %s may get an empty copy. See MOUNTS in jaco-compose(5)",
-			   text, name);
+			   jaco_arena_printf(apply->arena, "services.%s.volumes", name), NULL,
+			   "%s, so %s may get an empty copy. See MOUNTS in jaco-compose(5)", text,
+			   name);
 }
 
 /* Only new files are refused: a revision that the cluster makes must not wait for the user. */
@@ -179,13 +176,13 @@ static int colocate_report(struct apply *apply, const struct wire_service *servi
 			   const struct jaco_site *site, struct jaco_err *err)
 {
 	const struct deploy_cause *cause = apply->cause;
-	const char *text = jaco_arena_printf(apply->call->arena, "%s and %s",
+	const char *text = jaco_arena_printf(apply->arena, "%s and %s",
 					     colocate_describe(apply, site->conflict),
 					     colocate_describe(apply, site->tie));
 	const char *hint = colocate_find_move(apply, site->conflict, site->tie);
 
 	hint = hint ? hint : colocate_find_move(apply, site->tie, site->conflict);
-	if (cause->undoes || cause->upgrade || cause->sets_secret || cause->moved ||
+	if (cause->undoes || cause->upgrade || cause->secret || cause->moved ||
 	    has_same_files(apply) || apply->req->no_adopt ||
 	    service->placement == JACO_PLACE_HOSTS || (cause->restored && !hint)) {
 		colocate_warn(apply, service->name, text);
@@ -218,11 +215,10 @@ static int colocate_check(struct apply *apply, const struct wire_service *servic
 		return 0;
 	if (!node)
 		colocate_warn(apply, service->name,
-			      jaco_arena_printf(apply->call->arena,
-						"%s, which its placement excludes",
+			      jaco_arena_printf(apply->arena, "%s, which its placement excludes",
 						colocate_describe(apply, site->tie)));
 	else if (before && colocate_is_outside(apply, service->name, site))
-		wire_dict_add(&apply->moves, service->name, node, apply->call->arena);
+		wire_dict_add(&apply->moves, service->name, node, apply->arena);
 	return 0;
 }
 
@@ -237,8 +233,7 @@ int colocate_decide(struct apply *apply, struct jaco_err *err)
 		before = jaco_sites_decide(copies, &is_early);
 		copies->deployment = apply->after;
 	} else {
-		*copies = jaco_copies_read(copies->view, apply->after, copies->arena);
-		jaco_copies_read_members(copies);
+		*copies = api_facts_get_copies(apply->facts, apply->after);
 	}
 	sites = jaco_sites_decide(copies, &is_early);
 	for (size_t i = 0; i < apply->after->services.n; i++) {

@@ -6,16 +6,16 @@
 
 #include "daemons/raftd/admission/apply.h"
 
-/* Read @apply->copies, for the revision in force.  Errors: INTERNAL. */
-int colocate_read(struct apply *apply, struct jaco_err *err);
+/* Read @apply->copies, for the revision in force. */
+void colocate_read(struct apply *apply);
 
 /* The copy of the anonymous volume that the only replica of @service has at @target, whether or not
  * it has files; place NULL if there is none. */
 struct wire_copy colocate_find_anonymous(const struct apply *apply, const char *service,
 					 const char *target);
 
-/* Add to @req the anonymous volumes that new named volumes are mounted over. */
-void colocate_adopt(struct apply *apply, struct wire_apply *req);
+/* Add to @apply->req the anonymous volumes that new named volumes are mounted over. */
+void colocate_adopt(struct apply *apply);
 
 /* Sets @apply->moves, and turns @apply->copies to the new revision.
  * Errors: CONFLICT - a service would need data from two nodes. */

@@ -1,17 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * facts.c - reads the store on behalf of admission. */
+ * facts.c - answers the questions that jaco_manifest_admit() has about the cluster. */
 #include "daemons/raftd/admission/facts.h"
 
 #include <string.h>
 
 #include "daemons/raftd/access/scope.h"
-#include "daemons/raftd/data/storage.h"
 #include "daemons/raftd/admission/feature_gate.h"
-#include "daemons/raftd/request/api.h"
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/keys.h"
-#include "libjaco/daemon/sshd.h"
 #include "libjaco/model/ids.h"
 #include "libjaco/model/name.h"
 #include "libjaco/model/netmatch.h"
@@ -32,11 +29,11 @@ struct sshd_fact {
 };
 
 struct facts {
-	struct raftd *raftd;
+	const struct api_facts *all;
 	struct jaco_arena *arena;
 	const struct jaco_call *call;
 	const char *deployment;
-	const struct jaco_view *census;
+	const struct jaco_view *view;
 	enum jaco_tls_mode tls; /* last answer of domain_tls() */
 	uint16_t reserved[RESERVED_MAX];
 	struct jaco_cidr pool;
@@ -56,33 +53,20 @@ static const char *other(const struct facts *facts, const char *owner)
 	return strcmp(owner, facts->deployment) == 0 ? NULL : owner;
 }
 
-static int gather_ports(struct raftd *raftd, struct facts *facts, struct jaco_err *err)
+static void gather_ports(struct facts *facts)
 {
 	struct jaco_port port;
-	int rc;
 
-	RAFTD_FOREACH(raftd, "/tcproute/", wire_tcproute, route, facts->arena, rc, err) {
-		if (!jaco_records_ports(&route, &port))
+	JACO_VIEW_FOREACH_RECORD(facts->view, "/tcproute/", wire_tcproute, route) {
+		if (!jaco_records_ports(route, &port))
 			continue;
-		if (!other(facts, route.deployment)) {
+		if (!other(facts, route->deployment)) {
 			*JACO_ARENA_APPEND(facts->arena, facts->own, facts->n_own) = port;
 			continue;
 		}
 		*JACO_ARENA_APPEND(facts->arena, facts->taken, facts->n_taken) =
-			(struct taken){port, route.deployment};
+			(struct taken){port, route->deployment};
 	}
-	return rc;
-}
-
-static int facts_gather_zone(struct facts *facts, struct jaco_cluster_facts *out,
-			     struct jaco_err *err)
-{
-	struct wire_cluster_domain domain;
-	int rc = store_get(&facts->raftd->node.store, jaco_keys_cluster_domain(facts->arena, ""),
-			   &wire_cluster_domain_desc, facts->arena, &domain, NULL, err);
-
-	out->public_zone = rc > 0 ? domain.name : NULL;
-	return rc;
 }
 
 static bool is_same_ip(const char *a, const char *b)
@@ -127,7 +111,7 @@ static const char *port_owner(void *ctx, const struct jaco_port *port)
 			continue;
 		if (!jaco_port_is_loopback(port) || !jaco_port_is_loopback(taken) ||
 		    ++n_nodes > facts->n_hosts ||
-		    jaco_keys_find_deployment(facts->census, facts->deployment))
+		    jaco_keys_find_deployment(facts->view, facts->deployment))
 			return facts->taken[i].owner;
 	}
 	return NULL;
@@ -166,22 +150,19 @@ static void add_sshd(struct facts *facts, const char *host, const struct jaco_ad
 /* Other nodes report theirs through proxyd. */
 static void gather_sshds(struct facts *facts, const struct jaco_cluster_facts *cluster)
 {
-	struct node *node = &facts->raftd->node;
-	struct jaco_sshd own;
+	const struct api_facts *all = facts->all;
 
-	jaco_sshd_read("", &own);
-	for (size_t i = 0; i < own.n; i++)
-		add_sshd(facts, node->host, &own.v[i]);
+	for (size_t i = 0; i < all->sshd.n; i++)
+		add_sshd(facts, all->host, &all->sshd.v[i]);
 	for (size_t i = 0; i < cluster->n_hosts; i++) {
-		struct wire_obs_ingress ingress;
+		const struct wire_obs_ingress *ingress =
+			api_facts_find_report(all, cluster->hosts[i], "ingress");
 		struct jaco_addr addr;
 
-		if (jaco_str_eq(cluster->hosts[i], node->host) ||
-		    !read_observed(&node->records, cluster->hosts[i], "ingress",
-				   &wire_obs_ingress_desc, facts->arena, &ingress))
+		if (!ingress || jaco_str_eq(cluster->hosts[i], all->host))
 			continue;
-		for (size_t k = 0; k < ingress.sshd.n; k++)
-			if (jaco_addr_parse(&addr, ingress.sshd.v[k], 0, NULL) >= 0)
+		for (size_t k = 0; k < ingress->sshd.n; k++)
+			if (jaco_addr_parse(&addr, ingress->sshd.v[k], 0, NULL) >= 0)
 				add_sshd(facts, cluster->hosts[i], &addr);
 	}
 }
@@ -190,17 +171,14 @@ static void gather_sshds(struct facts *facts, const struct jaco_cluster_facts *c
 static const char *route_owner(void *ctx, const char *domain, const char *path)
 {
 	struct facts *facts = ctx;
-	const char *const paths[] = {"/", path};
-	struct wire_route route;
-	struct jaco_err err = JACO_ERR_INIT;
+	const struct wire_route *root =
+		jaco_view_get(facts->view, jaco_records_route_key(domain, "/", facts->arena));
+	const struct wire_route *route =
+		jaco_view_get(facts->view, jaco_records_route_key(domain, path, facts->arena));
 
-	for (size_t i = 0; i < JACO_ARRAY_SIZE(paths); i++)
-		if (store_get(&facts->raftd->node.store,
-			      jaco_records_route_key(domain, paths[i], facts->arena),
-			      &wire_route_desc, facts->arena, &route, NULL, &err) > 0 &&
-		    (i > 0 || jaco_str_eq(route.deployment, JACO_RECORDS_DASHBOARD)))
-			return route.deployment;
-	return NULL;
+	if (root && jaco_str_eq(root->deployment, JACO_RECORDS_DASHBOARD))
+		return root->deployment;
+	return route ? route->deployment : NULL;
 }
 
 static const enum jaco_tls_mode *domain_tls(void *ctx, const char *domain)
@@ -208,10 +186,10 @@ static const enum jaco_tls_mode *domain_tls(void *ctx, const char *domain)
 	struct facts *facts = ctx;
 	const char *prefix = jaco_arena_printf(facts->arena, "/route/%s/", domain);
 
-	RAFTD_FOREACH_READABLE(facts->raftd, prefix, wire_route, route, facts->arena) {
-		if (!other(facts, route.deployment))
+	JACO_VIEW_FOREACH_RECORD(facts->view, prefix, wire_route, route) {
+		if (!other(facts, route->deployment))
 			continue;
-		facts->tls = route.tls;
+		facts->tls = route->tls;
 		return &facts->tls;
 	}
 	return NULL;
@@ -221,10 +199,10 @@ static const char *domain_owner(void *ctx, const char *domain)
 {
 	const struct facts *facts = ctx;
 
-	JACO_VIEW_FOREACH_RECORD(facts->census, "/route/", wire_route, route)
+	JACO_VIEW_FOREACH_RECORD(facts->view, "/route/", wire_route, route)
 		if (other(facts, route->deployment) &&
 		    jaco_name_domains_overlap(route->domain, domain))
-			return jaco_arena_strdup(facts->arena, route->deployment);
+			return route->deployment;
 	return NULL;
 }
 
@@ -243,27 +221,26 @@ static const char *find_default_backend(const struct facts *facts)
 	return NULL;
 }
 
+static const struct wire_route *facts_find_route(const struct facts *facts, const char *domain)
+{
+	const char *prefix = jaco_arena_printf(facts->arena, "/route/%s/", domain);
+
+	JACO_VIEW_FOREACH_RECORD(facts->view, prefix, wire_route, route)
+		return route;
+	return NULL;
+}
+
 static const char *fallback_owner(void *ctx, const char *domain, bool *out_is_customer)
 {
 	struct facts *facts = ctx;
-	struct store *store = &facts->raftd->node.store;
-	struct jaco_err ignored = JACO_ERR_INIT;
-	struct wire_customer_domain customer;
-	char key[JACO_KEY_MAX + 1] = "";
-	struct wire_route route;
+	const struct wire_route *fallback = facts_find_route(facts, "*");
 
-	if (store_next(store, jaco_arena_printf(facts->arena, "/route/%s/", domain), key,
-		       &wire_route_desc, facts->arena, &route, NULL, &ignored) > 0)
+	if (facts_find_route(facts, domain))
 		return NULL;
-	key[0] = '\0';
-	if (store_next(store, "/route/*/", key, &wire_route_desc, facts->arena, &route, NULL,
-		       &ignored) <= 0 ||
-	    scope_covers(facts->call, route.deployment))
+	if (!fallback || scope_covers(facts->call, fallback->deployment))
 		return find_default_backend(facts);
-	*out_is_customer =
-		store_get(store, jaco_arena_printf(facts->arena, "/domain/%s/", domain),
-			  &wire_customer_domain_desc, facts->arena, &customer, NULL, &ignored) > 0;
-	return route.deployment;
+	*out_is_customer = jaco_view_getf(facts->view, "/domain/%s/", domain) != NULL;
+	return fallback->deployment;
 }
 
 static bool auth_is_within(const struct jaco_forward_auth *auth, const struct wire_route_auth *used)
@@ -279,16 +256,12 @@ static bool auth_is_within(const struct jaco_forward_auth *auth, const struct wi
 /* On the host's network, a port may belong to any program of the node. */
 static bool auth_is_in_scope(const struct facts *facts, const struct jaco_forward_auth *auth)
 {
-	struct jaco_err ignored = JACO_ERR_INIT;
-	const struct wire_service *service = NULL;
-	struct wire_deployment owner;
+	const struct wire_service *service;
 
 	if (!scope_covers(facts->call, auth->deployment))
 		return false;
-	if (store_get(&facts->raftd->node.store,
-		      jaco_keys_deployment(facts->arena, auth->deployment), &wire_deployment_desc,
-		      facts->arena, &owner, NULL, &ignored) > 0)
-		service = jaco_records_service(&owner, auth->service);
+	service = jaco_records_service(jaco_keys_find_deployment(facts->view, auth->deployment),
+				       auth->service);
 	return !service || !jaco_str_eq(service->network_mode, "host");
 }
 
@@ -296,15 +269,14 @@ static bool auth_is_in_scope(const struct facts *facts, const struct jaco_forwar
 static bool allows_forward_auth(void *ctx, const struct jaco_manifest *manifest,
 				const struct jaco_forward_auth *auth)
 {
-	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
 	struct facts *facts = ctx;
 
 	if (auth_is_in_scope(facts, auth))
 		return true;
-	RAFTD_FOREACH_READABLE(facts->raftd, "/route/", wire_route, route, &arena)
-		if (route.forward_auth && auth_is_within(auth, route.forward_auth) &&
-		    (jaco_str_eq(route.deployment, manifest->deployment) ||
-		     jaco_str_eq(route.deployment, manifest->preview_of)))
+	JACO_VIEW_FOREACH_RECORD(facts->view, "/route/", wire_route, route)
+		if (route->forward_auth && auth_is_within(auth, route->forward_auth) &&
+		    (jaco_str_eq(route->deployment, manifest->deployment) ||
+		     jaco_str_eq(route->deployment, manifest->preview_of)))
 			return true;
 	return false;
 }
@@ -319,16 +291,15 @@ static bool is_in_subnet(const char *cidr, const struct jaco_netmatch_ip *ip)
 
 static const char *address_owner(void *ctx, const char *address)
 {
-	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
 	struct facts *facts = ctx;
 	struct jaco_netmatch_ip ip;
 
 	if (!jaco_netmatch_ip_parse(address, &ip))
 		return NULL;
-	RAFTD_FOREACH_READABLE(facts->raftd, "/subnet/", wire_subnet, subnet, &arena)
-		if (other(facts, subnet.deployment) &&
-		    (is_in_subnet(subnet.cidr, &ip) || is_in_subnet(subnet.cidr6, &ip)))
-			return jaco_arena_strdup(facts->arena, subnet.deployment);
+	JACO_VIEW_FOREACH_RECORD(facts->view, "/subnet/", wire_subnet, subnet)
+		if (other(facts, subnet->deployment) &&
+		    (is_in_subnet(subnet->cidr, &ip) || is_in_subnet(subnet->cidr6, &ip)))
+			return subnet->deployment;
 	return NULL;
 }
 
@@ -342,20 +313,16 @@ static bool has_ipv6(const struct wire_deployment *deployment, const char *netwo
 static const char *without_ipv6(void *ctx, const char *network)
 {
 	struct facts *facts = ctx;
-	struct store *store = &facts->raftd->node.store;
-	const char *own = jaco_keys_deployment(facts->arena, facts->deployment);
+	const struct wire_deployment *own =
+		jaco_keys_find_deployment(facts->view, facts->deployment);
 	const char *prefix =
 		jaco_arena_printf(facts->arena, "/subnet/%s/%s/", facts->deployment, network);
-	struct jaco_err ignored = JACO_ERR_INIT;
-	struct wire_deployment deployment;
 
-	if (store_get(store, own, &wire_deployment_desc, facts->arena, &deployment, NULL,
-		      &ignored) <= 0 ||
-	    has_ipv6(&deployment, network))
+	if (!own || has_ipv6(own, network))
 		return NULL;
-	RAFTD_FOREACH_READABLE(facts->raftd, prefix, wire_subnet, subnet, facts->arena)
-		if (!subnet.cidr6)
-			return subnet.host;
+	JACO_VIEW_FOREACH_RECORD(facts->view, prefix, wire_subnet, subnet)
+		if (!subnet->cidr6)
+			return subnet->host;
 	return NULL;
 }
 
@@ -403,49 +370,40 @@ static struct jaco_node_fact to_fact(const struct wire_node *node, struct jaco_a
 	return fact;
 }
 
-static int gather_hosts(struct raftd *raftd, struct jaco_arena *arena,
-			struct jaco_cluster_facts *out, struct jaco_err *err)
+static void gather_hosts(const struct facts *facts, struct jaco_cluster_facts *out)
 {
-	const char **hosts = jaco_arena_alloc_n(arena, JACO_NODES_MAX, sizeof(*hosts));
-	struct jaco_node_fact *nodes = jaco_arena_alloc_n(arena, JACO_NODES_MAX, sizeof(*nodes));
-	char key[JACO_KEY_MAX + 1] = "";
-	struct wire_node node;
-	int rc = 0;
+	size_t n = jaco_view_count(facts->view, "/node/") + 1;
+	const char **hosts = jaco_arena_alloc_n(facts->arena, n, sizeof(*hosts));
+	struct jaco_node_fact *nodes = jaco_arena_alloc_n(facts->arena, n, sizeof(*nodes));
 
-	while (out->n_hosts < JACO_NODES_MAX &&
-	       (rc = store_next(&raftd->node.store, "/node/", key, &wire_node_desc, arena, &node,
-				NULL, err)) > 0) {
-		hosts[out->n_hosts++] = node.host;
-		nodes[out->n_nodes++] = to_fact(&node, arena);
+	JACO_VIEW_FOREACH_RECORD(facts->view, "/node/", wire_node, node) {
+		hosts[out->n_hosts++] = node->host;
+		nodes[out->n_nodes++] = to_fact(node, facts->arena);
 	}
 	out->hosts = hosts;
 	out->nodes = nodes;
-	return rc;
 }
 
-static void add_engine(struct raftd *raftd, struct jaco_arena *arena, const char *host,
+static void add_engine(const struct facts *facts, const char *host,
 		       struct jaco_engine_fact *engines, size_t *n)
 {
-	struct wire_obs_engine engine;
+	const struct wire_obs_engine *engine = api_facts_find_report(facts->all, host, "engine");
 	uint64_t minor;
 
-	if (!read_observed(&raftd->node.records, host, "engine", &wire_obs_engine_desc, arena,
-			   &engine) ||
-	    !engine.api_version || !jaco_str_starts(engine.api_version, "1.") ||
-	    !jaco_str_to_u64(engine.api_version + 2, UINT16_MAX, &minor))
+	if (!engine || !engine->api_version || !jaco_str_starts(engine->api_version, "1.") ||
+	    !jaco_str_to_u64(engine->api_version + 2, UINT16_MAX, &minor))
 		return;
-	engines[(*n)++] = (struct jaco_engine_fact){host, jaco_str_eq(engine.kind, "podman"),
-						    JACO_MAX((unsigned)minor, engine.api_offered)};
+	engines[(*n)++] = (struct jaco_engine_fact){host, jaco_str_eq(engine->kind, "podman"),
+						    JACO_MAX((unsigned)minor, engine->api_offered)};
 }
 
-static void gather_engines(struct raftd *raftd, struct jaco_arena *arena,
-			   struct jaco_cluster_facts *out)
+static void gather_engines(const struct facts *facts, struct jaco_cluster_facts *out)
 {
 	struct jaco_engine_fact *engines =
-		jaco_arena_alloc_n(arena, JACO_NODES_MAX, sizeof(*engines));
+		jaco_arena_alloc_n(facts->arena, out->n_hosts + 1, sizeof(*engines));
 
 	for (size_t i = 0; i < out->n_hosts; i++)
-		add_engine(raftd, arena, out->hosts[i], engines, &out->n_engines);
+		add_engine(facts, out->hosts[i], engines, &out->n_engines);
 	out->engines = engines;
 }
 
@@ -454,7 +412,7 @@ static void gather_others(const struct facts *facts, struct jaco_cluster_facts *
 	struct jaco_replica_names *others = NULL;
 	size_t cap = 0;
 
-	JACO_VIEW_FOREACH_RECORD(facts->census, "/deployment/", wire_deployment, deployment) {
+	JACO_VIEW_FOREACH_RECORD(facts->view, "/deployment/", wire_deployment, deployment) {
 		if (!other(facts, deployment->name))
 			continue;
 		others = jaco_arena_grow(facts->arena, others, &cap,
@@ -471,14 +429,18 @@ static void gather_others(const struct facts *facts, struct jaco_cluster_facts *
 	out->others = others;
 }
 
-int facts_gather(struct raftd *raftd, struct jaco_call *call, const char *deployment,
-		 struct jaco_cluster_facts *out_facts, struct jaco_err *err)
+void facts_gather(const struct api_facts *all, const struct jaco_call *call, const char *deployment,
+		  struct jaco_cluster_facts *out_facts)
 {
-	const struct jaco_config *config = &raftd->node.daemon->config;
-	struct facts *facts = jaco_arena_alloc(call->arena, sizeof(*facts));
+	const struct wire_cluster_domain *zone = jaco_keys_find_cluster_domain(all->view, "");
+	const struct jaco_config *config = all->config;
+	struct facts *facts = jaco_arena_alloc(all->arena, sizeof(*facts));
 
-	*facts = (struct facts){
-		.raftd = raftd, .arena = call->arena, .call = call, .deployment = deployment};
+	*facts = (struct facts){.all = all,
+				.arena = all->arena,
+				.call = call,
+				.deployment = deployment,
+				.view = all->view};
 	*out_facts = (struct jaco_cluster_facts){
 		.reserved_ports = facts->reserved,
 		.port_owner = port_owner,
@@ -493,7 +455,8 @@ int facts_gather(struct raftd *raftd, struct jaco_call *call, const char *deploy
 		.ctx = facts,
 		.may_privileged = call->allow_privileged,
 		.scope = scope_names(call),
-		.exposes_storage_password = call->scope && storage_exposes_password(raftd),
+		.exposes_storage_password = call->scope && all->exposes_storage_password,
+		.public_zone = zone ? zone->name : NULL,
 		.require_privileged_label = config->require_privileged_label,
 	};
 	if (jaco_cidr_parse(config->ipam_pool, &facts->pool, NULL) == 0)
@@ -502,16 +465,12 @@ int facts_gather(struct raftd *raftd, struct jaco_call *call, const char *deploy
 	add_port(out_facts, facts, config->listen_addr);
 	add_port(out_facts, facts, config->cluster_addr);
 	facts->reserved[out_facts->n_reserved_ports++] = (uint16_t)config->wg_port;
-	facts->census = store_census(&raftd->node.store, err);
-	if (!facts->census || gather_hosts(raftd, call->arena, out_facts, err) < 0 ||
-	    gather_ports(raftd, facts, err) < 0 || facts_gather_zone(facts, out_facts, err) < 0)
-		return -(int)err->code;
+	gather_hosts(facts, out_facts);
+	gather_ports(facts);
 	facts->n_hosts = out_facts->n_hosts;
-	facts->shares_ports =
-		feature_gate_is_open(raftd, call->arena, JACO_FEATURE_PROTECT, err) > 0;
+	facts->shares_ports = feature_gate_is_open(all, JACO_FEATURE_PROTECT);
 	gather_others(facts, out_facts);
-	gather_engines(raftd, call->arena, out_facts);
+	gather_engines(facts, out_facts);
 	if (call->role & ROLE_ADMIN) /* automatic rollbacks and updates publish no new port */
 		gather_sshds(facts, out_facts);
-	return 0;
 }

@@ -4,9 +4,10 @@
  * totals, the caller's rights. */
 #pragma once
 
-#include "daemons/raftd/raftd.h"
+#include "daemons/raftd/request/api_facts.h"
 #include "libjaco/model/manifest/manifest.h"
+#include "libjaco/wire/rpc.h"
 
-/* Fill @out_facts for an apply of @deployment by @call; memory from the call's arena. */
-int facts_gather(struct raftd *raftd, struct jaco_call *call, const char *deployment,
-		 struct jaco_cluster_facts *out_facts, struct jaco_err *err);
+/* Fill @out_facts for an apply of @deployment by @call.  They borrow from @all. */
+void facts_gather(const struct api_facts *all, const struct jaco_call *call, const char *deployment,
+		  struct jaco_cluster_facts *out_facts);

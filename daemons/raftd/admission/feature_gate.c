@@ -1,13 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "daemons/raftd/admission/feature_gate.h"
 
-#include <stdlib.h>
-
 #include "daemons/raftd/data/volume.h"
-#include "daemons/raftd/store/read.h"
 #include "libjaco/base/fault.h"
-#include "libjaco/base/str.h"
-#include "libjaco/daemon/keys.h"
+#include "libjaco/rules/gate.h"
 
 static bool gate_uses_port_range(const struct jaco_manifest *manifest)
 {
@@ -83,51 +79,18 @@ uint32_t feature_gate_level(void)
 	return (uint32_t)CHAOS_NUMBER(abilities, JACO_FEATURE_END - 1);
 }
 
-void feature_gate_limit_for_trial(struct raftd *raftd)
-{
-	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
-	struct jaco_err ignored = JACO_ERR_INIT;
-	struct wire_node self;
-
-	raftd->is_on_trial = getenv("JACO_UPGRADE_TRIAL") &&
-			     store_get(&raftd->node.store, jaco_keys_node(&arena, raftd->node.host),
-				       &wire_node_desc, &arena, &self, NULL, &ignored) > 0;
-	if (raftd->is_on_trial)
-		raftd->node.knows = JACO_MIN(raftd->node.knows, self.knows);
-}
-
-/* Prefer the peer's hello: a downgrade to a version without levels leaves its record stale. */
-static int64_t gate_find_level(struct raftd *raftd, const struct wire_node *node)
-{
-	const struct link_peer *peer = link_find(&raftd->link, node->host);
-
-	if (jaco_str_eq(node->host, raftd->node.host)) /* its record may predate its upgrade */
-		return raftd->is_on_trial ? raftd->node.knows : JACO_FEATURE_END;
-	return peer && peer->knows >= 0 ? peer->knows : node->knows;
-}
-
-/* Write the members that lack @feature to @names ("n2, n3") and return their number. */
-static int gate_list_lacking(struct raftd *raftd, struct jaco_arena *arena,
-			     enum jaco_feature feature, struct jaco_buf *names,
-			     struct jaco_err *err)
-{
-	int rc, n = 0;
-
-	RAFTD_FOREACH(raftd, "/node/", wire_node, node, arena, rc, err)
-		if (!jaco_feature_is_supported(feature, gate_find_level(raftd, &node)))
-			jaco_buf_printf(names, "%s%s", n++ ? ", " : "", node.host);
-	return rc < 0 ? rc : n;
-}
-
 /* Fail unless every member supports @feature.  @what names the feature in the error. */
-static int gate_require(struct raftd *raftd, struct jaco_arena *arena, enum jaco_feature feature,
-			const char *what, struct jaco_err *err)
+static int gate_require(const struct api_facts *facts, enum jaco_feature feature, const char *what,
+			struct jaco_err *err)
 {
 	jaco_auto(jaco_buf) struct jaco_buf names = JACO_BUF_BOUND(512);
-	int n = gate_list_lacking(raftd, arena, feature, &names, err);
+	size_t n = 0;
 
-	if (n <= 0)
-		return n;
+	JACO_VIEW_FOREACH_RECORD(facts->view, "/node/", wire_node, node)
+		if (!jaco_feature_is_supported(feature, node->knows))
+			jaco_buf_printf(&names, "%s%s", n++ ? ", " : "", node->host);
+	if (n == 0)
+		return 0;
 	return jaco_err_set(err, JACO_UNAVAILABLE,
 			    "%s: the version of JACO on %s does not support this. Upgrade %s "
 			    "first, or remove %s",
@@ -135,31 +98,26 @@ static int gate_require(struct raftd *raftd, struct jaco_arena *arena, enum jaco
 			    n == 1 ? "it" : "them");
 }
 
-int feature_gate_check(struct raftd *raftd, struct jaco_arena *arena,
-		       const struct jaco_manifest *manifest, const struct jaco_manifest *old,
-		       struct jaco_err *err)
+int feature_gate_check(const struct api_facts *facts, const struct jaco_manifest *manifest,
+		       const struct jaco_manifest *old, struct jaco_err *err)
 {
 	if (manifest->since > (old ? old->since : 0) &&
-	    gate_require(raftd, arena, manifest->since, manifest->newest, err) < 0)
+	    gate_require(facts, manifest->since, manifest->newest, err) < 0)
 		return jaco_err_pass(err);
 	for (size_t i = 0; i < JACO_ARRAY_SIZE(uses); i++)
 		if (uses[i].is_used(manifest) && !(old && uses[i].is_used(old)) &&
-		    feature_gate_require(raftd, arena, uses[i].feature, err) < 0)
+		    feature_gate_require(facts, uses[i].feature, err) < 0)
 			return jaco_err_pass(err);
 	return 0;
 }
 
-int feature_gate_require(struct raftd *raftd, struct jaco_arena *arena, enum jaco_feature feature,
+int feature_gate_require(const struct api_facts *facts, enum jaco_feature feature,
 			 struct jaco_err *err)
 {
-	return gate_require(raftd, arena, feature, descriptions[feature], err);
+	return gate_require(facts, feature, descriptions[feature], err);
 }
 
-int feature_gate_is_open(struct raftd *raftd, struct jaco_arena *arena, enum jaco_feature feature,
-			 struct jaco_err *err)
+bool feature_gate_is_open(const struct api_facts *facts, enum jaco_feature feature)
 {
-	jaco_auto(jaco_buf) struct jaco_buf ignored = JACO_BUF_BOUND(512);
-	int n = gate_list_lacking(raftd, arena, feature, &ignored, err);
-
-	return n < 0 ? n : n == 0;
+	return !jaco_gate_find_old_node(facts->view, feature);
 }

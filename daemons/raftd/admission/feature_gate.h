@@ -8,26 +8,20 @@
  * The version string is ignored. */
 #pragma once
 
-#include "daemons/raftd/raftd.h"
+#include "daemons/raftd/request/api_facts.h"
 #include "libjaco/model/manifest/manifest.h"
 
 /* The feature level of this version. */
 uint32_t feature_gate_level(void);
 
-/* While an upgrade can still be undone, report only the level of the previous version, so that
- * nothing is stored that it would misread.  The store must be open. */
-void feature_gate_limit_for_trial(struct raftd *raftd);
-
 /* Check that all members support what @manifest uses.  Features that @old, the current manifest (or
  * NULL), already uses are skipped.  Errors: UNAVAILABLE - names the nodes to upgrade first. */
-int feature_gate_check(struct raftd *raftd, struct jaco_arena *arena,
-		       const struct jaco_manifest *manifest, const struct jaco_manifest *old,
-		       struct jaco_err *err);
+int feature_gate_check(const struct api_facts *facts, const struct jaco_manifest *manifest,
+		       const struct jaco_manifest *old, struct jaco_err *err);
 
 /* The same for a request that needs @feature. */
-int feature_gate_require(struct raftd *raftd, struct jaco_arena *arena, enum jaco_feature feature,
+int feature_gate_require(const struct api_facts *facts, enum jaco_feature feature,
 			 struct jaco_err *err);
 
-/* Returns 1 if every member supports @feature, else 0.  Errors: INTERNAL. */
-int feature_gate_is_open(struct raftd *raftd, struct jaco_arena *arena, enum jaco_feature feature,
-			 struct jaco_err *err);
+/* Does every member support @feature? */
+bool feature_gate_is_open(const struct api_facts *facts, enum jaco_feature feature);

@@ -3,10 +3,8 @@
 
 #include <inttypes.h>
 #include <string.h>
-#include <sys/resource.h>
 
 #include "daemons/raftd/admission/feature_gate.h"
-#include "daemons/raftd/store/read.h"
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/keys.h"
 #include "libjaco/wire/records.h"
@@ -168,52 +166,33 @@ static void foresee_add_service(struct foresee *foresee, const struct wire_servi
 
 /* --- what the cluster uses --- */
 
-static int foresee_count_members(struct store *store, struct jaco_arena *arena,
-				 struct foresee *foresee, struct jaco_err *err)
+static void foresee_count_replicas(const struct jaco_view *view, struct foresee *foresee)
 {
-	char key[JACO_KEY_MAX + 1] = "";
-	struct wire_node node;
-	int rc;
-
-	while ((rc = store_next(store, "/node/", key, &wire_node_desc, arena, &node, NULL, err)) >
-	       0)
-		foresee->n_members++;
-	return rc;
-}
-
-static void foresee_count_replicas(const struct jaco_view *census, struct foresee *foresee)
-{
-	JACO_VIEW_FOREACH_RECORD(census, "/deployment/", wire_deployment, other)
+	JACO_VIEW_FOREACH_RECORD(view, "/deployment/", wire_deployment, other)
 		if (strcmp(other->name, foresee->deployment) != 0)
 			foresee->other_replicas += foresee_all_replicas(other, foresee->n_members);
 }
 
 /* Ports of others in host mode may be on other nodes. */
-static int foresee_count_ports(struct store *store, struct jaco_arena *arena,
-			       struct foresee *foresee, struct jaco_err *err)
+static void foresee_count_ports(const struct jaco_view *view, struct foresee *foresee)
 {
-	char key[JACO_KEY_MAX + 1] = "";
-	struct wire_tcproute route;
 	struct jaco_port port;
-	int rc;
 
-	while ((rc = store_next(store, "/tcproute/", key, &wire_tcproute_desc, arena, &route, NULL,
-				err)) > 0) {
-		if (!jaco_records_ports(&route, &port))
+	JACO_VIEW_FOREACH_RECORD(view, "/tcproute/", wire_tcproute, route) {
+		if (!jaco_records_ports(route, &port))
 			continue;
-		if (strcmp(route.deployment, foresee->deployment) == 0)
+		if (strcmp(route->deployment, foresee->deployment) == 0)
 			foresee->ports.before += port.more + 1u;
-		else if (!route.host_mode)
+		else if (!route->host_mode)
 			foresee->other_ports += port.more + 1u;
 	}
-	return rc;
 }
 
 /* @is_running false: ipamd replaces the subnets of the deployment that are too small. */
-static void foresee_count_subnets(const struct jaco_view *census, struct foresee *foresee,
+static void foresee_count_subnets(const struct jaco_view *view, struct foresee *foresee,
 				  bool is_running)
 {
-	JACO_VIEW_FOREACH_RECORD(census, "/subnet/", wire_subnet, subnet) {
+	JACO_VIEW_FOREACH_RECORD(view, "/subnet/", wire_subnet, subnet) {
 		struct foresee_network *network =
 			strcmp(subnet->deployment, foresee->deployment) == 0
 				? JACO_FIND(foresee->networks, foresee->n_networks, .name,
@@ -234,50 +213,37 @@ static void foresee_count_subnets(const struct jaco_view *census, struct foresee
 	}
 }
 
-/* The units of raftd and proxyd have the same limit, and `jaco supervise` passes on its own. */
-static uint64_t foresee_descriptors(void)
-{
-	struct rlimit limit;
-
-	return getrlimit(RLIMIT_NOFILE, &limit) < 0 ? UINT64_MAX : limit.rlim_max;
-}
-
-int foresee_change(struct raftd *raftd, const struct wire_deployment *after,
+int foresee_change(const struct api_facts *facts, const struct wire_deployment *after,
 		   const struct jaco_manifest *manifest, struct jaco_err *err)
 {
-	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
-	const struct jaco_config *config = &raftd->node.daemon->config;
-	struct store *store = &raftd->node.store;
+	const struct jaco_view *view = facts->view;
+	const struct jaco_config *config = facts->config;
 	struct foresee foresee = {.bits = (unsigned)config->ipam_prefix,
+				  .n_members = jaco_view_count(view, "/node/"),
 				  .deployment = after->name,
-				  .descriptors = foresee_descriptors()};
-	struct wire_deployment before;
-	int rc = store_get(store, jaco_keys_deployment(&arena, after->name), &wire_deployment_desc,
-			   &arena, &before, NULL, err);
-	bool is_running = rc > 0 && !before.stopped && !before.deleting;
-	const struct jaco_view *census = rc < 0 ? NULL : store_census(store, err);
+				  .descriptors = facts->descriptors};
+	const struct wire_deployment *before = jaco_keys_find_deployment(view, after->name);
+	bool is_running = before && !before->stopped && !before->deleting;
 
-	if (!census || foresee_count_members(store, &arena, &foresee, err) < 0)
-		return jaco_err_pass(err);
 	if (jaco_cidr_parse(config->ipam_pool, &foresee.pool, err) < 0)
 		return jaco_err_wrap(err, "ipam_pool");
 	/* a stopped deployment keeps its replicas and ports reserved, but releases its subnets */
-	foresee.replicas.before = rc > 0 ? foresee_all_replicas(&before, foresee.n_members) : 0;
+	foresee.replicas.before = before ? foresee_all_replicas(before, foresee.n_members) : 0;
 	foresee.replicas.after = foresee_all_replicas(after, foresee.n_members);
-	foresee_list_networks(&foresee, after, &arena);
+	foresee_list_networks(&foresee, after, facts->arena);
 	for (size_t i = 0; i < after->services.n; i++)
 		foresee_add_service(&foresee, &after->services.v[i], true);
-	for (size_t i = 0; is_running && i < before.services.n; i++)
-		foresee_add_service(&foresee, &before.services.v[i], false);
+	for (size_t i = 0; is_running && i < before->services.n; i++)
+		foresee_add_service(&foresee, &before->services.v[i], false);
 	for (size_t i = 0; manifest && i < manifest->n_published; i++)
 		foresee.ports.after += manifest->published[i].port.more + 1u;
-	if (foresee.ports.after && foresee_count_ports(store, &arena, &foresee, err) < 0)
-		return jaco_err_pass(err);
-	foresee_count_replicas(census, &foresee);
-	foresee_count_subnets(census, &foresee, is_running);
+	if (foresee.ports.after)
+		foresee_count_ports(view, &foresee);
+	foresee_count_replicas(view, &foresee);
+	foresee_count_subnets(view, &foresee, is_running);
 	if (foresee_grows(foresee.replicas) &&
 	    foresee.other_replicas + foresee.replicas.after > JACO_REPLICAS_MAX &&
-	    feature_gate_require(raftd, &arena, JACO_FEATURE_MANY_REPLICAS, err) < 0)
+	    feature_gate_require(facts, JACO_FEATURE_MANY_REPLICAS, err) < 0)
 		return jaco_err_pass(err);
 	return foresee_check(&foresee, err);
 }

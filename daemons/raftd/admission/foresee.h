@@ -6,7 +6,7 @@
  * above a limit can still be updated and reduced. */
 #pragma once
 
-#include "daemons/raftd/raftd.h"
+#include "daemons/raftd/request/api_facts.h"
 #include "libjaco/model/cidr.h"
 #include "libjaco/model/manifest/manifest.h"
 
@@ -42,5 +42,5 @@ int foresee_check(const struct foresee *foresee, struct jaco_err *err);
 
 /* The same for replacing the stored record of a deployment, if there is one, with @after.
  * @manifest has its new ports; NULL: they do not change. */
-int foresee_change(struct raftd *raftd, const struct wire_deployment *after,
+int foresee_change(const struct api_facts *facts, const struct wire_deployment *after,
 		   const struct jaco_manifest *manifest, struct jaco_err *err);

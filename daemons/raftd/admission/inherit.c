@@ -38,29 +38,21 @@ void inherit_overrides(const struct apply *apply, struct wire_deployment *deploy
 }
 
 /* Is one of its replicas still on the books? */
-static int is_ending(struct apply *apply, const char *service, struct jaco_err *err)
+static bool is_ending(const struct apply *apply, const char *service)
 {
-	struct jaco_arena *arena = apply->call->arena;
-	const char *prefix =
-		jaco_arena_printf(arena, "/replica/%s/%s/", apply->old.name, service);
-	char key[JACO_KEY_MAX + 1] = "";
-	struct wire_replica replica;
-
-	return store_next(&apply->raftd->node.store, prefix, key, &wire_replica_desc, arena,
-			  &replica, NULL, err);
+	return jaco_view_count(apply->facts->view,
+			       deploy_replicas_prefix(apply->arena, apply->old.name, service)) > 0;
 }
 
 /* Who is no longer in the manifest is remembered until its containers have ended: what needs others
  * ends first, and those keep their names as long. */
-static int keep_retired(struct apply *apply, struct wire_deployment *deployment,
-			struct jaco_err *err)
+static void keep_retired(struct apply *apply, struct wire_deployment *deployment)
 {
 	const struct wire_deployment *old = &apply->old;
 	size_t n = old->services.n + old->retired.n;
-	int rc;
 
-	deployment->retired.v = jaco_arena_alloc_n(apply->call->arena, RETIRED_MAX,
-						   sizeof(*deployment->retired.v));
+	deployment->retired.v =
+		jaco_arena_alloc_n(apply->arena, RETIRED_MAX, sizeof(*deployment->retired.v));
 	for (size_t i = 0; i < n && deployment->retired.n < RETIRED_MAX; i++) {
 		struct wire_service service = i < old->services.n
 						      ? old->services.v[i]
@@ -68,20 +60,15 @@ static int keep_retired(struct apply *apply, struct wire_deployment *deployment,
 
 		if (deploy_service(deployment, service.name))
 			continue;
-		rc = is_ending(apply, service.name, err);
-		if (rc < 0)
-			return rc;
 		service.replicas = 0;
-		if (rc > 0)
+		if (is_ending(apply, service.name))
 			deployment->retired.v[deployment->retired.n++] = service;
 	}
-	return 0;
 }
 
-int inherit_revision(struct apply *apply, struct wire_deployment *deployment, struct draft *txn,
-		     struct jaco_err *err)
+void inherit_revision(struct apply *apply, struct wire_deployment *deployment, struct draft *txn)
 {
-	struct jaco_arena *arena = apply->call->arena;
+	struct jaco_arena *arena = apply->arena;
 	const struct wire_deployment *old = &apply->old;
 	const struct wire_revision *restored = apply->cause->restored;
 	const char *name = deployment->name;
@@ -90,16 +77,13 @@ int inherit_revision(struct apply *apply, struct wire_deployment *deployment, st
 	if (apply->is_born) {
 		deployment->born = deployment->revision;
 		draft_delete_prefix(txn, jaco_arena_printf(arena, "/counter/%s/", name));
-		return 0;
+		return;
 	}
 	deployment->born = apply->old.born;
 	deployment->created = apply->old.created;
 	inherit_overrides(apply, deployment);
-	if (keep_retired(apply, deployment, err) < 0)
-		return -(int)err->code;
-	if (revision_previous(apply->raftd, apply->call, &apply->old, apply->cause->restored,
-			      &apply->next, err) < 0)
-		return -(int)err->code;
+	keep_retired(apply, deployment);
+	revision_previous(apply->facts, old, restored, &apply->next);
 	if (apply->may_record && apply->req->volumes.n > 0 && has_same_files(apply))
 		apply->next.previous = apply->old.previous;
 	if (apply->cause->upgrade) { /* it has stopped the database, which looks like a failure */
@@ -113,10 +97,9 @@ int inherit_revision(struct apply *apply, struct wire_deployment *deployment, st
 			: deployment->previous == old->previous && old->previous_failed;
 	if (!restored)
 		deployment->restores = has_same_files(apply) ? old->restores : 0;
-	else if (apply->cause->undoes || (!revision_leads_forward(apply) &&
-					  revision_came_up(apply->raftd, apply->call, restored)))
+	else if (apply->cause->undoes ||
+		 (!revision_leads_forward(apply) && revision_came_up(apply->facts, restored)))
 		deployment->restores = restored->number;
 	if (apply->cause->moved || (!apply->cause->restored && has_same_files(apply)))
 		deployment->continues = old->continues ? old->continues : old->revision;
-	return 0;
 }

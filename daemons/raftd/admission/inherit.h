@@ -9,5 +9,4 @@
 void inherit_overrides(const struct apply *apply, struct wire_deployment *deployment);
 
 /* What the revision takes over from the one before. */
-int inherit_revision(struct apply *apply, struct wire_deployment *deployment, struct draft *txn,
-		     struct jaco_err *err);
+void inherit_revision(struct apply *apply, struct wire_deployment *deployment, struct draft *txn);

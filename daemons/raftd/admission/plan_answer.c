@@ -9,18 +9,16 @@
 #include "daemons/raftd/admission/together.h"
 #include "libjaco/base/limits.h"
 #include "libjaco/base/str.h"
-#include "libjaco/daemon/keys.h"
-#include "libjaco/rules/neighbours.h"
 #include "libjaco/wire/finding.h"
 #include "libjaco/wire/records.h"
 
 /* Of an answer to an apply (def/raftd.def). */
 #define CHANGES_MAX        2048
 #define CHANGE_FIELDS_MAX  64
-#define CHANGE_FIELD_BYTES 256   /* a longer one tells people nothing */
-#define ROW_BYTES          24    /* names and lengths around a text */
+#define CHANGE_FIELD_BYTES 256                 /* a longer one tells people nothing */
+#define ROW_BYTES          24                  /* names and lengths around a text */
 #define LEFT_BYTES         (4 * JACO_PATH_MAX) /* one left_data */
-#define ANSWER_RESERVE     65536 /* for everything else in it */
+#define ANSWER_RESERVE     65536               /* for everything else in it */
 
 #define MOVES_TO "it moves to %s to share data there"
 
@@ -33,139 +31,13 @@ struct plan {
 	struct plan_rows mounts, neighbours;
 };
 
-/* --- what an apply changes for other deployments --- */
-
-struct name_plan {
-	struct jaco_arena *arena;
-	const struct wire_deployment *old, *now; /* @old may be NULL */
-	struct jaco_neighbours others;           /* those in some shared network */
-	struct plan_rows *rows;
-};
-
-static int neighbours_read(struct raftd *raftd, struct name_plan *plan, struct jaco_err *err)
-{
-	struct jaco_neighbours *others = &plan->others;
-	int rc;
-
-	RAFTD_FOREACH(raftd, jaco_keys_deployment(plan->arena, ""), wire_deployment, one,
-		      plan->arena, rc, err) {
-		if (one.deleting || jaco_str_eq(one.name, plan->now->name) ||
-		    !jaco_view_is_shared(&one))
-			continue;
-		*JACO_ARENA_APPEND(plan->arena, others->v, others->n) =
-			jaco_arena_memdup(plan->arena, &one, sizeof(one));
-	}
-	return rc;
-}
-
-/* @had and @has: some service of the deployment has that name, before and after. */
-static void neighbours_add_name(const struct name_plan *plan, const char *network,
-				const char *users, const char *name, bool had, bool has)
-{
-	const char *before = jaco_neighbours_find_owner(&plan->others, plan->old, network, name);
-	const char *after = jaco_neighbours_find_owner(&plan->others, plan->now, network, name);
-	const char *own = plan->now->name;
-	struct jaco_arena *arena = plan->arena;
-	const char *object = jaco_arena_printf(arena, "name %.200s", name);
-
-	if (before && after && !jaco_str_eq(before, after))
-		plan_rows_add(plan->rows, arena, JACO_DIFF_CHANGED, object,
-			      jaco_arena_printf(arena,
-						"in network %s it moves from %s to %s; used by %s",
-						network, before, after, users));
-	else if (had && !has)
-		plan_rows_add(plan->rows, arena, JACO_DIFF_REMOVED, object,
-			      jaco_arena_printf(arena,
-						"%s can no longer reach %.100s.%s in network %s",
-						users, name, own, network));
-	else if (has && !had && after && !jaco_str_eq(after, own))
-		plan_rows_add(
-			plan->rows, arena, JACO_DIFF_ADDED, object,
-			jaco_arena_printf(arena,
-					  "in network %s it stays with %s; this one is %.100s.%s",
-					  network, after, name, own));
-}
-
-static void neighbours_add_network(const struct name_plan *plan, const char *network)
-{
-	struct wire_strs members =
-		jaco_neighbours_list_members(&plan->others, network, plan->arena);
-	struct wire_strs old = jaco_neighbours_list_names(plan->old, network, plan->arena);
-	struct wire_strs now = jaco_neighbours_list_names(plan->now, network, plan->arena);
-	const char *users = jaco_neighbours_join(&members, plan->arena);
-
-	for (size_t i = 0; members.n > 0 && i < old.n; i++)
-		if (!wire_strs_has(&now, old.v[i]))
-			neighbours_add_name(plan, network, users, old.v[i], true, false);
-	for (size_t i = 0; members.n > 0 && i < now.n; i++)
-		neighbours_add_name(plan, network, users, now.v[i], wire_strs_has(&old, now.v[i]),
-				    true);
-}
-
-static int neighbours_add_login(struct raftd *raftd, const struct name_plan *plan,
-				const char *service, struct jaco_err *err)
-{
-	jaco_auto(jaco_arena) struct jaco_arena scratch = JACO_ARENA_INIT;
-	struct wire_strs users = {.n = 0};
-	int rc;
-
-	RAFTD_FOREACH(raftd, "/route/", wire_route, route, &scratch, rc, err) {
-		if (jaco_str_eq(jaco_neighbours_find_login(&route, plan->now->name), service))
-			wire_strs_add(&users, route.deployment, plan->arena);
-		jaco_arena_reset(&scratch);
-	}
-	if (users.n > 0)
-		plan_rows_add(plan->rows, plan->arena, JACO_DIFF_REMOVED,
-			      jaco_arena_printf(plan->arena, "login service %s", service),
-			      jaco_arena_printf(plan->arena,
-						"the routes of %s that use it refuse all requests",
-						jaco_neighbours_join(&users, plan->arena)));
-	return rc;
-}
-
-/* Rows for the names and login services that other deployments use. */
-static int plan_neighbours_list(const struct apply *apply, struct plan_rows *rows,
-				struct jaco_err *err)
-{
-	struct name_plan plan = {.arena = apply->call->arena,
-				 .old = apply->sharing.old,
-				 .now = apply->after,
-				 .rows = rows};
-
-	if ((jaco_view_is_shared(plan.old) || jaco_view_is_shared(plan.now)) &&
-	    neighbours_read(apply->raftd, &plan, err) < 0)
-		return jaco_err_pass(err);
-	for (size_t i = 0; i < plan.now->networks.n; i++)
-		if (plan.now->networks.v[i].shared)
-			neighbours_add_network(&plan, plan.now->networks.v[i].shared);
-	for (size_t i = 0; plan.old && i < plan.old->networks.n; i++) {
-		const char *network = plan.old->networks.v[i].shared;
-
-		if (network && !jaco_neighbours_find_membership(plan.now, network))
-			neighbours_add_network(&plan, network);
-	}
-	for (size_t i = 0; plan.old && i < plan.old->services.n; i++) {
-		const struct wire_service *service = &plan.old->services.v[i];
-
-		if (!service->job && !jaco_records_service(plan.now, service->name) &&
-		    neighbours_add_login(apply->raftd, &plan, service->name, err) < 0)
-			return jaco_err_pass(err);
-	}
-	return 0;
-}
-
-/* --- the answer --- */
-
 static const char *object_name(const struct jaco_change_item *item, struct jaco_arena *arena)
 {
-	static const char *const words[] = {[JACO_CHANGE_SERVICE] = "service",
-					    [JACO_CHANGE_JOB] = "job",
-					    [JACO_CHANGE_ROUTE] = "route",
-					    [JACO_CHANGE_PORT] = "port",
-					    [JACO_CHANGE_NETWORK] = "network",
-					    [JACO_CHANGE_VOLUME] = "volume",
-					    [JACO_CHANGE_PAGE] = "error page",
-					    [JACO_CHANGE_DIRECTORY] = "directory"};
+	static const char *const words[] = {
+		[JACO_CHANGE_SERVICE] = "service", [JACO_CHANGE_JOB] = "job",
+		[JACO_CHANGE_ROUTE] = "route",     [JACO_CHANGE_PORT] = "port",
+		[JACO_CHANGE_NETWORK] = "network", [JACO_CHANGE_VOLUME] = "volume",
+		[JACO_CHANGE_PAGE] = "error page", [JACO_CHANGE_DIRECTORY] = "directory"};
 
 	return jaco_arena_printf(arena, "%s %.200s", words[item->kind], item->name);
 }
@@ -384,18 +256,17 @@ static void plan_add_rows(const struct plan_rows *rows, size_t n_compared, size_
 	}
 }
 
-int plan_answer_fill(const struct apply *apply, struct wire_applied *out, struct jaco_err *err)
+void plan_answer_fill(const struct apply *apply, struct wire_applied *out)
 {
 	const struct jaco_findings *findings = &apply->findings;
 	const struct jaco_diff *diff = &apply->diff;
-	struct jaco_arena *arena = apply->call->arena;
+	struct jaco_arena *arena = apply->arena;
 	struct plan plan = {apply->old_manifest, apply->manifest, apply->after, arena,
 			    &apply->moves};
 	size_t room = JACO_MESSAGE_MAX - ANSWER_RESERVE, n_compared;
 
-	if (plan_mounts_list(apply, &plan.mounts, out, err) < 0 ||
-	    plan_neighbours_list(apply, &plan.neighbours, err) < 0)
-		return jaco_err_pass(err);
+	plan_mounts_list(apply, &plan.mounts, out);
+	plan_neighbours_list(apply, &plan.neighbours);
 	for (size_t i = 0; i < apply->moves.n; i++)
 		plan_rows_add(&plan.mounts, arena, JACO_DIFF_CHANGED,
 			      jaco_arena_printf(arena, "service %s", apply->moves.v[i].key),
@@ -413,5 +284,4 @@ int plan_answer_fill(const struct apply *apply, struct wire_applied *out, struct
 	n_compared = out->changes.n;
 	plan_add_rows(&plan.mounts, n_compared, &room, out);
 	plan_add_rows(&plan.neighbours, n_compared, &room, out);
-	return 0;
 }

@@ -6,5 +6,5 @@
 #include "daemons/raftd/admission/apply.h"
 
 /* Fill the deployment, the changes, the findings and the data of @out, as far as one message has
- * room.  Errors: INTERNAL - the store cannot be read. */
-int plan_answer_fill(const struct apply *apply, struct wire_applied *out, struct jaco_err *err);
+ * room. */
+void plan_answer_fill(const struct apply *apply, struct wire_applied *out);

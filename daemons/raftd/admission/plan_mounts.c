@@ -22,8 +22,6 @@ struct mount_plan {
 	struct jaco_arena *arena;
 	const struct jaco_copies *copies;
 	struct plan_rows *rows;
-	struct jaco_err *err; /* of the first read that failed */
-	int rc;
 };
 
 /* --- where data is --- */
@@ -63,13 +61,9 @@ static bool mounts_is_nowhere(const struct mount_plan *plan, const char *place)
 /* Where @service, which may be NULL, runs or last ran; NULL if nowhere. */
 static const char *mounts_find_home(struct mount_plan *plan, const struct jaco_service *service)
 {
-	const char *node = NULL;
-
-	if (service && plan->rc >= 0)
-		plan->rc =
-			directory_find_node(plan->apply->raftd, plan->arena, plan->now->deployment,
-					    service->name, &node, plan->err);
-	return node;
+	return service ? directory_find_node(plan->apply->facts, plan->now->deployment,
+					     service->name)
+		       : NULL;
 }
 
 static const struct wire_mount_source *mounts_find_source(const struct mount_plan *plan,
@@ -489,20 +483,18 @@ static void mounts_add_others(struct mount_plan *plan, const struct jaco_service
 	}
 }
 
-int plan_mounts_list(const struct apply *apply, struct plan_rows *rows, struct wire_applied *out,
-		     struct jaco_err *err)
+void plan_mounts_list(const struct apply *apply, struct plan_rows *rows, struct wire_applied *out)
 {
 	const struct wire_apply *req = apply->req;
 	struct mount_plan plan = {.apply = apply,
 				  .old = apply->old_manifest,
 				  .now = apply->manifest,
-				  .arena = apply->call->arena,
+				  .arena = apply->arena,
 				  .copies = &apply->copies,
-				  .rows = rows,
-				  .err = err};
+				  .rows = rows};
 
 	if (!jaco_sources_are_few(plan.old) || !jaco_sources_are_few(plan.now))
-		return 0;
+		return;
 	mounts_visit_data(&plan, plan.now, mounts_on_new, out);
 	mounts_visit_data(&plan, plan.old, mounts_on_old, out);
 	for (size_t i = 0; i < req->sources.n; i++)
@@ -514,5 +506,4 @@ int plan_mounts_list(const struct apply *apply, struct plan_rows *rows, struct w
 	mounts_list_left(&plan, out);
 	for (size_t i = 0; i < plan.now->n_services; i++)
 		mounts_add_others(&plan, &plan.now->services[i], out);
-	return JACO_MIN(plan.rc, 0);
 }

@@ -3,16 +3,14 @@
 
 #include <string.h>
 
-#include "daemons/raftd/store/read.h"
 #include "libjaco/base/str.h"
-#include "libjaco/daemon/keys.h"
 #include "libjaco/model/recipe/initial.h"
 #include "libjaco/rules/loss.h"
 
 static void protection_add(struct apply *apply, const struct jaco_service *service,
 			   const char *message, const char *remedy)
 {
-	struct jaco_arena *arena = apply->call->arena;
+	struct jaco_arena *arena = apply->arena;
 
 	jaco_findings_warn(&apply->findings, service->pos,
 			   jaco_arena_printf(arena, "services.%s.standby", service->name), remedy,
@@ -47,22 +45,11 @@ static bool protection_decodes_wal(const struct jaco_service *service)
 	return false;
 }
 
-static int protection_count_members(struct apply *apply, size_t *out, struct jaco_err *err)
+static size_t protection_count_others(const struct apply *apply)
 {
-	struct jaco_arena *arena = apply->call->arena;
-	int rc;
-
-	RAFTD_FOREACH(apply->raftd, jaco_keys_node(arena, ""), wire_node, node, arena, rc, err)
-		(*out)++;
-	return rc;
-}
-
-static size_t protection_count_others(const struct apply *apply, const struct jaco_view *census)
-{
-	const char *prefix = jaco_keys_deployment(apply->call->arena, "");
 	size_t n = 0;
 
-	JACO_VIEW_FOREACH_RECORD(census, prefix, wire_deployment, other) {
+	JACO_VIEW_FOREACH_RECORD(apply->facts->view, "/deployment/", wire_deployment, other) {
 		if (other->deleting || jaco_str_eq(other->name, apply->manifest->deployment))
 			continue;
 		for (size_t i = 0; i < other->services.n; i++)
@@ -71,23 +58,20 @@ static size_t protection_count_others(const struct apply *apply, const struct ja
 	return n;
 }
 
-static int protection_check_standby(struct apply *apply, const struct jaco_service *service,
-				    size_t n_earlier, struct jaco_err *err)
+static void protection_check_standby(struct apply *apply, const struct jaco_service *service,
+				     size_t n_earlier)
 {
-	const struct jaco_view *census = store_census(&apply->raftd->node.store, err);
-	size_t n_members = 0, room;
+	size_t n_members = jaco_view_count(apply->facts->view, "/node/");
+	size_t room = n_members * JACO_LOSS_STANDBYS_MAX / 2;
 
-	if (!census || protection_count_members(apply, &n_members, err) < 0)
-		return jaco_err_pass(err);
-	room = n_members * JACO_LOSS_STANDBYS_MAX / 2;
 	if (jaco_loss_can_fence(n_members))
 		protection_add(apply, service,
 			       "on two servers, the loss of the other one can stop this service, "
 			       "since it runs only with a majority",
 			       "add a third server with `jaco server add root@HOST`");
-	if (n_members > 1 && protection_count_others(apply, census) + n_earlier >= room)
+	if (n_members > 1 && protection_count_others(apply) + n_earlier >= room)
 		protection_add(apply, service,
-			       jaco_arena_printf(apply->call->arena,
+			       jaco_arena_printf(apply->arena,
 						 "it may get no standby: %zu fit on %zu servers",
 						 room, n_members),
 			       "add a server, or remove other standbys");
@@ -95,10 +79,9 @@ static int protection_check_standby(struct apply *apply, const struct jaco_servi
 		protection_add(apply, service,
 			       "a takeover drops the logical replication slots of this database",
 			       "create them again afterwards, and resynchronize their consumers");
-	return 0;
 }
 
-int protection_warn(struct apply *apply, struct jaco_err *err)
+void protection_warn(struct apply *apply)
 {
 	size_t n = 0;
 
@@ -107,8 +90,7 @@ int protection_warn(struct apply *apply, struct jaco_err *err)
 
 		if (apply->cause->restored && apply->old_manifest)
 			protection_check_rollback(apply, service);
-		if (service->standby && protection_check_standby(apply, service, n++, err) < 0)
-			return jaco_err_pass(err);
+		if (service->standby)
+			protection_check_standby(apply, service, n++);
 	}
-	return 0;
 }

@@ -5,5 +5,5 @@
 
 #include "daemons/raftd/admission/apply.h"
 
-/* Add the warnings to the findings of @apply.  Errors: those of the store. */
-int protection_warn(struct apply *apply, struct jaco_err *err);
+/* Add the warnings to the findings of @apply. */
+void protection_warn(struct apply *apply);

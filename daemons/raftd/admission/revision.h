@@ -4,33 +4,27 @@
 #pragma once
 
 #include "daemons/raftd/admission/apply.h"
-#include "daemons/raftd/request/api.h"
 
 /* Set the rollback target of @out, the revision that follows @old: the last revision that came up,
  * if it is still stored.  If that is not @old, also record why.
  *
- * @restored  for a rollback, the revision whose files @out has; else NULL
- *
- * Errors: internal. */
-int revision_previous(struct raftd *raftd, struct jaco_call *call,
-		      const struct wire_deployment *old, const struct wire_revision *restored,
-		      struct wire_revision *out, struct jaco_err *err);
+ * @restored  for a rollback, the revision whose files @out has; else NULL */
+void revision_previous(const struct api_facts *facts, const struct wire_deployment *old,
+		       const struct wire_revision *restored, struct wire_revision *out);
 
-/* List in @out why a rollback of @now skips the revisions between it and @out->revision.
- *
- * Errors: internal. */
-int revision_skipped(struct raftd *raftd, struct jaco_call *call, const struct wire_deployment *now,
-		     struct wire_rolled_back *out, struct jaco_err *err);
+/* List in @out why a rollback of @now skips the revisions between it and @out->revision. */
+void revision_skipped(const struct api_facts *facts, const struct wire_deployment *now,
+		      struct wire_rolled_back *out);
 
 /* Delete the revisions that drop out of the history when @now is committed.  The rollback target
  * always stays, however many revisions have failed since.
  *
  * @kept  the rollback target of the previous revision; 0: none */
-void revision_prune(struct draft *txn, uint64_t kept, const struct wire_deployment *now);
+void revision_prune(struct draft *txn, const struct api_facts *facts, uint64_t kept,
+		    const struct wire_deployment *now);
 
 /* Did @restored come up, as far as is known?  Then its migrations have completed. */
-bool revision_came_up(struct raftd *raftd, struct jaco_call *call,
-		      const struct wire_revision *restored);
+bool revision_came_up(const struct api_facts *facts, const struct wire_revision *restored);
 
 /* Does @apply take back a rollback, to a revision whose migrations were the last to run?  They run
  * again then, since older data may have been restored. */

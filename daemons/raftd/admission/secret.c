@@ -3,12 +3,9 @@
 
 #include <string.h>
 
-#include "daemons/raftd/data/volume.h"
-#include "daemons/raftd/deploy/certificate.h"
 #include "daemons/raftd/request/deployment.h"
 #include "libjaco/base/digest.h"
 #include "libjaco/base/str.h"
-#include "libjaco/model/manifest/yaml/yaml.h"
 
 #define SECRET_REPLACES "x-jaco-replaces"
 
@@ -185,7 +182,8 @@ static int secret_keep_one(struct secrets *secrets, const struct jaco_yaml_entry
 	const char *replaces = secret_replaces(old);
 	struct wire_bin plain;
 
-	if (!replaces || !value || value->kind != JACO_YAML_SCALAR)
+	if (!replaces || !value || value->kind != JACO_YAML_SCALAR ||
+	    (form && jaco_str_eq(form->text, JACO_SEALED))) /* it could not be opened */
 		return 0;
 	if (secret_plain(secrets, secret->key, content, encoding, &plain) < 0)
 		return -(int)secrets->err->code;
@@ -200,120 +198,89 @@ static int secret_keep_one(struct secrets *secrets, const struct jaco_yaml_entry
 
 /* --- the document --- */
 
-static int secret_change_all(struct secrets *secrets, struct jaco_yaml_node *root,
+/* Apply @change to each secret of @files. */
+static int secret_change_all(struct secrets *secrets, struct documents *files,
 			     secret_change *change)
 {
-	const struct jaco_yaml_node *map = jaco_yaml_get(root, "secrets");
+	const struct jaco_yaml_node *map = jaco_yaml_get(files->compose_tree, "secrets");
+	int rc = 0;
 
-	for (size_t i = 0; map && map->kind == JACO_YAML_MAP && i < map->n; i++) {
+	secrets->arena = files->arena;
+	for (size_t i = 0; rc == 0 && map && map->kind == JACO_YAML_MAP && i < map->n; i++) {
 		const struct jaco_yaml_entry *secret = &map->entries[i];
-		const struct jaco_yaml_node *content = jaco_yaml_get(secret->value, "content");
-		const struct jaco_yaml_node *encoding =
-			jaco_yaml_get(secret->value, JACO_ENCODING_KEY);
+		const char *content = jaco_yaml_text(secret->value, "content");
 
-		if (content && content->kind == JACO_YAML_SCALAR &&
-		    change(secrets, secret, content->text,
-			   encoding && encoding->kind == JACO_YAML_SCALAR ? encoding->text : NULL) <
-			    0)
-			return -(int)secrets->err->code;
+		if (content)
+			rc = change(secrets, secret, content,
+				    jaco_yaml_text(secret->value, JACO_ENCODING_KEY));
 	}
-	return 0;
+	files->is_edited |= secrets->is_changed;
+	return rc;
 }
 
-/* x- extensions are unused by now, and often hold YAML anchors with the plaintext of secrets. */
-static void secret_drop_extensions(struct jaco_yaml_node *root)
+int secret_seal(const uint8_t key[static JACO_SEAL_KEY_BYTES], struct documents *files,
+		struct jaco_err *err)
 {
-	size_t kept = 0;
+	struct secrets secrets = {.key = key, .deployment = files->deployment, .err = err};
 
-	for (size_t i = 0; i < root->n; i++)
-		if (!jaco_str_starts(root->entries[i].key, "x-") ||
-		    jaco_str_starts(root->entries[i].key, "x-jaco-"))
-			root->entries[kept++] = root->entries[i];
-	root->n = kept;
-}
-
-/* Apply @change to each secret, leaving the part that the cluster appended to the document as it
- * is.  Skips parsing if the document does not contain @word. */
-static int secret_rewrite(struct secrets *secrets, struct wire_bin *compose, const char *word,
-			  secret_change *change)
-{
-	jaco_auto(jaco_buf) struct jaco_buf text = JACO_BUF_SECRET(0);
-	struct jaco_findings findings = JACO_FINDINGS_INIT(secrets->arena);
-	struct wire_bin own = volume_strip(*compose);
-	struct jaco_yaml_node *root;
-
-	if (!memmem(own.data, own.n, word, strlen(word)))
-		return 0;
-	root = jaco_yaml_parse("compose.yaml", own.data, own.n, secrets->arena, &findings);
-	if (!root)
-		return jaco_findings_to_err(&findings, secrets->err);
-	if (secret_change_all(secrets, root, change) < 0)
-		return -(int)secrets->err->code;
-	if (!secrets->is_changed)
-		return 0;
-	secret_drop_extensions(root);
-	jaco_yaml_render(&text, root);
-	jaco_buf_add(&text, (const char *)compose->data + own.n, compose->n - own.n);
-	*compose = (struct wire_bin){jaco_arena_memdup(secrets->arena, text.data, text.n), text.n};
-	return 0;
-}
-
-int secret_seal(const uint8_t key[static JACO_SEAL_KEY_BYTES], const char *deployment,
-		struct wire_bin *compose, struct jaco_arena *arena, struct jaco_err *err)
-{
-	struct secrets secrets = {.key = key, .deployment = deployment, .arena = arena, .err = err};
-
-	return secret_rewrite(&secrets, compose, "secrets", secret_seal_one);
+	return secret_change_all(&secrets, files, secret_seal_one) < 0 ? jaco_err_pass(err)
+								       : secrets.is_changed;
 }
 
 int secret_open(const uint8_t key[static JACO_SEAL_KEY_BYTES], const char *deployment,
-		struct wire_bin *compose, struct jaco_arena *arena, struct jaco_err *err)
+		struct documents *files, struct jaco_err *err)
 {
-	struct secrets secrets = {.key = key, .deployment = deployment, .arena = arena, .err = err};
+	struct secrets secrets = {.key = key, .deployment = deployment, .err = err};
 
-	return secret_rewrite(&secrets, compose, JACO_SEALED, secret_open_one);
+	return secret_change_all(&secrets, files, secret_open_one);
 }
 
-int secret_replace(const uint8_t key[static JACO_SEAL_KEY_BYTES], const char *deployment,
-		   const char *name, struct wire_bin value, struct wire_bin *compose,
-		   struct jaco_arena *arena, struct jaco_err *err)
+const struct jaco_manifest *secret_read_revision(const uint8_t key[static JACO_SEAL_KEY_BYTES],
+						 const struct wire_revision *revision,
+						 struct jaco_arena *arena, struct jaco_err *err)
+{
+	struct documents files = documents_parse_revision(revision, arena);
+	const struct jaco_manifest *manifest;
+	struct jaco_findings findings;
+
+	if (secret_open(key, revision->deployment, &files, err) < 0 ||
+	    documents_resolve(&files, &findings, &manifest, err) < 0)
+		return NULL;
+	return manifest;
+}
+
+int secret_replace(const uint8_t key[static JACO_SEAL_KEY_BYTES], const char *name,
+		   struct wire_bin value, struct documents *files, struct jaco_err *err)
 {
 	struct secrets secrets = {.key = key,
-				  .deployment = deployment,
-				  .arena = arena,
+				  .deployment = files->deployment,
 				  .err = err,
 				  .name = name,
 				  .value = value};
 
-	if (secret_open(key, deployment, compose, arena, err) < 0 ||
-	    secret_rewrite(&secrets, compose, "secrets", secret_replace_one) < 0)
-		return -(int)err->code;
+	if (secret_change_all(&secrets, files, secret_replace_one) < 0)
+		return jaco_err_pass(err);
 	return secrets.is_changed
 		       ? 0
 		       : jaco_err_set(err, JACO_VALIDATION_FAILED,
 				      "%s has no secret %.63s. Declare it below secrets: "
 				      "in the compose file, and run jaco apply",
-				      deployment, name);
+				      files->deployment, name);
 }
 
-int secret_keep(const uint8_t key[static JACO_SEAL_KEY_BYTES], const char *deployment,
-		struct wire_bin old, struct wire_bin *compose, struct wire_strs *out_kept,
-		struct jaco_arena *arena, struct jaco_err *err)
+int secret_keep(const uint8_t key[static JACO_SEAL_KEY_BYTES], const struct documents *old,
+		struct documents *files, struct wire_strs *out_kept, struct jaco_err *err)
 {
-	struct secrets secrets = {
-		.key = key, .deployment = deployment, .arena = arena, .err = err, .kept = out_kept};
-	struct jaco_findings findings = JACO_FINDINGS_INIT(arena);
-	struct jaco_err unreadable = JACO_ERR_INIT;
+	struct secrets secrets = {.key = key,
+				  .deployment = files->deployment,
+				  .err = err,
+				  .old = jaco_yaml_get(old->compose_tree, "secrets"),
+				  .kept = out_kept};
 
-	if (!memmem(old.data, old.n, SECRET_REPLACES, strlen(SECRET_REPLACES)) ||
-	    secret_open(key, deployment, &old, arena, &unreadable) < 0)
-		return 0;
-	secrets.old = jaco_yaml_get(
-		jaco_yaml_parse("compose.yaml", old.data, old.n, arena, &findings), "secrets");
 	if (!secrets.old)
 		return 0;
-	out_kept->v = jaco_arena_alloc_n(arena, secrets.old->n + 1, sizeof(*out_kept->v));
-	return secret_rewrite(&secrets, compose, "secrets", secret_keep_one);
+	out_kept->v = jaco_arena_alloc_n(files->arena, secrets.old->n + 1, sizeof(*out_kept->v));
+	return secret_change_all(&secrets, files, secret_keep_one);
 }
 
 static bool secret_is_used(const struct jaco_service *service)
@@ -392,166 +359,50 @@ static size_t secret_room(const struct txn *txn)
 	return room;
 }
 
-int secret_seal_older(struct draft *txn, const struct wire_deployment *now, struct jaco_err *err)
+/* Returns false if @revision has no secret in plain text, or cannot be sealed. */
+static bool secret_seal_revision(const struct api_facts *facts, struct wire_revision *revision)
 {
-	static const char sealed[] = JACO_ENCODING_KEY ": " JACO_SEALED;
-	const char *prefix = jaco_arena_printf(txn->arena, "/revision/%s/", now->name);
-	uint64_t keep = (uint64_t)txn->raftd->node.daemon->config.revision_history;
-	size_t room = secret_room(&txn->txn);
-	char key[JACO_KEY_MAX + 1] = "";
+	static const char sealed[] = JACO_ENCODING_KEY ": " JACO_SEALED, word[] = "secrets";
+	jaco_auto(jaco_buf) struct jaco_buf text = JACO_BUF_INIT;
+	const struct wire_bin plain = revision->compose;
 	struct jaco_err ignored = JACO_ERR_INIT;
-	struct wire_revision revision;
-	int rc;
+	struct documents files;
+	struct wire_bin own;
 
-	while ((rc = store_next(&txn->raftd->node.store, prefix, key, &wire_revision_desc,
-				txn->arena, &revision, NULL, err)) > 0) {
-		struct wire_bin plain = revision.compose;
+	if (!memmem(plain.data, plain.n, word, strlen(word)) ||
+	    memmem(plain.data, plain.n, sealed, strlen(sealed)))
+		return false;
+	files = documents_parse(revision->jaco, plain, facts->arena);
+	files.deployment = revision->deployment;
+	if (secret_seal(facts->seal_key, &files, &ignored) <= 0)
+		return false;
+	own = documents_write_own(&files);
+	jaco_buf_add(&text, own.data, own.n);
+	jaco_buf_add(&text, (const char *)plain.data + files.compose.n, plain.n - files.compose.n);
+	revision->compose =
+		(struct wire_bin){jaco_arena_memdup(facts->arena, text.data, text.n), text.n};
+	secret_keep_hashes(revision, plain, facts->arena);
+	return revision->jaco.n + revision->compose.n <= JACO_DOCUMENTS_MAX;
+}
+
+void secret_seal_older(struct draft *txn, const struct api_facts *facts,
+		       const struct wire_deployment *now)
+{
+	const char *prefix = jaco_arena_printf(txn->arena, "/revision/%s/", now->name);
+	uint64_t keep = (uint64_t)facts->config->revision_history;
+	size_t room = secret_room(&txn->txn);
+	const struct jaco_view_entry *entry;
+
+	JACO_VIEW_FOREACH(facts->view, prefix, entry) {
+		struct wire_revision revision = *(const struct wire_revision *)entry->msg;
 		bool is_ending =
 			revision.number + keep <= now->revision && revision.number != now->previous;
 
-		if (is_ending || memmem(plain.data, plain.n, sealed, strlen(sealed)) ||
-		    secret_seal(txn->raftd->seal_key, now->name, &revision.compose, txn->arena,
-				&ignored) < 0 ||
-		    revision.compose.data == plain.data ||
-		    revision.jaco.n + revision.compose.n > JACO_DOCUMENTS_MAX)
+		if (is_ending || !secret_seal_revision(facts, &revision))
 			continue;
-		secret_keep_hashes(&revision, plain, txn->arena);
 		if (revision.compose.n + revision.jaco.n > room)
 			break;
 		room -= revision.compose.n + revision.jaco.n;
-		draft_put(txn, key, &wire_revision_desc, &revision);
+		draft_put(txn, entry->key, &wire_revision_desc, &revision);
 	}
-	return JACO_MIN(rc, 0);
-}
-
-int secret_is_any_sealed(struct raftd *raftd, struct jaco_arena *arena, struct jaco_err *err)
-{
-	char key[JACO_KEY_MAX + 1] = "";
-	struct wire_revision revision;
-	int rc;
-
-	while ((rc = store_next(&raftd->node.store, "/revision/", key, &wire_revision_desc, arena,
-				&revision, NULL, err)) > 0)
-		if (revision.specs.n > 0)
-			return 1;
-	return rc;
-}
-
-/* --- for containers --- */
-
-/* Does a restore or an upgrade load a dump into a copy of the service on this node? */
-static bool secret_is_restored_here(struct raftd *raftd, struct jaco_arena *arena,
-				    const struct wire_secrets_query *req)
-{
-	const char *prefix = jaco_arena_printf(arena, "/operation/%s/", req->deployment);
-	struct jaco_err ignored = JACO_ERR_INIT;
-	char key[JACO_KEY_MAX + 1] = "";
-	struct wire_operation one;
-
-	while (store_next(&raftd->node.store, prefix, key, &wire_operation_desc, arena, &one, NULL,
-			  &ignored) > 0)
-		if (one.phase <= JACO_PHASE_HOLD &&
-		    (one.source == JACO_SOURCE_DUMP || one.source == JACO_SOURCE_SERVER) &&
-		    jaco_str_eq(one.node, raftd->node.host) &&
-		    wire_strs_has(&one.services, req->service))
-			return true;
-	return false;
-}
-
-/* Does a PostgreSQL standby of the service run on this node? */
-static bool secret_has_standby_here(struct raftd *raftd, struct jaco_arena *arena,
-				    const struct wire_secrets_query *req)
-{
-	const char *prefix = jaco_arena_printf(arena, "/standby/%s/", req->deployment);
-	struct jaco_err ignored = JACO_ERR_INIT;
-	char key[JACO_KEY_MAX + 1] = "";
-	struct wire_standby one;
-
-	while (store_next(&raftd->node.store, prefix, key, &wire_standby_desc, arena, &one, NULL,
-			  &ignored) > 0)
-		if (one.kind == JACO_STANDBY_POSTGRES && !one.retired &&
-		    jaco_str_eq(one.service, req->service) &&
-		    (jaco_str_eq(one.node, raftd->node.host) ||
-		     jaco_str_eq(one.from_node, raftd->node.host)))
-			return true;
-	return false;
-}
-
-/* Returns 1 if a replica of @service is on this node.  A finished one needs @may_be_done. */
-static int secret_has_replica_here(struct raftd *raftd, struct jaco_arena *arena,
-				   const char *deployment, const char *service, bool may_be_done,
-				   struct jaco_err *err)
-{
-	const char *prefix = jaco_arena_printf(arena, "/replica/%s/%s/", deployment, service);
-	char key[JACO_KEY_MAX + 1] = "";
-	struct wire_replica replica;
-	int rc;
-
-	while ((rc = store_next(&raftd->node.store, prefix, key, &wire_replica_desc, arena,
-				&replica, NULL, err)) > 0)
-		for (size_t i = 0; (may_be_done || !replica.done) && i < replica.generations.n; i++)
-			if (jaco_str_eq(replica.generations.v[i].host, raftd->node.host))
-				return 1;
-	return rc;
-}
-
-/* A drill runs a copy of its database, perhaps on another node. */
-static int secret_check_host(struct raftd *raftd, struct jaco_call *call,
-			     const struct wire_secrets_query *req, struct jaco_err *err)
-{
-	const char *drill = jaco_arena_printf(call->arena, JACO_DRILL_JOB "%s", req->service);
-	int rc;
-
-	if (secret_is_restored_here(raftd, call->arena, req) ||
-	    secret_has_standby_here(raftd, call->arena, req))
-		return 0;
-	rc = secret_has_replica_here(raftd, call->arena, req->deployment, req->service, true, err);
-	if (rc == 0)
-		rc = secret_has_replica_here(raftd, call->arena, req->deployment, drill, false,
-					     err);
-	if (rc != 0)
-		return JACO_MIN(rc, 0);
-	return jaco_err_set(err, JACO_PERMISSION_DENIED, "no replica of %s/%s is on %s",
-			    req->deployment, req->service, raftd->node.host);
-}
-
-static void secret_list(const struct jaco_service *service, struct jaco_arena *arena,
-			struct wire_secrets *out)
-{
-	out->items.v = jaco_arena_alloc_n(arena, service->n_files + 1, sizeof(*out->items.v));
-	for (size_t i = 0; i < service->n_files; i++) {
-		const struct jaco_file *file = &service->files[i];
-		bool is_listed = false;
-
-		for (size_t k = 0; k < out->items.n; k++)
-			is_listed |= jaco_str_eq(out->items.v[k].name, file->name);
-		if (file->is_secret && file->content && !is_listed)
-			out->items.v[out->items.n++] = (struct wire_secret){
-				.name = file->name,
-				.content = {file->content, file->content_bytes}};
-	}
-}
-
-int raftd_on_deploy_secrets(struct raftd *raftd, struct jaco_call *call,
-			    const struct wire_secrets_query *req, struct jaco_err *err)
-{
-	const struct jaco_manifest *manifest;
-	const struct jaco_service *service;
-	struct wire_secrets secrets = {.has = 0};
-	struct wire_revision text;
-
-	if (secret_check_host(raftd, call, req, err) < 0 ||
-	    deploy_read_revision(raftd, call, req->deployment, req->revision, &text, err) < 0 ||
-	    secret_open(raftd->seal_key, req->deployment, &text.compose, call->arena, err) < 0)
-		return -(int)err->code;
-	manifest = deploy_manifest(&text, call->arena, err);
-	if (!manifest)
-		return -(int)err->code;
-	service = jaco_manifest_service(manifest, req->service);
-	if (service)
-		secret_list(service, call->arena, &secrets);
-	if (service && certificate_list(raftd, call, manifest, service, &secrets, err) < 0)
-		return jaco_err_pass(err);
-	jaco_call_reply(call, raftd_deploy_secrets, &secrets);
-	return 0;
 }

@@ -10,31 +10,36 @@
  * entry stores a keyed digest of the files' value as x-jaco-replaces. */
 #pragma once
 
+#include "daemons/raftd/admission/documents.h"
+#include "daemons/raftd/request/api_facts.h"
 #include "daemons/raftd/store/draft.h"
 #include "libjaco/crypto/seal.h"
-#include "libjaco/model/manifest/manifest.h"
 
-/* Seal all secrets of @compose that are not sealed yet.  Errors: PARSE_FAILED. */
-int secret_seal(const uint8_t key[static JACO_SEAL_KEY_BYTES], const char *deployment,
-		struct wire_bin *compose, struct jaco_arena *arena, struct jaco_err *err);
+/* Seal all secrets of @files that are not sealed yet.  Returns 1 if there were any, else 0.
+ * Errors: VALIDATION_FAILED. */
+int secret_seal(const uint8_t key[static JACO_SEAL_KEY_BYTES], struct documents *files,
+		struct jaco_err *err);
 
-/* Decrypt all secrets of @compose.  Errors: VALIDATION_FAILED - a secret was sealed by another
- * cluster, or for another deployment or name; PARSE_FAILED. */
+/* Decrypt all secrets of @files, which were sealed for @deployment.  Errors: VALIDATION_FAILED - a
+ * secret was sealed by another cluster, or for another deployment or name. */
 int secret_open(const uint8_t key[static JACO_SEAL_KEY_BYTES], const char *deployment,
-		struct wire_bin *compose, struct jaco_arena *arena, struct jaco_err *err);
+		struct documents *files, struct jaco_err *err);
 
-/* Set secret @name in the stored document @compose to @value.  Leaves all secrets decrypted.
+/* The manifest of a stored revision, with open secrets; NULL on error. */
+const struct jaco_manifest *secret_read_revision(const uint8_t key[static JACO_SEAL_KEY_BYTES],
+						 const struct wire_revision *revision,
+						 struct jaco_arena *arena, struct jaco_err *err);
+
+/* Set the secret @name of @files, which are open, to @value.
  * Errors: VALIDATION_FAILED - there is no such secret. */
-int secret_replace(const uint8_t key[static JACO_SEAL_KEY_BYTES], const char *deployment,
-		   const char *name, struct wire_bin value, struct wire_bin *compose,
-		   struct jaco_arena *arena, struct jaco_err *err);
+int secret_replace(const uint8_t key[static JACO_SEAL_KEY_BYTES], const char *name,
+		   struct wire_bin value, struct documents *files, struct jaco_err *err);
 
-/* Carry the values set by secret_replace() over from @old, the current document, to @compose,
- * unless the value in the files has changed since.  @out_kept lists the secrets carried over.
- * Errors: PARSE_FAILED. */
-int secret_keep(const uint8_t key[static JACO_SEAL_KEY_BYTES], const char *deployment,
-		struct wire_bin old, struct wire_bin *compose, struct wire_strs *out_kept,
-		struct jaco_arena *arena, struct jaco_err *err);
+/* Carry the values set by secret_replace() over from @old, the current files, to @files, unless the
+ * value in the files has changed since.  Both are open.  @out_kept lists the secrets carried over.
+ * Errors: VALIDATION_FAILED. */
+int secret_keep(const uint8_t key[static JACO_SEAL_KEY_BYTES], const struct documents *old,
+		struct documents *files, struct wire_strs *out_kept, struct jaco_err *err);
 
 /* Give the services of @deployment that use secrets a keyed spec_hash, so that the hash cannot be
  * used to guess passwords.  @out_specs lists the hashes, since nodes cannot compute them.  An
@@ -47,8 +52,6 @@ void secret_hide_hashes(const uint8_t key[static JACO_SEAL_KEY_BYTES],
 			struct jaco_arena *arena, struct wire_dict *out_specs);
 
 /* Seal the plaintext secrets in the older revisions of @now, as many as fit into @txn.  Call this
- * after all other changes to @txn.  The next apply continues with the rest.  Errors: INTERNAL. */
-int secret_seal_older(struct draft *txn, const struct wire_deployment *now, struct jaco_err *err);
-
-/* 1 if any stored revision gives sealed secrets to containers, else 0.  Errors: INTERNAL. */
-int secret_is_any_sealed(struct raftd *raftd, struct jaco_arena *arena, struct jaco_err *err);
+ * after all other changes to @txn.  The next apply continues with the rest. */
+void secret_seal_older(struct draft *txn, const struct api_facts *facts,
+		       const struct wire_deployment *now);

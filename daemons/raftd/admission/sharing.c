@@ -7,7 +7,6 @@
 #include "daemons/raftd/admission/feature_gate.h"
 #include "daemons/raftd/request/network_members.h"
 #include "libjaco/base/str.h"
-#include "libjaco/base/time.h"
 #include "libjaco/daemon/keys.h"
 #include "libjaco/model/name.h"
 #include "libjaco/rules/neighbours.h"
@@ -83,7 +82,7 @@ static bool sharing_is_possible(const struct candidate *c)
 		(void)jaco_err_set(&why, JACO_CONFLICT, "another network has the same name");
 	else if (jaco_name_check_shared_network(c->name, &why) == 0 &&
 		 (c->before ||
-		  feature_gate_require(sharing->raftd, c->arena, JACO_FEATURE_NETWORKS, &why) == 0))
+		  feature_gate_require(sharing->facts, JACO_FEATURE_NETWORKS, &why) == 0))
 		return true;
 	if (c->network->is_external)
 		SHARING_WARN(c, NULL, "network \"%.63s\" stays private to this deployment: %s",
@@ -189,7 +188,7 @@ static bool sharing_is_requested(const struct sharing *sharing, const char *name
 static bool sharing_is_compose_name(const char *name, const struct sharing *sharing,
 				    const struct jaco_network *network)
 {
-	struct jaco_arena *arena = sharing->call->arena;
+	struct jaco_arena *arena = sharing->facts->arena;
 	bool is_default = jaco_str_eq(network->name, JACO_DEFAULT_NETWORK);
 	const char *end = jaco_arena_printf(arena, "_%s", is_default ? "default" : network->name);
 	char deployment[JACO_DEPLOYMENT_MAX + 1];
@@ -203,28 +202,23 @@ static bool sharing_is_compose_name(const char *name, const struct sharing *shar
 
 /* Such a name counts only after an administrator's import: else any deployment could declare it,
  * and draw another one's private network into its own. */
-static int sharing_find_compose_name(const struct sharing *sharing, struct jaco_network *network,
-				     struct jaco_err *err)
+static void sharing_find_compose_name(const struct sharing *sharing, struct jaco_network *network)
 {
-	struct jaco_arena *arena = sharing->call->arena;
 	const struct wire_strs *asked = &sharing->req->networks;
-	int rc;
 
 	for (size_t i = 0; i < asked->n; i++)
 		if (sharing_is_requested(sharing, asked->v[i]) &&
 		    sharing_is_compose_name(asked->v[i], sharing, network))
 			network->public_name = asked->v[i];
-	RAFTD_FOREACH(sharing->raftd, jaco_keys_network(arena, ""), wire_shared_network, record,
-		      arena, rc, err)
-		if (record.imported && sharing_is_compose_name(record.name, sharing, network))
-			network->public_name = record.name;
-	return rc;
+	JACO_VIEW_FOREACH_RECORD(sharing->facts->view, "/network/", wire_shared_network, record)
+		if (record->imported && sharing_is_compose_name(record->name, sharing, network))
+			network->public_name = record->name;
 }
 
 static int sharing_decide_one(struct sharing *sharing, struct jaco_network *network,
 			      struct jaco_err *err)
 {
-	struct jaco_arena *arena = sharing->call->arena;
+	struct jaco_arena *arena = sharing->facts->arena;
 	bool is_default = jaco_str_eq(network->name, JACO_DEFAULT_NETWORK);
 	struct candidate c = {
 		.sharing = sharing,
@@ -239,9 +233,8 @@ static int sharing_decide_one(struct sharing *sharing, struct jaco_network *netw
 
 	if (!sharing_may_join(&c) || !sharing_is_possible(&c))
 		return 0;
-	if (network_members_read(sharing->raftd, c.name, sharing->manifest->deployment, arena,
-				 &c.others, err) < 0)
-		return jaco_err_pass(err);
+	c.others =
+		network_members_read(sharing->facts->view, c.name, sharing->manifest->deployment);
 	is_created = !c.others.created && sharing_is_requested(sharing, c.name);
 	c.others.created |= is_created;
 	rc = sharing_is_available(&c) ? sharing_check_right(&c, err) : 0;
@@ -287,17 +280,13 @@ static bool sharing_differs(const struct wire_deployment *old, const struct jaco
 int sharing_decide(struct sharing *sharing, struct jaco_err *err)
 {
 	const struct jaco_manifest *manifest = sharing->manifest;
-	struct wire_counter marker;
 
-	if (store_get(&sharing->raftd->node.store, MARKER, &wire_counter_desc, sharing->call->arena,
-		      &marker, &sharing->marker, err) < 0)
-		return jaco_err_pass(err);
 	sharing_mark_old(sharing);
 	for (size_t i = 0; i < manifest->n_networks; i++) {
 		struct jaco_network *network = &manifest->networks[i];
 
-		if (!network->public_name && sharing_find_compose_name(sharing, network, err) < 0)
-			return jaco_err_pass(err);
+		if (!network->public_name)
+			sharing_find_compose_name(sharing, network);
 		if (network->public_name && sharing_decide_one(sharing, network, err) < 0)
 			return jaco_err_pass(err);
 		sharing->is_changed |= sharing_differs(sharing->old, network);
@@ -305,24 +294,22 @@ int sharing_decide(struct sharing *sharing, struct jaco_err *err)
 	return 0;
 }
 
-static bool sharing_has_subnet(const struct draft *txn, const char *deployment, const char *network)
+static bool sharing_has_subnet(const struct api_facts *facts, const char *deployment,
+			       const char *network)
 {
-	const char *prefix = jaco_arena_printf(txn->arena, "/subnet/%s/%s/", deployment, network);
-	struct jaco_err ignored = JACO_ERR_INIT;
-	char key[JACO_KEY_MAX + 1] = "";
-	struct wire_subnet subnet;
+	const char *prefix = jaco_arena_printf(facts->arena, "/subnet/%s/%s/", deployment, network);
 
-	return store_next(&txn->raftd->node.store, prefix, key, &wire_subnet_desc, txn->arena,
-			  &subnet, NULL, &ignored) > 0;
+	return jaco_view_count(facts->view, prefix) > 0;
 }
 
 /* The containers of a network that the files no longer have serve requests until the rollout has
  * replaced them, and need their neighbours for that.  No new container enters such a network. */
-static void sharing_keep_former(const struct wire_deployment *old,
-				struct wire_deployment *deployment, const struct draft *txn)
+static void sharing_keep_former(const struct sharing *sharing, struct wire_deployment *deployment)
 {
+	const struct wire_deployment *old = sharing->old;
 	size_t n = old->networks.n + old->former_networks.n, kept = 0;
-	struct wire_network *former = jaco_arena_alloc_n(txn->arena, n + 1, sizeof(*former));
+	struct wire_network *former =
+		jaco_arena_alloc_n(sharing->facts->arena, n + 1, sizeof(*former));
 
 	for (size_t i = 0; i < n && kept < JACO_NETWORKS_PER_DEPLOYMENT; i++) {
 		const struct wire_network *network =
@@ -330,7 +317,7 @@ static void sharing_keep_former(const struct wire_deployment *old,
 					    : &old->former_networks.v[i - old->networks.n];
 
 		if (network->shared && !jaco_records_network(deployment, network->name) &&
-		    sharing_has_subnet(txn, old->name, network->name))
+		    sharing_has_subnet(sharing->facts, old->name, network->name))
 			former[kept++] = *network;
 	}
 	deployment->former_networks.v = former;
@@ -346,7 +333,7 @@ void sharing_complete(const struct sharing *sharing, struct wire_deployment *dep
 		if (!network->shared)
 			continue;
 		before = jaco_neighbours_find_membership(sharing->old, network->shared);
-		network->joined = before ? before->joined : (uint64_t)jaco_time_wall_ms();
+		network->joined = before ? before->joined : sharing->facts->now_ms;
 		network->copy = sharing_is_copy(sharing, before);
 	}
 }
@@ -358,14 +345,14 @@ void sharing_put(const struct sharing *sharing, struct wire_deployment *deployme
 
 	sharing_complete(sharing, deployment);
 	for (size_t i = 0; i < sharing->created.n; i++)
-		draft_replace(
-			txn, jaco_keys_network(txn->arena, sharing->created.v[i]), 0,
-			&wire_shared_network_desc,
-			&(struct wire_shared_network){.name = sharing->created.v[i],
-						      .imported = true,
-						      .created = (uint64_t)jaco_time_wall_ms()});
+		draft_replace(txn, jaco_keys_network(txn->arena, sharing->created.v[i]), 0,
+			      &wire_shared_network_desc,
+			      &(struct wire_shared_network){.name = sharing->created.v[i],
+							    .imported = true,
+							    .created = sharing->facts->now_ms});
 	if (sharing->old)
-		sharing_keep_former(sharing->old, deployment, txn);
+		sharing_keep_former(sharing, deployment);
 	if (sharing->is_changed)
-		draft_replace(txn, MARKER, sharing->marker, &wire_counter_desc, &marker);
+		draft_replace(txn, MARKER, api_facts_get_version(sharing->facts, MARKER),
+			      &wire_counter_desc, &marker);
 }

@@ -9,10 +9,11 @@
 
 #include "daemons/raftd/request/deployment.h"
 #include "libjaco/model/manifest/manifest.h"
+#include "libjaco/wire/rpc.h"
 
 struct sharing {
-	struct raftd *raftd;
-	struct jaco_call *call;
+	const struct api_facts *facts;
+	const struct jaco_call *call;
 	const struct wire_apply *req;
 	const struct jaco_manifest *manifest;
 	const struct jaco_manifest *old_manifest; /* NULL: none */
@@ -22,12 +23,11 @@ struct sharing {
 	struct jaco_findings *findings;
 
 	struct wire_strs created; /* those of req->networks that do not exist yet */
-	bool is_changed; /* result: the memberships differ from those of @old */
-	uint64_t marker; /* store revision of the marker when the decision was made */
+	bool is_changed;          /* result: the memberships differ from those of @old */
 };
 
 /* Set is_shared in the networks of both manifests, and warn about those that stay private.
- * Errors: PERMISSION_DENIED - the token lacks the right for a network; INTERNAL. */
+ * Errors: PERMISSION_DENIED - the token lacks the right for a network. */
 int sharing_decide(struct sharing *sharing, struct jaco_err *err);
 
 /* Complete the networks of @deployment, the new record, and add the decision's conditions to

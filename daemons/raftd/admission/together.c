@@ -77,111 +77,96 @@ static const char *together_find_obstacle(const struct jaco_service *service,
 /* --- what the cluster has --- */
 
 /* The number of nodes with replicas of @service: 0, 1, or 2 for several. */
-static int together_count_placed(struct raftd *raftd, struct jaco_arena *arena,
-				 const char *deployment, const char *service, struct jaco_err *err)
+static size_t together_count_placed(const struct api_facts *facts, const char *deployment,
+				    const char *service)
 {
-	const char *prefix =
-		jaco_keys_replica(arena, jaco_arena_printf(arena, "%s/%s/", deployment, service));
+	const char *prefix = deploy_replicas_prefix(facts->arena, deployment, service);
 	const char *first = NULL;
-	int rc;
 
-	RAFTD_FOREACH(raftd, prefix, wire_replica, replica, arena, rc, err) {
-		const char *host = replica.generations.n > 0
-					   ? replica.generations.v[replica.generations.n - 1].host
+	JACO_VIEW_FOREACH_RECORD(facts->view, prefix, wire_replica, replica) {
+		const char *host = replica->generations.n > 0
+					   ? replica->generations.v[replica->generations.n - 1].host
 					   : first;
 
 		if (first && !jaco_str_eq(host, first))
 			return 2;
 		first = host;
 	}
-	return rc < 0 ? rc : first != NULL;
+	return first != NULL;
 }
 
 /* The number of nodes that report a volume of @service. */
-static int together_count_reported(struct raftd *raftd, struct jaco_arena *arena,
-				   const struct wire_service *service, struct jaco_err *err)
+static size_t together_count_reported(const struct api_facts *facts,
+				      const struct wire_service *service)
 {
-	const char *prefix = jaco_keys_node(arena, "");
-	int rc, n = 0;
+	size_t n = 0;
 
-	RAFTD_FOREACH(raftd, prefix, wire_node, node, arena, rc, err) {
+	JACO_VIEW_FOREACH_RECORD(facts->view, "/node/", wire_node, node) {
 		bool has_any = false;
 
 		for (size_t i = 0; i < service->volumes.n && !has_any; i++)
-			has_any = volume_is_on_node(raftd, arena, node.host, service->volumes.v[i]);
+			has_any = volume_is_on_node(facts, node->host, service->volumes.v[i]);
 		n += has_any;
 	}
-	return rc < 0 ? rc : n;
+	return n;
 }
 
-/* Returns 1 if @service has at most one copy of its data, else 0.  While it has replicas, only
+/* Does @service have at most one copy of its data?  While it has replicas, only
  * their copies count, so scaling it down to one node leaves one copy.  While it is stopped or
  * asleep, the @replicas that it had may have left directories, which no node reports. */
-static int together_has_one_copy(struct raftd *raftd, const char *deployment,
-				 const struct wire_service *service, uint32_t replicas,
-				 struct jaco_err *err)
+static bool together_has_one_copy(const struct api_facts *facts, const char *deployment,
+				  const struct wire_service *service, uint32_t replicas)
 {
-	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
-	int n = together_count_placed(raftd, &arena, deployment, service->name, err);
+	size_t n = together_count_placed(facts, deployment, service->name);
 
 	if (n == 0)
-		n = together_count_reported(raftd, &arena, service, err);
-	if (n == 0)
-		return replicas <= 1;
-	return n < 0 ? n : n <= 1;
+		n = together_count_reported(facts, service);
+	return n == 0 ? replicas <= 1 : n == 1;
 }
 
 /* --- decisions --- */
 
 /* @old: the record so far, or NULL.  If it is together, replicas are on several nodes only while
  * they move.  An older scheduler would spread them. */
-static int together_set(struct raftd *raftd, const struct jaco_manifest *manifest,
-			struct wire_service *record, const struct wire_service *old,
-			struct jaco_err *err)
+static void together_set(const struct api_facts *facts, const struct jaco_manifest *manifest,
+			 struct wire_service *record, const struct wire_service *old)
 {
-	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
 	const struct jaco_service *service = jaco_manifest_service(manifest, record->name);
-	int rc = service && together_find_data(manifest, service) &&
-		 !together_find_obstacle(service, record);
+	bool can_share = service && together_find_data(manifest, service) &&
+			 !together_find_obstacle(service, record);
 
-	if (rc && !(old && old->together)) {
-		rc = feature_gate_is_open(raftd, &arena, JACO_FEATURE_TOGETHER, err);
-		if (rc > 0)
-			rc = together_has_one_copy(raftd, manifest->deployment, record,
-						   old && old->stateful ? old->replicas : 0, err);
-	}
-	record->together = rc > 0;
-	return rc < 0 ? rc : 0;
+	if (!can_share || (old && old->together))
+		record->together = can_share;
+	else
+		record->together = feature_gate_is_open(facts, JACO_FEATURE_TOGETHER) &&
+				   together_has_one_copy(facts, manifest->deployment, record,
+							 old && old->stateful ? old->replicas : 0);
 }
 
-int together_decide(struct raftd *raftd, const struct jaco_manifest *manifest,
-		    const struct wire_deployment *before, struct wire_deployment *after,
-		    struct jaco_err *err)
+void together_decide(const struct api_facts *facts, const struct jaco_manifest *manifest,
+		     const struct wire_deployment *before, struct wire_deployment *after)
 {
 	for (size_t i = 0; i < after->services.n; i++) {
 		struct wire_service *record = &after->services.v[i];
-		const struct wire_service *old =
-			before ? deploy_service(before, record->name) : NULL;
 
-		if (together_set(raftd, manifest, record, old, err) < 0)
-			return jaco_err_pass(err);
+		together_set(facts, manifest, record,
+			     before ? deploy_service(before, record->name) : NULL);
 	}
-	return 0;
 }
 
-int together_scale(struct raftd *raftd, const struct jaco_manifest *manifest,
+int together_scale(const struct api_facts *facts, const struct jaco_manifest *manifest,
 		   struct wire_service *record, uint32_t replicas, struct jaco_err *err)
 {
 	const struct jaco_service *service = jaco_manifest_service(manifest, record->name);
 	const char *data = service ? together_find_data(manifest, service) : NULL;
 	const char *obstacle = data ? together_find_obstacle(service, record) : NULL;
-	int rc;
 
-	if (!obstacle || replicas <= 1 || record->replicas > 1 || service->replicas > 1)
-		return together_set(raftd, manifest, record, record, err);
-	rc = together_has_one_copy(raftd, manifest->deployment, record, record->replicas, err);
-	if (rc <= 0)
-		return rc;
+	if (!obstacle || replicas <= 1 || record->replicas > 1 || service->replicas > 1) {
+		together_set(facts, manifest, record, record);
+		return 0;
+	}
+	if (!together_has_one_copy(facts, manifest->deployment, record, record->replicas))
+		return 0;
 	return jaco_err_set(
 		err, JACO_CONFLICT,
 		"replicas of %s cannot share %.120s: %s. To start with a separate, empty "

@@ -6,7 +6,7 @@
  * copies on several nodes keeps them, since each may hold data that the others lack. */
 #pragma once
 
-#include "daemons/raftd/raftd.h"
+#include "daemons/raftd/request/api_facts.h"
 #include "libjaco/model/manifest/manifest.h"
 
 /* The name of a volume or directory that replicas of @service would share under docker compose.
@@ -14,13 +14,11 @@
 const char *together_find_data(const struct jaco_manifest *manifest,
 			       const struct jaco_service *service);
 
-/* Set together in the services of @after, the record of @manifest that replaces @before (or NULL).
- * Errors: INTERNAL. */
-int together_decide(struct raftd *raftd, const struct jaco_manifest *manifest,
-		    const struct wire_deployment *before, struct wire_deployment *after,
-		    struct jaco_err *err);
+/* Set together in the services of @after, the record of @manifest.  @before may be NULL. */
+void together_decide(const struct api_facts *facts, const struct jaco_manifest *manifest,
+		     const struct wire_deployment *before, struct wire_deployment *after);
 
 /* The same for the stored @record of one service, before it is scaled to @replicas.
- * Errors: CONFLICT - its replicas cannot share the only copy of its data; INTERNAL. */
-int together_scale(struct raftd *raftd, const struct jaco_manifest *manifest,
+ * Errors: CONFLICT - its replicas cannot share the only copy of its data. */
+int together_scale(const struct api_facts *facts, const struct jaco_manifest *manifest,
 		   struct wire_service *record, uint32_t replicas, struct jaco_err *err);

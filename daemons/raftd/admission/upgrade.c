@@ -24,7 +24,7 @@ struct database {
 
 static const char *upgrade_key(const struct apply *apply, const char *service)
 {
-	struct jaco_arena *arena = apply->call->arena;
+	struct jaco_arena *arena = apply->arena;
 
 	return jaco_keys_upgraded(arena,
 				  jaco_arena_printf(arena, "%s/%s", apply->old.name, service));
@@ -33,12 +33,13 @@ static const char *upgrade_key(const struct apply *apply, const char *service)
 /* In minutes for an hour, in hours for two days, then in days. */
 static const char *upgrade_describe_age(const struct apply *apply, uint64_t wall_ms)
 {
-	int64_t minutes = JACO_MAX((jaco_time_wall_ms() - (int64_t)wall_ms) / 60000, INT64_C(1));
+	int64_t minutes =
+		JACO_MAX(((int64_t)apply->facts->now_ms - (int64_t)wall_ms) / 60000, INT64_C(1));
 	int64_t unit = minutes >= 48 * 60 ? 24 * 60 : minutes >= 60 ? 60 : 1;
 	char age[JACO_DURATION_TEXT_BYTES];
 
 	jaco_duration_render(age, minutes / unit * unit * 60000);
-	return jaco_arena_strdup(apply->call->arena, age);
+	return jaco_arena_strdup(apply->arena, age);
 }
 
 /* Returns a node that has @volume, or NULL.  @out_is_sure: all nodes have reported. */
@@ -77,12 +78,12 @@ static const struct wire_obs_gen *upgrade_find_container(const struct apply *app
 	return NULL;
 }
 
-/* Returns 1 if @after is a PostgreSQL with data whose major version changes, else 0. */
-static int upgrade_read_database(const struct apply *apply, const struct jaco_service *after,
-				 struct database *out, struct jaco_err *err)
+/* Is @after a PostgreSQL with data whose major version changes? */
+static bool upgrade_read_database(const struct apply *apply, const struct jaco_service *after,
+				  struct database *out)
 {
 	const struct wire_obs_gen *seen = upgrade_find_container(apply, after->name, false);
-	int rc;
+	const struct wire_upgraded *last;
 
 	*out = (struct database){.before = jaco_manifest_service(apply->old_manifest, after->name),
 				 .after = after,
@@ -91,14 +92,13 @@ static int upgrade_read_database(const struct apply *apply, const struct jaco_se
 	if (!out->from && seen && out->before) /* a tag such as alpine */
 		out->from = seen->postgres;
 	if (!out->from || !out->to || out->from == out->to)
-		return 0;
+		return false;
 	out->old = jaco_major_find_data(out->before);
 	out->new = jaco_major_find_data(after);
-	rc = store_get(&apply->raftd->node.store, upgrade_key(apply, after->name),
-		       &wire_upgraded_desc, apply->call->arena, &out->last, NULL, err);
-	if (rc <= 0 || out->last.created != apply->old.created || out->last.version != out->from)
-		out->last = (struct wire_upgraded){.version = 0};
-	return rc < 0 ? rc : out->old && out->new;
+	last = jaco_view_get(apply->facts->view, upgrade_key(apply, after->name));
+	if (last && last->created == apply->old.created && last->version == out->from)
+		out->last = *last;
+	return out->old && out->new;
 }
 
 static bool upgrade_is_same_data(const struct database *db)
@@ -108,22 +108,22 @@ static bool upgrade_is_same_data(const struct database *db)
 
 /* --- back to the old data --- */
 
-static void upgrade_use_volume(struct apply *apply, struct wire_apply *req, const char *name,
-			       const char *engine_name)
+static void upgrade_use_volume(struct apply *apply, const char *name, const char *engine_name)
 {
 	const struct jaco_volume *volume = jaco_manifest_volume(apply->manifest, name);
-	struct jaco_arena *arena = apply->call->arena;
-	struct wire_pair *chosen = jaco_arena_alloc_n(arena, apply->volumes.n + 1, sizeof(*chosen));
+	struct jaco_arena *arena = apply->arena;
+	struct wire_pair *chosen =
+		jaco_arena_alloc_n(arena, apply->files.volumes.n + 1, sizeof(*chosen));
 	struct wire_pair pair = {name, engine_name};
 	size_t n = 0;
 
-	for (size_t i = 0; i < apply->volumes.n; i++)
-		if (!jaco_str_eq(apply->volumes.v[i].key, name))
-			chosen[n++] = apply->volumes.v[i];
+	for (size_t i = 0; i < apply->files.volumes.n; i++)
+		if (!jaco_str_eq(apply->files.volumes.v[i].key, name))
+			chosen[n++] = apply->files.volumes.v[i];
 	if (!jaco_str_eq(engine_name, volume->is_kept ? volume->said_name : volume->engine_name))
 		chosen[n++] = pair;
-	apply->volumes = (struct wire_dict){.v = chosen, .n = n};
-	req->volumes =
+	apply->files.volumes = (struct wire_dict){.v = chosen, .n = n};
+	apply->req->volumes =
 		(struct wire_dict){.v = jaco_arena_memdup(arena, &pair, sizeof(pair)), .n = 1};
 }
 
@@ -132,15 +132,14 @@ static void upgrade_use_volume(struct apply *apply, struct wire_apply *req, cons
 static const char *upgrade_find_missing(const struct apply *apply, const struct database *db)
 {
 	if (db->new->type == JACO_MOUNT_BIND &&
-	    !volume_is_on_node(apply->raftd, apply->call->arena, db->last.node,
-			       jaco_pieces_place(db->old)))
+	    !volume_is_on_node(apply->facts, db->last.node, jaco_pieces_place(db->old)))
 		return jaco_pieces_place(db->old);
 	for (size_t i = 0; i < db->after->n_mounts; i++) {
 		const struct jaco_mount *mount = &db->after->mounts[i];
 		const char *name = mount == db->new ? db->last.data : mount->engine_name;
 
 		if (mount->type == JACO_MOUNT_VOLUME && mount->source &&
-		    !volume_is_on_node(apply->raftd, apply->call->arena, db->last.node, name))
+		    !volume_is_on_node(apply->facts, db->last.node, name))
 			return name;
 	}
 	return NULL;
@@ -163,11 +162,10 @@ static int upgrade_ask_discard(const struct apply *apply, const struct database 
 }
 
 /* Only a rollback that a person confirms gives up writes; outdated files must not. */
-static int upgrade_go_back(struct apply *apply, struct wire_apply *req, const struct database *db,
-			   struct jaco_err *err)
+static int upgrade_go_back(struct apply *apply, const struct database *db, struct jaco_err *err)
 {
 	const char *name =
-		jaco_arena_printf(apply->call->arena, "%s/%s", apply->old.name, db->after->name);
+		jaco_arena_printf(apply->arena, "%s/%s", apply->old.name, db->after->name);
 	bool is_volume = db->new->type == JACO_MOUNT_VOLUME;
 	const char *missing;
 
@@ -201,8 +199,8 @@ static int upgrade_go_back(struct apply *apply, struct wire_apply *req, const st
 						.is_back = true};
 	if (!is_volume)
 		return 0;
-	upgrade_use_volume(apply, req, db->new->source, db->last.data);
-	req->volumes_at = db->last.node;
+	upgrade_use_volume(apply, db->new->source, db->last.data);
+	apply->req->volumes_at = db->last.node;
 	return 1;
 }
 
@@ -263,7 +261,7 @@ static int upgrade_check_database(const struct apply *apply, const struct databa
 	if (jaco_mounts_check(apply->old_manifest, db->before, err) < 0 ||
 	    jaco_mounts_check(apply->manifest, db->after, err) < 0)
 		return jaco_err_pass(err);
-	return feature_gate_require(apply->raftd, apply->call->arena, JACO_FEATURE_UPGRADE, err);
+	return feature_gate_require(apply->facts, JACO_FEATURE_UPGRADE, err);
 }
 
 static int upgrade_plan(struct apply *apply, const struct database *db, struct jaco_err *err)
@@ -284,8 +282,7 @@ static int upgrade_plan(struct apply *apply, const struct database *db, struct j
 }
 
 /* Without a record, an older tag may well be the version of the data, as after a failed apply. */
-static int upgrade_decide_for(struct apply *apply, struct wire_apply *req,
-			      const struct database *db, struct jaco_err *err)
+static int upgrade_decide_for(struct apply *apply, const struct database *db, struct jaco_err *err)
 {
 	bool is_rollback = apply->cause->restored != NULL;
 
@@ -299,41 +296,39 @@ static int upgrade_decide_for(struct apply *apply, struct wire_apply *req,
 			err, JACO_VALIDATION_FAILED,
 			"%s and %s both get another major version. Change one at a time",
 			apply->upgrade.plan.service, db->after->name);
-	return upgrade_go_back(apply, req, db, err);
+	return upgrade_go_back(apply, db, err);
 }
 
-static int upgrade_decide_switch(struct apply *apply, struct wire_apply *req, struct jaco_err *err)
+static int upgrade_decide_switch(struct apply *apply, struct jaco_err *err)
 {
 	const struct wire_operation *operation = apply->cause->upgrade;
 	const struct wire_operation_volume *volume = &operation->volumes.v[0];
 	const struct jaco_service *after = jaco_manifest_service(apply->manifest, operation->part);
 	struct database db;
-	int rc = after && apply->old_manifest ? upgrade_read_database(apply, after, &db, err) : 0;
+	bool is_pending = after && apply->old_manifest && upgrade_read_database(apply, after, &db);
 
-	if (rc < 0)
-		return rc;
-	if (rc == 0 || apply->old.created != operation->created ||
+	if (!is_pending || apply->old.created != operation->created ||
 	    !jaco_str_eq(jaco_pieces_place(db.old), volume->from))
 		return jaco_err_set(err, JACO_CONFLICT, "its data was replaced in the meantime");
 	if (upgrade_plan(apply, &db, err) < 0)
 		return jaco_err_pass(err);
-	upgrade_use_volume(apply, req, volume->name, volume->to);
-	req->volumes_at = operation->node;
+	upgrade_use_volume(apply, volume->name, volume->to);
+	apply->req->volumes_at = operation->node;
 	return 1;
 }
 
-int upgrade_decide(struct apply *apply, struct wire_apply *req, struct jaco_err *err)
+int upgrade_decide(struct apply *apply, struct jaco_err *err)
 {
 	int is_changed = 0;
 
 	if (apply->cause->upgrade)
-		return upgrade_decide_switch(apply, req, err);
+		return upgrade_decide_switch(apply, err);
 	for (size_t i = 0; apply->old_manifest && i < apply->manifest->n_services; i++) {
 		struct database db;
-		int rc = upgrade_read_database(apply, &apply->manifest->services[i], &db, err);
+		int rc = upgrade_read_database(apply, &apply->manifest->services[i], &db)
+				 ? upgrade_decide_for(apply, &db, err)
+				 : 0;
 
-		if (rc > 0)
-			rc = upgrade_decide_for(apply, req, &db, err);
 		if (rc < 0)
 			return rc;
 		is_changed |= rc;
@@ -360,20 +355,17 @@ static bool upgrade_is_saved_by(const struct jaco_service *service, const struct
 static const char *upgrade_describe_backup(const struct apply *apply,
 					   const struct jaco_service *service)
 {
-	struct jaco_arena *arena = apply->call->arena;
-	struct jaco_err ignored = JACO_ERR_INIT;
+	struct jaco_arena *arena = apply->arena;
 	uint64_t last = 0;
 
 	for (size_t i = 0; i < apply->old_manifest->n_services; i++) {
 		const struct jaco_service *job = &apply->old_manifest->services[i];
-		struct wire_cron cron;
+		const struct wire_cron *cron = jaco_keys_find_cron(
+			apply->facts->view,
+			jaco_arena_printf(arena, "%s/%s", apply->old.name, job->name));
 
-		if (upgrade_is_saved_by(service, job) && !job->backup->is_drill &&
-		    store_get(&apply->raftd->node.store,
-			      jaco_keys_cron(arena, jaco_arena_printf(arena, "%s/%s",
-								      apply->old.name, job->name)),
-			      &wire_cron_desc, arena, &cron, NULL, &ignored) > 0)
-			last = JACO_MAX(last, cron.succeeded);
+		if (cron && upgrade_is_saved_by(service, job) && !job->backup->is_drill)
+			last = JACO_MAX(last, cron->succeeded);
 	}
 	if (!last)
 		return "it has no backup";
@@ -386,7 +378,7 @@ static const char *upgrade_describe_service(const struct apply *apply,
 {
 	const struct jaco_service *before = jaco_manifest_service(apply->old_manifest, after->name);
 	const struct wire_upgrade_plan *plan = &apply->upgrade.plan;
-	struct jaco_arena *arena = apply->call->arena;
+	struct jaco_arena *arena = apply->arena;
 	const char *version = jaco_major_find_one_way(before, after, arena);
 
 	if (jaco_str_eq(plan->service, after->name))
@@ -413,8 +405,7 @@ static const char *upgrade_describe_service(const struct apply *apply,
 /* Data that is converted is not left behind, and its new volume does not start empty. */
 static void upgrade_describe_volume(const struct apply *apply, struct wire_applied *answer)
 {
-	const char *object =
-		jaco_arena_printf(apply->call->arena, "volume %s", apply->upgrade.volume);
+	const char *object = jaco_arena_printf(apply->arena, "volume %s", apply->upgrade.volume);
 	size_t n = 0;
 
 	for (size_t i = 0; i < answer->changes.n; i++)
@@ -428,7 +419,7 @@ static void upgrade_describe_volume(const struct apply *apply, struct wire_appli
 
 void upgrade_describe(const struct apply *apply, struct wire_applied *answer)
 {
-	struct jaco_arena *arena = apply->call->arena;
+	struct jaco_arena *arena = apply->arena;
 	const struct wire_upgrade_plan *plan = &apply->upgrade.plan;
 
 	/* the changes are in the order of the differences */
@@ -454,41 +445,37 @@ void upgrade_describe(const struct apply *apply, struct wire_applied *answer)
 
 static const char *upgrade_staged_key(const struct apply *apply)
 {
-	return deploy_revision_key(apply->call->arena, apply->old.name, JACO_REVISION_STAGED);
+	return deploy_revision_key(apply->arena, apply->old.name, JACO_REVISION_STAGED);
 }
 
 static struct wire_revision upgrade_staged(const struct apply *apply)
 {
 	return (struct wire_revision){.deployment = apply->old.name,
 				      .number = JACO_REVISION_STAGED,
-				      .jaco = apply->req->jaco,
+				      .jaco = apply->files.jaco,
 				      .compose = apply->stored,
-				      .volumes = apply->volumes,
-				      .networks =
-					      sharing_names(apply->manifest, apply->call->arena),
+				      .volumes = apply->files.volumes,
+				      .networks = sharing_names(apply->manifest, apply->arena),
 				      .pooled = is_pooled(apply->manifest),
 				      .author = apply->call->identity,
-				      .time = (uint64_t)jaco_time_wall_ms(),
+				      .time = apply->facts->now_ms,
 				      .message = apply->req->message};
 }
 
-/* Returns 1 with a running upgrade of the deployment, or any operation on @service, else 0. */
-static int upgrade_find_running(const struct apply *apply, const char *service,
-				struct wire_operation *out, struct jaco_err *err)
+/* A running upgrade of the deployment, or any operation on @service; or NULL. */
+static const struct wire_operation *upgrade_find_running(const struct apply *apply,
+							 const char *service)
 {
-	struct jaco_arena *arena = apply->call->arena;
+	struct jaco_arena *arena = apply->arena;
 	const char *prefix =
 		jaco_keys_operation(arena, jaco_arena_printf(arena, "%s/", apply->old.name));
-	char key[JACO_KEY_MAX + 1] = "";
-	int rc;
 
-	while ((rc = store_next(&apply->raftd->node.store, prefix, key, &wire_operation_desc, arena,
-				out, NULL, err)) > 0)
-		if (jaco_operation_is_pending(out) && out->created == apply->old.created &&
-		    (out->kind == JACO_OPERATION_UPGRADE ||
-		     (service && wire_strs_has(&out->services, service))))
-			return 1;
-	return rc;
+	JACO_VIEW_FOREACH_RECORD(apply->facts->view, prefix, wire_operation, one)
+		if (jaco_operation_is_pending(one) && one->created == apply->old.created &&
+		    (one->kind == JACO_OPERATION_UPGRADE ||
+		     (service && wire_strs_has(&one->services, service))))
+			return one;
+	return NULL;
 }
 
 /* The database comes first: the operation runs on its node. */
@@ -497,34 +484,24 @@ static struct wire_strs upgrade_list_services(const struct apply *apply)
 	const struct jaco_manifest *old = apply->old_manifest;
 	const struct jaco_service *db = jaco_manifest_service(old, apply->upgrade.plan.service);
 	struct wire_strs names = {
-		.v = jaco_arena_alloc_n(apply->call->arena, old->n_services, sizeof(*names.v))};
+		.v = jaco_arena_alloc_n(apply->arena, old->n_services, sizeof(*names.v))};
 
 	names.v[names.n++] = db->name;
 	for (size_t i = 0; i < old->n_services; i++) {
 		const struct jaco_service *other = &old->services[i];
 
-		if (other != db && (upgrade_is_saved_by(db, other) ||
-				    jaco_pieces_access(other, apply->upgrade.plan.data,
-						       JACO_REACH_EXACT)))
+		if (other != db &&
+		    (upgrade_is_saved_by(db, other) ||
+		     jaco_pieces_access(other, apply->upgrade.plan.data, JACO_REACH_EXACT)))
 			names.v[names.n++] = other->name;
 	}
 	return names;
 }
 
-static void upgrade_on_started(struct raftd *raftd, struct jaco_call *call, uint64_t revision,
-			       void *ctx)
-{
-	struct wire_applied *answer = ctx;
-
-	answer->store_revision = revision;
-	jaco_call_reply(call, raftd_deploy_apply, answer);
-}
-
 /* Rewriting the deployment's record makes a concurrent apply run again and find the operation. */
-static int upgrade_submit(struct apply *apply, struct wire_applied *answer, struct jaco_err *err)
+static void upgrade_submit(struct apply *apply, struct wire_applied *answer, struct draft *txn)
 {
-	struct jaco_arena *arena = apply->call->arena;
-	struct draft txn = api_begin(apply->raftd, apply->call);
+	struct jaco_arena *arena = apply->arena;
 	struct wire_revision staged = upgrade_staged(apply);
 	struct wire_operation_volume volume = {.name = apply->upgrade.volume,
 					       .from = apply->upgrade.plan.data};
@@ -538,26 +515,24 @@ static int upgrade_submit(struct apply *apply, struct wire_applied *answer, stru
 					   .created = apply->old.created,
 					   .started = staged.time,
 					   .since = staged.time};
-	struct wire_counter serial = {.next = 1};
-	uint64_t serial_revision = 0;
+	const struct wire_counter *last = jaco_view_get(apply->facts->view, JACO_OPERATION_SERIAL);
+	struct wire_counter serial = last ? *last : (struct wire_counter){.next = 1};
 
-	if (store_get(&apply->raftd->node.store, JACO_OPERATION_SERIAL, &wire_counter_desc, arena,
-		      &serial, &serial_revision, err) < 0)
-		return jaco_err_pass(err);
 	answer->upgrade->operation = operation.id = serial.next++;
 	volume.to = jaco_operation_name_volume(&operation, volume.name, arena);
 	apply->old.asked = staged.time;
-	draft_replace(&txn, deploy_key(arena, apply->old.name), apply->old_revision,
+	draft_replace(txn, deploy_key(arena, apply->old.name), apply->old_revision,
 		      &wire_deployment_desc, &apply->old);
-	draft_replace(&txn, JACO_OPERATION_SERIAL, serial_revision, &wire_counter_desc, &serial);
-	draft_put(&txn, upgrade_staged_key(apply), &wire_revision_desc, &staged);
-	draft_put(&txn, jaco_operation_key(operation.deployment, operation.id, arena),
+	draft_replace(txn, JACO_OPERATION_SERIAL,
+		      api_facts_get_version(apply->facts, JACO_OPERATION_SERIAL),
+		      &wire_counter_desc, &serial);
+	draft_put(txn, upgrade_staged_key(apply), &wire_revision_desc, &staged);
+	draft_put(txn, jaco_operation_key(operation.deployment, operation.id, arena),
 		  &wire_operation_desc, &operation);
-	draft_audit(&txn, JACO_AUDIT_OPERATION, apply->call->identity,
-		    (const char *const[]){"deployment", operation.deployment, "id",
-					  jaco_arena_printf(arena, "%" PRIu64, operation.id),
-					  "upgrade", operation.part, "step", "start", NULL});
-	return api_commit(&txn, apply->call, apply->cause->req, upgrade_on_started, answer, err);
+	draft_audit_at(txn, staged.time, JACO_AUDIT_OPERATION, apply->call->identity,
+		       (const char *const[]){"deployment", operation.deployment, "id",
+					     jaco_arena_printf(arena, "%" PRIu64, operation.id),
+					     "upgrade", operation.part, "step", "start", NULL});
 }
 
 /* The same files follow the running upgrade.  Its switch would undo any other change. */
@@ -565,15 +540,15 @@ static int upgrade_join(struct apply *apply, const struct wire_operation *runnin
 			struct wire_applied *answer, struct jaco_err *err)
 {
 	struct wire_revision asked = upgrade_staged(apply), staged;
-	struct jaco_arena *arena = apply->call->arena;
+	struct jaco_arena *arena = apply->arena;
 
 	if (running->kind != JACO_OPERATION_UPGRADE)
 		return jaco_err_set(err, JACO_CONFLICT,
 				    "the %s of %s/%s is in progress. Apply again when it has ended",
 				    jaco_enum_word(&jaco_operation_kind_enum, running->kind),
 				    running->deployment, running->part);
-	if (deploy_read_revision(apply->raftd, apply->call, apply->old.name, JACO_REVISION_STAGED,
-				 &staged, err) < 0)
+	if (deploy_read_revision(apply->facts, apply->old.name, JACO_REVISION_STAGED, &staged,
+				 err) < 0)
 		return jaco_err_pass(err);
 	if (!answer->upgrade || !volume_has_same_files(&asked, &staged, arena))
 		return jaco_err_set(err, JACO_CONFLICT,
@@ -582,25 +557,31 @@ static int upgrade_join(struct apply *apply, const struct wire_operation *runnin
 				    running->deployment, running->part, running->deployment,
 				    running->part);
 	answer->upgrade->operation = running->id;
-	jaco_call_reply(apply->call, raftd_deploy_apply, answer);
-	return 1;
+	return ADMISSION_NOTHING;
 }
 
-int upgrade_start(struct apply *apply, struct wire_applied *answer, struct jaco_err *err)
+bool upgrade_is_in_the_way(const struct apply *apply)
 {
-	const struct wire_upgrade_plan *plan = &apply->upgrade.plan;
-	struct wire_operation running;
-	int rc;
+	const struct apply_upgrade *upgrade = &apply->upgrade;
 
 	if (apply->cause->upgrade || !apply->old_manifest)
-		return 0;
-	rc = upgrade_find_running(apply, plan->service, &running, err);
-	if (rc != 0)
-		return rc < 0 ? rc : upgrade_join(apply, &running, answer, err);
-	if (!answer->upgrade)
-		return 0;
-	if (apply->req->upgrade)
-		return upgrade_submit(apply, answer, err) < 0 ? jaco_err_pass(err) : 1;
+		return false;
+	return (upgrade->plan.service && !upgrade->is_back) ||
+	       upgrade_find_running(apply, upgrade->plan.service);
+}
+
+int upgrade_start(struct apply *apply, struct wire_applied *answer, struct draft *txn,
+		  struct jaco_err *err)
+{
+	const struct wire_upgrade_plan *plan = &apply->upgrade.plan;
+	const struct wire_operation *running = upgrade_find_running(apply, plan->service);
+
+	if (running)
+		return upgrade_join(apply, running, answer, err);
+	if (apply->req->upgrade) {
+		upgrade_submit(apply, answer, txn);
+		return ADMISSION_UPGRADE;
+	}
 	jaco_err_set(err, JACO_VALIDATION_FAILED,
 		     "the data of %s/%s must be converted from PostgreSQL %u to %u. To agree, run "
 		     "`jaco apply --yes`",
@@ -613,12 +594,8 @@ void upgrade_put(struct draft *txn, const struct apply *apply, const struct wire
 {
 	const struct wire_upgrade_plan *plan = &apply->upgrade.plan;
 	struct wire_upgraded record = {.created = now->created, .version = plan->to};
-	struct jaco_err ignored = JACO_ERR_INIT;
-	struct wire_revision staged;
 
-	if (apply->had_old &&
-	    store_get(&apply->raftd->node.store, upgrade_staged_key(apply), &wire_revision_desc,
-		      txn->arena, &staged, NULL, &ignored) > 0)
+	if (apply->had_old && jaco_view_get(apply->facts->view, upgrade_staged_key(apply)))
 		draft_delete(txn, upgrade_staged_key(apply)); /* also that of a failed upgrade */
 	if (apply->cause->upgrade) {
 		struct wire_operation operation = *apply->cause->upgrade;

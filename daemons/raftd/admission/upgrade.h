@@ -11,17 +11,21 @@
 #include "daemons/raftd/admission/apply.h"
 
 /* Set @apply->upgrade, once the volumes are chosen.  Returns 1 if it has changed them, for a
- * switch or a rollback, and the files must be parsed again; else 0.
+ * switch or a rollback, and the files must be resolved again; else 0.
  * Errors: VALIDATION_FAILED, with JACO_DETAIL_NEEDS if rollback.discard would allow it. */
-int upgrade_decide(struct apply *apply, struct wire_apply *req, struct jaco_err *err);
+int upgrade_decide(struct apply *apply, struct jaco_err *err);
 
 /* Add to @answer what the plan says about the major versions of all databases. */
 void upgrade_describe(const struct apply *apply, struct wire_applied *answer);
 
-/* Start the conversion that @apply needs, or find it running, and reply; then returns 1.  Returns 0
- * if the apply is to be committed as usual.
- * Errors: CONFLICT - an operation is in the way; VALIDATION_FAILED - the user has not agreed. */
-int upgrade_start(struct apply *apply, struct wire_applied *answer, struct jaco_err *err);
+/* Must a conversion come before @apply, or is one running?  Then it makes no revision. */
+bool upgrade_is_in_the_way(const struct apply *apply);
+
+/* In that case: start the conversion in @txn, or follow the running one.  Returns an
+ * admission_outcome.
+ * Errors: CONFLICT - another operation is running; VALIDATION_FAILED - the user has not agreed. */
+int upgrade_start(struct apply *apply, struct wire_applied *answer, struct draft *txn,
+		  struct jaco_err *err);
 
 /* Add the records of a switch, or of a return to the old data, to the commit of @now. */
 void upgrade_put(struct draft *txn, const struct apply *apply, const struct wire_deployment *now);

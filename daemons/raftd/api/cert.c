@@ -11,7 +11,7 @@
 #include <openssl/evp.h>
 
 #include "daemons/raftd/deploy/certificate.h"
-#include "daemons/raftd/admission/feature_gate.h"
+#include "daemons/raftd/deploy/feature.h"
 #include "daemons/raftd/request/api.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
@@ -27,9 +27,9 @@
 #include "libjaco/model/txtproof.h"
 #include "libjaco/wire/records.h"
 
-#define PREFIX    "/cert/"
-#define NODES     "/obs/node/"
-#define ITEMS_MAX JACO_REPLICAS_MAX
+#define PREFIX     "/cert/"
+#define NODES      "/obs/node/"
+#define ITEMS_MAX  JACO_REPLICAS_MAX
 #define ROUTED_MAX 64 /* of cert_removed */
 
 struct cert_lister {
@@ -419,7 +419,7 @@ int raftd_on_cert_remove(struct raftd *raftd, struct jaco_call *call,
 	int rc;
 
 	if (jaco_name_check_domain(req->domain, true, err) < 0 ||
-	    feature_gate_require(raftd, call->arena, JACO_FEATURE_CERT_REMOVE, err) < 0)
+	    feature_require(raftd, call->arena, JACO_FEATURE_CERT_REMOVE, err) < 0)
 		return jaco_err_pass(err);
 	rc = store_get(&raftd->node.store, key, &wire_cert_desc, call->arena, &record, &revision,
 		       err);

@@ -9,7 +9,7 @@
 
 #include <string.h>
 
-#include "daemons/raftd/admission/feature_gate.h"
+#include "daemons/raftd/deploy/feature.h"
 #include "daemons/raftd/forward/daemon_health.h"
 #include "daemons/raftd/request/api.h"
 #include "daemons/raftd/store/draft.h"
@@ -47,8 +47,8 @@ static int dashboard_read_route(struct draft *txn, struct dashboard_stored *out,
 				 JACO_RECORDS_DASHBOARD))
 			continue;
 		out->key = jaco_arena_strdup(txn->arena, entry->key);
-		return store_get(store, out->key, &wire_route_desc, txn->arena, &out->route, NULL,
-				 err);
+		out->route = *(struct wire_route *)jaco_view_copy(entry, txn->arena);
+		return 1;
 	}
 	return 0;
 }
@@ -60,7 +60,7 @@ static int dashboard_check_domain(struct draft *txn, const char *domain, struct 
 	struct store *store = &txn->raftd->node.store;
 	const struct jaco_view *census = store_census(store, err);
 	const char *below = jaco_arena_printf(txn->arena, "%s/", domain), *owner = NULL;
-	struct wire_customer_domain customer;
+	const struct wire_customer_domain *customer;
 
 	if (!census)
 		return jaco_err_pass(err);
@@ -71,9 +71,9 @@ static int dashboard_check_domain(struct draft *txn, const char *domain, struct 
 				 deployment)
 		if (!deployment->deleting && jaco_records_cert_use(deployment, domain))
 			owner = deployment->name;
-	if (store_get(store, jaco_keys_domain(txn->arena, below), &wire_customer_domain_desc,
-		      txn->arena, &customer, NULL, err) > 0)
-		owner = customer.deployment;
+	customer = jaco_keys_find_domain(census, below);
+	if (customer)
+		owner = customer->deployment;
 	if (!owner)
 		return 0;
 	return jaco_err_set(err, JACO_ROUTE_CONFLICT,
@@ -177,7 +177,7 @@ int raftd_on_dashboard_publish(struct raftd *raftd, struct jaco_call *call,
 
 	jaco_name_fold_domain(domain);
 	if (jaco_name_check_domain(domain, false, err) < 0 ||
-	    feature_gate_require(raftd, call->arena, JACO_FEATURE_DASHBOARD, err) < 0 ||
+	    feature_require(raftd, call->arena, JACO_FEATURE_DASHBOARD, err) < 0 ||
 	    dashboard_check_domain(&txn, domain, err) < 0 ||
 	    dashboard_read_route(&txn, &old, err) < 0)
 		return jaco_err_pass(err);

@@ -22,28 +22,26 @@ static void relayed_on_audited(struct raftd *raftd, struct jaco_call *call, uint
 
 /* Removing volumes is irreversible and leaves no other trace, so audit it and drop their /volume/
  * records.  A deployment that was applied again keeps its data, even on nodes without replicas. */
-static int relayed_audit_removal(struct raftd *raftd, struct jaco_call *call,
-				 const void *request, struct jaco_err *err)
+static int relayed_audit_removal(struct raftd *raftd, struct jaco_call *call, const void *request,
+				 struct jaco_err *err)
 {
 	const struct wire_volume_query *query = request;
 	struct draft txn = api_begin(raftd, call);
-	struct wire_deployment record;
-	uint64_t revision = 0;
+	const struct api_facts *facts = api_facts_read(raftd, NULL, call->arena, err);
 	const char *key = jaco_keys_deployment(call->arena, query->deployment);
-	int rc = store_get(&raftd->node.store, key, &wire_deployment_desc, call->arena, &record,
-			   &revision, err);
+	const struct wire_deployment *record;
 
-	if (rc < 0)
-		return rc;
-	if (rc > 0 && !record.deleting)
+	if (!facts)
+		return jaco_err_pass(err);
+	record = jaco_view_get(facts->view, key);
+	if (record && !record->deleting)
 		return jaco_err_set(err, JACO_CONFLICT, "%s is deployed and keeps its volumes",
 				    query->deployment);
-	draft_compare(&txn, key, revision);
+	draft_compare(&txn, key, api_facts_get_version(facts, key));
 	draft_audit(&txn, JACO_AUDIT_DELETE, call->identity,
 		    (const char *const[]){"volumes_of", query->deployment, NULL});
 	draft_delete_prefix(&txn, jaco_arena_printf(call->arena, "/volume/%s/", query->deployment));
-	if (expected_delete_volumes(&txn, query->deployment, err) < 0)
-		return -(int)err->code;
+	expected_delete_volumes(&txn, facts, query->deployment);
 	return api_commit(&txn, call, query, relayed_on_audited, NULL, err);
 }
 
@@ -57,8 +55,8 @@ static int relayed_audit(struct raftd *raftd, struct jaco_call *call, enum jaco_
 	return api_commit(&txn, call, NULL, relayed_on_audited, NULL, err);
 }
 
-static int relayed_audit_volume(struct raftd *raftd, struct jaco_call *call,
-				const void *request, struct jaco_err *err)
+static int relayed_audit_volume(struct raftd *raftd, struct jaco_call *call, const void *request,
+				struct jaco_err *err)
 {
 	const struct wire_volume_open *open = request;
 	const char *const pairs[] = {"deployment",
@@ -84,8 +82,8 @@ static int relayed_audit_volume_removal(struct raftd *raftd, struct jaco_call *c
 }
 
 /* Only stopping the containers is audited. */
-static int relayed_audit_users(struct raftd *raftd, struct jaco_call *call,
-			       const void *request, struct jaco_err *err)
+static int relayed_audit_users(struct raftd *raftd, struct jaco_call *call, const void *request,
+			       struct jaco_err *err)
 {
 	const struct wire_volume_users *req = request;
 	const char *const pairs[] = {"node", req->node, "stop_users_of", req->volume, NULL};
@@ -95,8 +93,8 @@ static int relayed_audit_users(struct raftd *raftd, struct jaco_call *call,
 }
 
 /* A backup gives access to the data of the deployment. */
-static int relayed_audit_backup(struct raftd *raftd, struct jaco_call *call,
-				const void *request, struct jaco_err *err)
+static int relayed_audit_backup(struct raftd *raftd, struct jaco_call *call, const void *request,
+				struct jaco_err *err)
 {
 	const struct wire_backup_open *open = request;
 
@@ -122,8 +120,8 @@ static int relayed_replace_request(struct jaco_call *call, const struct jaco_des
 }
 
 /* Uploading an image can change which program runs under its name. */
-static int relayed_audit_image(struct raftd *raftd, struct jaco_call *call,
-			       const void *request, struct jaco_err *err)
+static int relayed_audit_image(struct raftd *raftd, struct jaco_call *call, const void *request,
+			       struct jaco_err *err)
 {
 	struct wire_image_put put = *(const struct wire_image_put *)request;
 

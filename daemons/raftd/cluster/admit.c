@@ -13,8 +13,6 @@
 
 #include "daemons/raftd/cluster/join.h"
 #include "daemons/raftd/cluster/join_token.h"
-#include "daemons/raftd/data/volume.h"
-#include "daemons/raftd/admission/secret.h"
 #include "daemons/raftd/member/ca.h"
 #include "daemons/raftd/member/selfcheck.h"
 #include "daemons/raftd/request/api.h"
@@ -43,7 +41,7 @@ static void add_addresses(struct raftd *raftd, struct join_token *token)
 
 	(void)jaco_str_copy(token->addresses[token->n_addresses++], JACO_ADDR_MAX + 1,
 			    raftd->node.peer_addr);
-	TAILQ_FOREACH (peer, &raftd->link.peers, next)
+	TAILQ_FOREACH(peer, &raftd->link.peers, next)
 		if (token->n_addresses < JOIN_ADDRESSES_MAX && peer->addr[0])
 			(void)jaco_str_copy(token->addresses[token->n_addresses++],
 					    JACO_ADDR_MAX + 1, peer->addr);
@@ -60,7 +58,8 @@ struct issued {
 static void on_issued(struct raftd *raftd, struct jaco_call *call, uint64_t revision, void *ctx)
 {
 	struct issued *issued = ctx;
-	struct wire_join_token_issued answer = {.token = issued->text, .expires = issued->expires,
+	struct wire_join_token_issued answer = {.token = issued->text,
+						.expires = issued->expires,
 						.secret = issued->secret,
 						.peers = issued->peers};
 
@@ -166,26 +165,29 @@ static int check_token(struct raftd *raftd, struct jaco_arena *arena, const char
 }
 
 /* Returns 1 if `jaco dashboard publish` is in effect, else 0. */
-static int admit_has_published_route(struct raftd *raftd, struct jaco_arena *arena,
-				     struct jaco_err *err)
+static int admit_has_published_route(struct raftd *raftd, struct jaco_err *err)
 {
 	const struct jaco_view *census = store_census(&raftd->node.store, err);
-	const struct jaco_view_entry *entry;
 
 	if (!census)
 		return jaco_err_pass(err);
-	JACO_VIEW_FOREACH(census, jaco_keys_route(arena, ""), entry) {
-		struct wire_route route = *(const struct wire_route *)entry->msg;
-		int rc;
-
-		if (!jaco_str_eq(route.deployment, JACO_RECORDS_DASHBOARD))
-			continue;
-		/* the census has only some fields */
-		rc = store_get(&raftd->node.store, entry->key, &wire_route_desc, arena, &route,
-			       NULL, err);
-		return rc <= 0 ? rc : route.published;
-	}
+	JACO_VIEW_FOREACH_RECORD(census, "/route/", wire_route, route)
+		if (jaco_str_eq(route->deployment, JACO_RECORDS_DASHBOARD))
+			return route->published;
 	return 0;
+}
+
+/* Returns 1 if a stored revision has sealed secrets for containers or, without @for_secrets,
+ * volumes that older versions do not read; else 0. */
+static int admit_has_newer_revision(struct raftd *raftd, bool for_secrets, struct jaco_arena *arena,
+				    struct jaco_err *err)
+{
+	int rc;
+
+	RAFTD_FOREACH(raftd, "/revision/", wire_revision, revision, arena, rc, err)
+		if (for_secrets ? revision.specs.n > 0 : revision.volumes.n > 0)
+			return 1;
+	return rc;
 }
 
 static int admit_check_zone(struct raftd *raftd, struct jaco_arena *arena,
@@ -220,7 +222,7 @@ static int check_version(struct raftd *raftd, struct jaco_arena *arena,
 		return jaco_err_pass(err);
 	if (jaco_feature_is_supported(JACO_FEATURE_DASHBOARD, msg->knows))
 		return 0;
-	rc = admit_has_published_route(raftd, arena, err);
+	rc = admit_has_published_route(raftd, err);
 	if (rc < 0)
 		return rc;
 	if (rc > 0)
@@ -230,7 +232,7 @@ static int check_version(struct raftd *raftd, struct jaco_arena *arena,
 				    msg->host, msg->version);
 	if (jaco_feature_is_supported(JACO_FEATURE_VOLUMES, msg->knows))
 		return 0;
-	rc = volume_is_any_recorded(raftd, arena, err);
+	rc = admit_has_newer_revision(raftd, false, arena, err);
 	if (rc < 0)
 		return rc;
 	if (rc > 0)
@@ -241,7 +243,7 @@ static int check_version(struct raftd *raftd, struct jaco_arena *arena,
 				    msg->host, msg->version);
 	if (jaco_feature_is_supported(JACO_FEATURE_SECRETS, msg->knows))
 		return 0;
-	rc = secret_is_any_sealed(raftd, arena, err);
+	rc = admit_has_newer_revision(raftd, true, arena, err);
 	return rc <= 0 ? rc
 		       : jaco_err_set(err, JACO_VALIDATION_FAILED,
 				      "%s runs jaco %s, which cannot decrypt the secrets of this "
@@ -263,8 +265,8 @@ static int check_machine(struct raftd *raftd, struct jaco_arena *arena,
 	if (skew > LINK_SKEW_MAX_MS || skew < -LINK_SKEW_MAX_MS)
 		return jaco_err_set(err, JACO_VALIDATION_FAILED,
 				    "the clock of %s is %lld s %s the cluster's: set the clocks "
-				    "(chrony, systemd-timesyncd) and join again", msg->host,
-				    (long long)(skew < 0 ? -skew : skew) / 1000,
+				    "(chrony, systemd-timesyncd) and join again",
+				    msg->host, (long long)(skew < 0 ? -skew : skew) / 1000,
 				    skew < 0 ? "behind" : "ahead of");
 	if (jaco_name_check_host(msg->host, err) < 0 ||
 	    jaco_addr_parse(&addr, msg->peer_addr, 0, err) < 0 ||
@@ -316,8 +318,8 @@ static int list_peers(struct admission *admission, struct jaco_err *err)
 	struct wire_node node;
 	int rc = 0;
 
-	joined->peers.v = jaco_arena_alloc_n(&admission->arena, JACO_NODES_MAX,
-					     sizeof(*joined->peers.v));
+	joined->peers.v =
+		jaco_arena_alloc_n(&admission->arena, JACO_NODES_MAX, sizeof(*joined->peers.v));
 	while (joined->peers.n < JACO_NODES_MAX &&
 	       (rc = store_next(&admission->raftd->node.store, "/node/", key, &wire_node_desc,
 				&admission->arena, &node, NULL, err)) > 0)

@@ -274,10 +274,9 @@ static void from_observed(struct raftd *raftd, struct jaco_call *call, const cha
 	if (read_observed(records, host, "mesh", &wire_obs_mesh_desc, call->arena, &mesh))
 		member->mesh = mesh.backend ? mesh.backend : mesh.state;
 	if (read_observed(records, host, "engine", &wire_obs_engine_desc, call->arena, &engine)) {
-		member->engine = jaco_arena_printf(call->arena, "%.20s%s%.40s",
-						   engine.kind ? engine.kind : engine.state,
-						   engine.version ? " " : "",
-						   engine.version ? engine.version : "");
+		member->engine = jaco_arena_printf(
+			call->arena, "%.20s%s%.40s", engine.kind ? engine.kind : engine.state,
+			engine.version ? " " : "", engine.version ? engine.version : "");
 		if (strcmp(engine.state, "disk_full") == 0) {
 			member->message = engine.message; /* what runs there goes on */
 		} else if (strcmp(engine.state, "ready") != 0 && member->state == JACO_NODE_READY) {
@@ -312,7 +311,7 @@ static void from_links(struct raftd *raftd, struct jaco_arena *arena, const char
 	uint64_t end = store_status(&raftd->node.store).commit;
 	uint64_t applied = peer ? peer->applied : raftd->node.store.machine.applied;
 
-	TAILQ_FOREACH (at, &raftd->link.peers, next)
+	TAILQ_FOREACH(at, &raftd->link.peers, next)
 		end = JACO_MAX(end, at->commit);
 	/* not heard yet is not behind, and the leader is behind nobody: its beat is only older */
 	if (!peer || peer->has_beat)
@@ -376,6 +375,8 @@ static int add_members(struct raftd *raftd, struct jaco_call *call, struct wire_
 		       struct jaco_err *err)
 {
 	struct core_status status = store_status(&raftd->node.store);
+	/* status is needed most when a record is damaged, and then lacks only these numbers */
+	const struct jaco_view *census = store_census(&raftd->node.store, &JACO_ERR_INIT);
 	char key[JACO_KEY_MAX + 1] = "";
 	struct wire_node node;
 	int rc;
@@ -403,8 +404,7 @@ static int add_members(struct raftd *raftd, struct jaco_call *call, struct wire_
 					    .ssh = node.ssh,
 					    .settings = node.settings,
 					    .mesh_addr = node.mesh_addr};
-		out->replicas = census_count_replicas(&raftd->node.store.census,
-						      &raftd->node.store.machine, node.host);
+		out->replicas = census ? census_count_replicas(census, node.host, true) : 0;
 		if (out->leader)
 			info->leader = node.host;
 		if (node.intent == JACO_NODE_INTENT_DRAINING)

@@ -18,8 +18,8 @@ struct leave_wait {
 	TAILQ_ENTRY(leave_wait) next;
 	struct raftd *raftd;
 	struct jaco_call *call;
-	uint64_t raft_id;  /* that has to be gone; 0: leadership */
-	uint64_t leader;   /* that has to be another */
+	uint64_t raft_id; /* that has to be gone; 0: leadership */
+	uint64_t leader;  /* that has to be another */
 	uint64_t revision;
 	struct jaco_timer deadline;
 };
@@ -55,8 +55,11 @@ static void wait_for(struct raftd *raftd, struct jaco_call *call, uint64_t raft_
 {
 	struct leave_wait *wait = jaco_alloc(sizeof(*wait));
 
-	*wait = (struct leave_wait){.raftd = raftd, .call = call, .raft_id = raft_id,
-				    .leader = leader, .revision = revision};
+	*wait = (struct leave_wait){.raftd = raftd,
+				    .call = call,
+				    .raft_id = raft_id,
+				    .leader = leader,
+				    .revision = revision};
 	TAILQ_INSERT_TAIL(&raftd->waits, wait, next);
 	jaco_timer_init(&raftd->node.daemon->loop, &wait->deadline, on_deadline, wait);
 	jaco_timer_arm(&wait->deadline, ms);
@@ -101,7 +104,7 @@ void leave_pump(struct raftd *raftd)
 	struct leave_wait *wait;
 
 	do {
-		TAILQ_FOREACH (wait, &raftd->waits, next)
+		TAILQ_FOREACH(wait, &raftd->waits, next)
 			if (is_over(wait))
 				break;
 		if (wait)
@@ -175,10 +178,10 @@ static int leave_list_data(struct raftd *raftd, struct jaco_arena *arena, const 
 			if (volume && strlen(*out_names) > NAMES_BYTES)
 				n_more++;
 			else if (volume)
-				*out_names = jaco_arena_printf(
-					arena, "%s%s%s/%s (%.60s)", *out_names,
-					**out_names ? ", " : "", deployment.name, service->name,
-					volume);
+				*out_names =
+					jaco_arena_printf(arena, "%s%s%s/%s (%.60s)", *out_names,
+							  **out_names ? ", " : "", deployment.name,
+							  service->name, volume);
 		}
 	if (n_more)
 		*out_names = jaco_arena_printf(arena, "%s and %zu more", *out_names, n_more);
@@ -189,8 +192,9 @@ static int check_removal(struct raftd *raftd, struct jaco_call *call,
 			 const struct wire_node_ref *req, struct jaco_err *err)
 {
 	struct link_peer *peer = link_find(&raftd->link, req->host);
-	uint32_t n_replicas = api_count_replicas(raftd, call->arena, req->host);
 	bool is_unreachable = peer && peer->liveness == JACO_LIVENESS_UNREACHABLE;
+	const struct jaco_view *census;
+	uint32_t n_replicas;
 	const char *data;
 
 	if (TAILQ_EMPTY(&raftd->link.peers))
@@ -198,8 +202,10 @@ static int check_removal(struct raftd *raftd, struct jaco_call *call,
 				    req->host);
 	if (req->force)
 		return 0;
-	if (leave_list_data(raftd, call->arena, req->host, &data, err) < 0)
+	census = store_census(&raftd->node.store, err);
+	if (!census || leave_list_data(raftd, call->arena, req->host, &data, err) < 0)
 		return jaco_err_pass(err);
+	n_replicas = census_count_replicas(census, req->host, false);
 	if (is_unreachable && *data)
 		return jaco_err_set(err, JACO_UNAVAILABLE,
 				    "%s is not responding and has %u replicas and the data of %s. "
@@ -281,7 +287,7 @@ static void on_asked(void *ctx, const void *out, const struct jaco_err *err)
 
 	if (out)
 		return;
-	TAILQ_FOREACH (wait, &raftd->waits, next)
+	TAILQ_FOREACH(wait, &raftd->waits, next)
 		if (wait->raft_id == 0)
 			break;
 	if (wait) {

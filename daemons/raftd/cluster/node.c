@@ -3,8 +3,7 @@
  * node.c - changes a member's record: cordon, drain, handover, labels and SSH address. */
 #include <string.h>
 
-#include "daemons/raftd/data/whereabouts.h"
-#include "daemons/raftd/admission/feature_gate.h"
+#include "daemons/raftd/deploy/feature.h"
 #include "daemons/raftd/member/absence.h"
 #include "daemons/raftd/member/member.h"
 #include "daemons/raftd/operation/promotion.h"
@@ -33,57 +32,47 @@ static int read_node(struct raftd *raftd, struct jaco_call *call, const char *ho
 /* --- may it be drained? --- */
 
 /* Has @service data on @host that its files do not name, or that it only reads? */
-static bool drain_has_other_data(struct raftd *raftd, struct jaco_arena *arena, const char *host,
+static bool drain_has_other_data(const struct api_facts *facts, const char *host,
 				 const struct wire_deployment *deployment,
 				 const struct wire_service *service)
 {
 	jaco_auto(jaco_arena) struct jaco_arena scratch = JACO_ARENA_INIT;
-	struct jaco_err ignored = JACO_ERR_INIT;
 	const struct jaco_site *site;
 	struct jaco_copies copies;
-	struct wire_expected stored;
 	bool is_early;
 
-	if (store_get(&raftd->node.store,
-		      jaco_keys_expected(arena, jaco_arena_printf(arena, "%s/" JACO_COPIES_PART,
-								  deployment->name)),
-		      &wire_expected_desc, &scratch, &stored, NULL, &ignored) <= 0 ||
-	    whereabouts_read(raftd, deployment, NULL, &scratch, &copies, &ignored) < 0)
+	if (!jaco_keys_find_expected(
+		    facts->view,
+		    jaco_arena_printf(&scratch, "%s/" JACO_COPIES_PART, deployment->name)))
 		return false;
+	copies = jaco_copies_read(facts->view, deployment, &scratch);
+	jaco_copies_read_members(&copies);
 	site = &jaco_sites_decide(&copies, &is_early)[service - deployment->services.v];
 	return (site->is_bound || site->is_tied) && jaco_sites_has(&copies, site->nodes, host);
 }
 
 /* Why the replica cannot go to another node, or NULL. */
-static const char *bound_by(struct raftd *raftd, struct jaco_arena *arena, const char *host,
+static const char *bound_by(const struct api_facts *facts, const char *host,
 			    const struct wire_replica *replica)
 {
-	struct wire_deployment deployment;
-	struct wire_node other;
-	struct jaco_err err = JACO_ERR_INIT;
-	const struct wire_service *service;
+	const struct wire_deployment *deployment =
+		jaco_keys_find_deployment(facts->view, replica->deployment);
+	const struct wire_service *service =
+		deployment ? deploy_service(deployment, replica->service) : NULL;
 
-	if (store_get(&raftd->node.store,
-		      jaco_arena_printf(arena, "/deployment/%s", replica->deployment),
-		      &wire_deployment_desc, arena, &deployment, NULL, &err) <= 0)
-		return NULL;
-	service = deploy_service(&deployment, replica->service);
 	if (!service || service->placement == JACO_PLACE_GLOBAL || (service->job && replica->done))
 		return NULL;
 	if (service->stateful && !service->reschedule) {
-		const char *why = promotion_why_stays(raftd, arena, &deployment, service);
+		const char *why = promotion_why_stays(facts, deployment, service);
 
 		if (why)
 			return why;
-	} else if (!replica->done &&
-		   drain_has_other_data(raftd, arena, host, &deployment, service)) {
+	} else if (!replica->done && drain_has_other_data(facts, host, deployment, service)) {
 		return "its data is on that node";
 	}
 	for (size_t i = 0; i < service->hosts.n; i++)
 		if (strcmp(service->hosts.v[i], host) != 0 &&
-		    store_get(&raftd->node.store,
-			      jaco_arena_printf(arena, "/node/%s", service->hosts.v[i]),
-			      &wire_node_desc, arena, &other, NULL, &err) > 0)
+		    jaco_keys_find_node(facts->view, service->hosts.v[i]))
 			return NULL;
 	return service->hosts.n ? "it may run on no other node" : NULL;
 }
@@ -93,22 +82,21 @@ static int drain_check(struct raftd *raftd, struct jaco_arena *arena, const char
 		       struct jaco_err *err)
 {
 	jaco_auto(jaco_buf) struct jaco_buf names = JACO_BUF_BOUND(JACO_TEXT_MAX / 2);
-	char key[JACO_KEY_MAX + 1] = "";
-	struct wire_replica replica;
-	int rc;
+	const struct api_facts *facts = api_facts_read(raftd, NULL, arena, err);
 
-	while ((rc = store_next(&raftd->node.store, "/replica/", key, &wire_replica_desc, arena,
-				&replica, NULL, err)) > 0) {
-		size_t n = replica.generations.n;
-		const char *why = n && strcmp(replica.generations.v[n - 1].host, host) == 0
-					  ? bound_by(raftd, arena, host, &replica)
+	if (!facts)
+		return jaco_err_pass(err);
+	JACO_VIEW_FOREACH_RECORD(facts->view, "/replica/", wire_replica, replica) {
+		size_t n = replica->generations.n;
+		const char *why = n && strcmp(replica->generations.v[n - 1].host, host) == 0
+					  ? bound_by(facts, host, replica)
 					  : NULL;
 
 		if (why)
-			jaco_buf_printf(&names, "%s%s (%s)", names.n ? ", " : "", replica.id, why);
+			jaco_buf_printf(&names, "%s%s (%s)", names.n ? ", " : "", replica->id, why);
 	}
-	if (rc < 0 || names.n == 0)
-		return rc;
+	if (names.n == 0)
+		return 0;
 	return jaco_err_set(
 		err, JACO_CONFLICT,
 		"cannot move from %s: %s. To drain the rest and leave these, add --force", host,
@@ -118,13 +106,14 @@ static int drain_check(struct raftd *raftd, struct jaco_arena *arena, const char
 int raftd_on_node_drain_plan(struct raftd *raftd, struct jaco_call *call,
 			     const struct wire_node_ref *req, struct jaco_err *err)
 {
+	const struct api_facts *facts = api_facts_read(raftd, NULL, call->arena, err);
 	struct wire_drain_plan plan = {.has = 0};
 	struct jaco_err why = JACO_ERR_INIT;
 	struct wire_node node;
 
-	if (read_node(raftd, call, req->host, &node, NULL, err) < 0 ||
-	    promotion_list_for_drain(raftd, call->arena, req->host, &plan, err) < 0)
+	if (!facts || read_node(raftd, call, req->host, &node, NULL, err) < 0)
 		return jaco_err_pass(err);
+	promotion_list_for_drain(facts, req->host, &plan);
 	if (drain_check(raftd, call->arena, req->host, &why) < 0)
 		plan.refusal = why.text;
 	jaco_call_reply(call, raftd_node_drain_plan, &plan);
@@ -216,7 +205,7 @@ int raftd_on_node_handover(struct raftd *raftd, struct jaco_call *call,
 		api_reply_changed(raftd, call, revision, NULL);
 		return 0;
 	}
-	if (feature_gate_require(raftd, call->arena, JACO_FEATURE_ABSENCE, err) < 0 ||
+	if (feature_require(raftd, call->arena, JACO_FEATURE_ABSENCE, err) < 0 ||
 	    (req->alone && !node.absent && node_check_alone(raftd, &txn, err) < 0))
 		return jaco_err_pass(err);
 	raftd->is_going_down = true;
@@ -332,8 +321,8 @@ int raftd_on_node_label(struct raftd *raftd, struct jaco_call *call,
 	if (check_labels(&req->set, err) < 0 ||
 	    read_node(raftd, call, req->host, &node, &revision, err) < 0)
 		return -(int)err->code;
-	labels.v = jaco_arena_alloc_n(call->arena, node.labels.n + req->set.n + 1,
-				      sizeof(*labels.v));
+	labels.v =
+		jaco_arena_alloc_n(call->arena, node.labels.n + req->set.n + 1, sizeof(*labels.v));
 	for (size_t i = 0; i < node.labels.n; i++)
 		if (!wire_strs_has(&req->remove, node.labels.v[i].key) &&
 		    !wire_dict_get(&req->set, node.labels.v[i].key))

@@ -127,12 +127,14 @@ static int list_members(struct recovery *recovery, struct jaco_err *err)
 	struct core_status status = store_status(&raftd->node.store);
 	char key[JACO_KEY_MAX + 1] = "";
 	struct wire_cluster_recovery *found = &recovery->found;
+	/* a damaged record must not prevent the recovery, which only shows these numbers */
+	const struct jaco_view *census = store_census(&raftd->node.store, &JACO_ERR_INIT);
 	struct wire_node node;
 	int rc = 0;
 
 	found->host = raftd->node.host;
-	found->members.v = jaco_arena_alloc_n(&recovery->arena, JACO_NODES_MAX,
-					      sizeof(*found->members.v));
+	found->members.v =
+		jaco_arena_alloc_n(&recovery->arena, JACO_NODES_MAX, sizeof(*found->members.v));
 	while (found->members.n < JACO_NODES_MAX &&
 	       (rc = store_next(&raftd->node.store, "/node/", key, &wire_node_desc,
 				&recovery->arena, &node, NULL, err)) > 0) {
@@ -141,7 +143,7 @@ static int list_members(struct recovery *recovery, struct jaco_err *err)
 		found->members.v[found->members.n++] = (struct wire_recover_member){
 			.host = node.host,
 			.voter = member && member->is_voter,
-			.replicas = api_count_replicas(raftd, &recovery->arena, node.host)};
+			.replicas = census ? census_count_replicas(census, node.host, false) : 0};
 	}
 	return rc;
 }
@@ -152,8 +154,8 @@ static bool ask(struct recovery *recovery, struct link_peer *peer, size_t member
 	struct wire_nothing nothing = {.has = 0};
 	struct jaco_err err = JACO_ERR_INIT;
 
-	*asked = (struct asked){.raftd = recovery->raftd, .number = recovery->number,
-				.member = member};
+	*asked = (struct asked){
+		.raftd = recovery->raftd, .number = recovery->number, .member = member};
 	if (link_ask(peer, "raft.survey", &wire_nothing_desc, &nothing, &wire_raft_surveyed_desc,
 		     on_surveyed, asked, &err) >= 0)
 		return true;
@@ -377,7 +379,9 @@ int raftd_on_cluster_recover(struct raftd *raftd, struct jaco_call *call,
 			"this node reaches a majority of the voters, so no recovery is needed. To "
 			"remove a node that is gone, run: jaco node remove NODE --force");
 	recovery = jaco_alloc(sizeof(*recovery));
-	*recovery = (struct recovery){.raftd = raftd, .call = call, .arena = JACO_ARENA_INIT,
+	*recovery = (struct recovery){.raftd = raftd,
+				      .call = call,
+				      .arena = JACO_ARENA_INIT,
 				      .number = ++raftd->n_recoveries,
 				      .is_confirmed = req->confirm};
 	recovery->give_up = jaco_time_add_ms(jaco_loop_now(&raftd->node.daemon->loop), FINISH_MS);

@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-#include "daemons/raftd/store/read.h"
+#include "daemons/raftd/request/deployment.h"
 #include "libjaco/base/digest.h"
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/keys.h"
@@ -27,52 +27,44 @@ static const struct wire_service *directory_find_writer(const struct wire_deploy
 	return NULL;
 }
 
-int directory_find_node(struct raftd *raftd, struct jaco_arena *arena, const char *deployment,
-			const char *service, const char **out, struct jaco_err *err)
+const char *directory_find_node(const struct api_facts *facts, const char *deployment,
+				const char *service)
 {
-	const char *prefix = jaco_arena_printf(arena, "/replica/%s/%s/", deployment, service);
-	struct store *store = &raftd->node.store;
-	struct wire_counter counter;
-	int rc;
+	const char *prefix = deploy_replicas_prefix(facts->arena, deployment, service);
+	const struct wire_counter *counter =
+		jaco_view_getf(facts->view, "/counter/%s/%s", deployment, service);
 
-	RAFTD_FOREACH(raftd, prefix, wire_replica, replica, arena, rc, err)
-		if (replica.generations.n > 0) {
-			*out = replica.generations.v[replica.generations.n - 1].host;
-			return 0;
-		}
-	if (rc == 0)
-		rc = store_get(store,
-			       jaco_arena_printf(arena, "/counter/%s/%s", deployment, service),
-			       &wire_counter_desc, arena, &counter, NULL, err);
-	*out = rc > 0 ? counter.home : NULL;
-	return rc;
+	JACO_VIEW_FOREACH_RECORD(facts->view, prefix, wire_replica, replica)
+		if (replica->generations.n > 0)
+			return replica->generations.v[replica->generations.n - 1].host;
+	return counter ? counter->home : NULL;
 }
 
 /* The key derives from the path, since a later revision may give the directory another name. */
-static int directory_put(struct draft *txn, const char *deployment, const char *path,
-			 const char *source, const char *node, bool may_replace,
-			 struct jaco_err *err)
+static const char *directory_name_record(const char *path, struct jaco_arena *arena)
 {
 	char digest[JACO_SHA256_TEXT_BYTES];
-	struct wire_kept_volume kept;
-	const char *name, *key;
-	int rc;
 
 	jaco_sha256_text(path, strlen(path), digest);
-	name = jaco_arena_printf(txn->arena, JACO_DIRECTORY_MARK JACO_DIRECTORY_MARK "%.16s",
-				 digest);
-	key = jaco_arena_printf(txn->arena, "/volume/%s/%s", deployment, name);
-	rc = store_get(&txn->raftd->node.store, key, &wire_kept_volume_desc, txn->arena, &kept,
-		       NULL, err);
-	if (rc < 0 || (rc > 0 && !may_replace))
-		return rc;
-	kept = (struct wire_kept_volume){.deployment = deployment,
-					 .volume = name,
-					 .engine_name = path,
-					 .node = node,
-					 .instead = source};
-	draft_put(txn, key, &wire_kept_volume_desc, &kept);
-	return 0;
+	return jaco_arena_printf(arena, JACO_DIRECTORY_MARK JACO_DIRECTORY_MARK "%.16s", digest);
+}
+
+static const char *directory_key(const char *deployment, const char *path, struct jaco_arena *arena)
+{
+	return jaco_arena_printf(arena, "/volume/%s/%s", deployment,
+				 directory_name_record(path, arena));
+}
+
+static void directory_put(struct draft *txn, const char *deployment, const char *path,
+			  const char *source, const char *node)
+{
+	struct wire_kept_volume kept = {.deployment = deployment,
+					.volume = directory_name_record(path, txn->arena),
+					.engine_name = path,
+					.node = node,
+					.instead = source};
+
+	draft_put(txn, directory_key(deployment, path, txn->arena), &wire_kept_volume_desc, &kept);
 }
 
 /* The source of the directory at @path, if it was adopted under another name; else NULL. */
@@ -92,54 +84,49 @@ static const char *directory_find_new_name(struct draft *txn, const struct jaco_
 	return NULL;
 }
 
-static int directory_keep_all(struct draft *txn, const struct wire_deployment *old,
-			      const struct jaco_manifest *deleted, struct jaco_err *err)
+static void directory_keep_all(struct draft *txn, const struct api_facts *facts,
+			       const struct wire_deployment *old,
+			       const struct jaco_manifest *deleted)
 {
 	for (size_t i = 0; !old->deleting && i < old->services.n; i++) {
 		const struct wire_service *service = &old->services.v[i];
+		const char *node = directory_find_node(facts, old->name, service->name);
 
-		for (size_t k = 0; k < service->directories.n; k++) {
-			const char *path = service->directories.v[k], *node = NULL;
+		for (size_t k = 0; node && k < service->directories.n; k++) {
+			const char *path = service->directories.v[k];
 
-			if (directory_find_writer(old, path) != service)
-				continue;
-			if (directory_find_node(txn->raftd, txn->arena, old->name, service->name,
-						&node, err) < 0 ||
-			    (node && directory_put(txn, old->name, path,
-						   directory_find_new_name(txn, deleted, path),
-						   node, true, err) < 0))
-				return -(int)err->code;
+			if (directory_find_writer(old, path) == service)
+				directory_put(txn, old->name, path,
+					      directory_find_new_name(txn, deleted, path), node);
 		}
 	}
-	return 0;
 }
 
 /* The names of an earlier deletion lapse: they may mean other directories by now. */
-int directory_keep_deleted(struct draft *txn, const struct wire_deployment *old,
-			   const struct jaco_manifest *manifest, struct jaco_err *err)
+void directory_keep_deleted(struct draft *txn, const struct api_facts *facts,
+			    const struct wire_deployment *old, const struct jaco_manifest *manifest)
 {
 	const char *prefix = jaco_keys_volume(
 		txn->arena,
 		jaco_arena_printf(txn->arena, "%s/" JACO_DIRECTORY_MARK JACO_DIRECTORY_MARK,
 				  old->name));
-	char key[JACO_KEY_MAX + 1] = "";
-	struct wire_kept_volume kept;
-	uint64_t stored;
-	int rc;
+	const struct jaco_view_entry *entry;
 
-	while ((rc = store_next(&txn->raftd->node.store, prefix, key, &wire_kept_volume_desc,
-				txn->arena, &kept, &stored, err)) > 0) {
+	JACO_VIEW_FOREACH(facts->view, prefix, entry) {
+		struct wire_kept_volume kept = *(const struct wire_kept_volume *)entry->msg;
+
 		if (!kept.instead || *kept.engine_name != '/' ||
 		    directory_find_writer(old, kept.engine_name))
 			continue;
 		kept.instead = NULL;
-		draft_replace(txn, key, stored, &wire_kept_volume_desc, &kept);
+		draft_replace(txn, entry->key, entry->revision, entry->desc, &kept);
 	}
-	return rc < 0 ? rc : directory_keep_all(txn, old, manifest, err);
+	directory_keep_all(txn, facts, old, manifest);
 }
 
-int directory_adopt(struct draft *txn, const struct wire_deployment *old,
-		    const struct wire_deployment *now, const char *node, struct jaco_err *err)
+void directory_adopt(struct draft *txn, const struct api_facts *facts,
+		     const struct wire_deployment *old, const struct wire_deployment *now,
+		     const char *node)
 {
 	for (size_t i = 0; node && i < now->services.n; i++) {
 		const struct wire_service *service = &now->services.v[i];
@@ -149,9 +136,8 @@ int directory_adopt(struct draft *txn, const struct wire_deployment *old,
 
 			if (directory_find_writer(now, path) == service &&
 			    !directory_find_writer(old, path) &&
-			    directory_put(txn, now->name, path, NULL, node, false, err) < 0)
-				return -(int)err->code;
+			    !jaco_view_get(facts->view, directory_key(now->name, path, txn->arena)))
+				directory_put(txn, now->name, path, NULL, node);
 		}
 	}
-	return 0;
 }

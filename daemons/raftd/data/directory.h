@@ -9,15 +9,17 @@
 
 /* Record all directories of @old, which is being deleted.  One that @manifest has adopted under
  * another name gets its source in kept_volume.instead, for the next apply.  @manifest may be NULL.
- * Errors: INTERNAL. */
-int directory_keep_deleted(struct draft *txn, const struct wire_deployment *old,
-			   const struct jaco_manifest *manifest, struct jaco_err *err);
+ */
+void directory_keep_deleted(struct draft *txn, const struct api_facts *facts,
+			    const struct wire_deployment *old,
+			    const struct jaco_manifest *manifest);
 
 /* Record that the directories which are new in @now are on @node, unless they have a record.  @old
- * and @node may be NULL.  Errors: INTERNAL. */
-int directory_adopt(struct draft *txn, const struct wire_deployment *old,
-		    const struct wire_deployment *now, const char *node, struct jaco_err *err);
+ * and @node may be NULL. */
+void directory_adopt(struct draft *txn, const struct api_facts *facts,
+		     const struct wire_deployment *old, const struct wire_deployment *now,
+		     const char *node);
 
-/* Where @service runs or last ran.  *@out is NULL if it was never placed. */
-int directory_find_node(struct raftd *raftd, struct jaco_arena *arena, const char *deployment,
-			const char *service, const char **out, struct jaco_err *err);
+/* Where @service runs or last ran; NULL if it was never placed. */
+const char *directory_find_node(const struct api_facts *facts, const char *deployment,
+				const char *service);

@@ -1,11 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "daemons/raftd/data/expected.h"
 
-#include "daemons/raftd/data/whereabouts.h"
-#include "daemons/raftd/request/deployment.h"
 #include "libjaco/base/path.h"
 #include "libjaco/base/str.h"
-#include "libjaco/base/time.h"
 #include "libjaco/daemon/keys.h"
 #include "libjaco/rules/expected.h"
 #include "libjaco/wire/records.h"
@@ -23,7 +20,7 @@ static void expected_write(struct draft *txn, const struct jaco_view *view,
 
 /* Write @copies, in which a person has decided about @places. */
 static void expected_accept(struct draft *txn, const struct jaco_copies *copies,
-			    const struct wire_strs *places)
+			    const struct wire_strs *places, uint64_t now_ms)
 {
 	struct wire_expected record = jaco_copies_record(copies);
 	struct jaco_expected one;
@@ -40,7 +37,7 @@ static void expected_accept(struct draft *txn, const struct jaco_copies *copies,
 		record = *one.record;
 		record.data.n = 0; /* @copies has taken those entries over */
 		record.deleted = 0;
-		record.accepted = (uint64_t)jaco_time_wall_ms();
+		record.accepted = now_ms;
 		expected_write(txn, copies->view, &record);
 	}
 }
@@ -87,8 +84,9 @@ static void expected_leave_rest(const struct jaco_copies *copies, struct wire_co
 	copy->users = staying;
 }
 
-int expected_switch(struct draft *txn, const struct wire_deployment *deployment,
-		    const struct expected_switch *change, struct jaco_err *err)
+int expected_switch(struct draft *txn, const struct api_facts *facts,
+		    const struct wire_deployment *deployment, const struct expected_switch *change,
+		    struct jaco_err *err)
 {
 	const struct jaco_copies_member *member;
 	struct jaco_copies copies;
@@ -96,8 +94,7 @@ int expected_switch(struct draft *txn, const struct wire_deployment *deployment,
 
 	if (change->places.n == 0)
 		return 0;
-	if (whereabouts_read(txn->raftd, deployment, NULL, txn->arena, &copies, err) < 0)
-		return jaco_err_pass(err);
+	copies = api_facts_get_copies(facts, deployment);
 	member = jaco_copies_member(&copies, change->node);
 	if (change->node && !member)
 		return jaco_err_set(err, JACO_NODE_NOT_FOUND, "there is no node %s", change->node);
@@ -116,21 +113,20 @@ int expected_switch(struct draft *txn, const struct wire_deployment *deployment,
 		if (!deployment->pieces.v[i].disposable &&
 		    wire_strs_has(&change->places, deployment->pieces.v[i].place))
 			expected_add_copy(&copies, &deployment->pieces.v[i], member->node);
-	expected_accept(txn, &copies, &change->places);
+	expected_accept(txn, &copies, &change->places, facts->now_ms);
 	return 0;
 }
 
 /* Host directories are not deleted, so they stay expected. */
-int expected_delete_volumes(struct draft *txn, const char *deployment, struct jaco_err *err)
+void expected_delete_volumes(struct draft *txn, const struct api_facts *facts,
+			     const char *deployment)
 {
 	const char *prefix = jaco_arena_printf(txn->arena, "/expected/%s/", deployment);
-	char key[JACO_KEY_MAX + 1] = "";
-	struct wire_expected record;
-	uint64_t revision;
-	int rc;
+	const struct jaco_view_entry *entry;
 
-	while ((rc = store_next(&txn->raftd->node.store, prefix, key, &wire_expected_desc,
-				txn->arena, &record, &revision, err)) > 0) {
+	JACO_VIEW_FOREACH(facts->view, prefix, entry) {
+		struct wire_expected record =
+			*(struct wire_expected *)jaco_view_copy(entry, txn->arena);
 		size_t n = 0;
 
 		if (record.directory || (record.data.n > 0 && record.data.v[0].name[0] == '/'))
@@ -142,13 +138,12 @@ int expected_delete_volumes(struct draft *txn, const char *deployment, struct ja
 		record.data.n = 0;
 		record.accepted = 0;
 		if (record.saved >= record.deleted)
-			record.deleted = (uint64_t)jaco_time_wall_ms();
+			record.deleted = facts->now_ms;
 		if (n == 0 && jaco_str_eq(record.part, JACO_COPIES_PART))
-			draft_delete(txn, key);
+			draft_delete(txn, entry->key);
 		else
-			draft_replace(txn, key, revision, &wire_expected_desc, &record);
+			draft_replace(txn, entry->key, entry->revision, entry->desc, &record);
 	}
-	return rc;
 }
 
 /* --- deploy.start_empty --- */
@@ -173,43 +168,34 @@ static void expected_drop_stranded(struct draft *txn, const struct jaco_copies *
 	}
 }
 
-int raftd_on_deploy_start_empty(struct raftd *raftd, struct jaco_call *call,
-				const struct wire_part_ref *req, struct jaco_err *err)
+int expected_start_empty(struct draft *txn, const struct api_facts *facts,
+			 const struct wire_deployment *deployment, const char *name,
+			 struct jaco_err *err)
 {
-	struct draft txn = api_begin(raftd, call);
-	struct wire_deployment deployment;
+	struct jaco_copies copies = api_facts_get_copies(facts, deployment);
 	struct wire_strs places = {.n = 0};
-	struct jaco_copies copies;
 	struct jaco_expected part;
 	struct wire_copy *kept;
-	uint64_t revision;
 	size_t n = 0;
 
-	if (deploy_read(raftd, call, req->deployment, &deployment, &revision, err) < 0 ||
-	    whereabouts_read(raftd, &deployment, NULL, call->arena, &copies, err) < 0)
-		return jaco_err_pass(err);
-	places.v = jaco_arena_alloc_n(call->arena, copies.n + 1, sizeof(*places.v));
-	kept = jaco_arena_alloc_n(call->arena, copies.n + 1, sizeof(*kept));
+	places.v = jaco_arena_alloc_n(facts->arena, copies.n + 1, sizeof(*places.v));
+	kept = jaco_arena_alloc_n(facts->arena, copies.n + 1, sizeof(*kept));
 	for (size_t i = 0; i < copies.n; i++)
-		if (jaco_copies_is_meant(&copies, &copies.v[i], req->part) &&
+		if (jaco_copies_is_meant(&copies, &copies.v[i], name) &&
 		    jaco_copies_check(&copies, &copies.v[i]) != JACO_COPY_PRESENT)
 			places.v[places.n++] = copies.v[i].place;
 		else
 			kept[n++] = copies.v[i];
 	copies.v = kept;
 	copies.n = n;
-	expected_drop_stranded(&txn, &copies, &places);
+	expected_drop_stranded(txn, &copies, &places);
 	for (size_t at = 0;
-	     places.n == 0 && jaco_expected_next(copies.view, &deployment, &at, &part);)
-		if (jaco_str_eq(part.part, req->part))
+	     places.n == 0 && jaco_expected_next(copies.view, deployment, &at, &part);)
+		if (jaco_str_eq(part.part, name))
 			places = part.job->job->data;
 	if (places.n == 0)
 		return jaco_err_set(err, JACO_PATH_NOT_FOUND, "no data of %s/%s is missing",
-				    req->deployment, req->part);
-	expected_accept(&txn, &copies, &places);
-	draft_compare(&txn, deploy_key(call->arena, req->deployment), revision);
-	draft_audit(&txn, JACO_AUDIT_RESTART, call->identity,
-		    (const char *const[]){"deployment", req->deployment, "start_empty", req->part,
-					  NULL});
-	return api_commit(&txn, call, req, api_reply_changed, NULL, err);
+				    deployment->name, name);
+	expected_accept(txn, &copies, &places, facts->now_ms);
+	return 0;
 }

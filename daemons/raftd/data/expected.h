@@ -4,7 +4,8 @@
  * replaces, gives up or deletes data. */
 #pragma once
 
-#include "daemons/raftd/request/api.h"
+#include "daemons/raftd/request/api_facts.h"
+#include "daemons/raftd/store/draft.h"
 
 /* All are engine names or paths. */
 struct expected_switch {
@@ -15,10 +16,17 @@ struct expected_switch {
 };
 
 /* Record @change for the new record @deployment; only once in a transaction.  The parts with those
- * places no longer offer the backups of deleted volumes.  Errors: NODE_NOT_FOUND, INTERNAL. */
-int expected_switch(struct draft *txn, const struct wire_deployment *deployment,
-		    const struct expected_switch *change, struct jaco_err *err);
+ * places no longer offer the backups of deleted volumes.  Errors: NODE_NOT_FOUND. */
+int expected_switch(struct draft *txn, const struct api_facts *facts,
+		    const struct wire_deployment *deployment, const struct expected_switch *change,
+		    struct jaco_err *err);
 
-/* The volumes of @deployment are deleted: it may start empty, and their backups are offered.
- * Errors: INTERNAL. */
-int expected_delete_volumes(struct draft *txn, const char *deployment, struct jaco_err *err);
+/* The volumes of @deployment are deleted: it may start empty, and their backups are offered. */
+void expected_delete_volumes(struct draft *txn, const struct api_facts *facts,
+			     const char *deployment);
+
+/* Give up the missing data of the service, volume or directory @name.
+ * Errors: PATH_NOT_FOUND - none of it is missing. */
+int expected_start_empty(struct draft *txn, const struct api_facts *facts,
+			 const struct wire_deployment *deployment, const char *name,
+			 struct jaco_err *err);

@@ -2,7 +2,6 @@
 #include "daemons/raftd/data/move.h"
 
 #include "daemons/raftd/data/volume.h"
-#include "daemons/raftd/data/whereabouts.h"
 #include "daemons/raftd/request/deployment.h"
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/keys.h"
@@ -14,12 +13,12 @@
 #define QUESTIONS_MAX 64 /* of the reply */
 
 struct move {
-	struct raftd *raftd;
+	const struct api_facts *facts;
 	struct jaco_arena *arena;
 	const struct wire_operation *asked;
 	const struct wire_deployment *deployment;
 	const struct jaco_manifest *manifest;
-	struct wire_node target;
+	const struct wire_node *target;
 	struct jaco_copies copies;
 	struct jaco_strings together; /* volumes, with or without data */
 	struct jaco_strings in_use;   /* those that a replica on the old node mounts */
@@ -38,12 +37,13 @@ static void move_ask(const struct move *move, const char *question)
 static struct wire_strs move_list_hosts(const struct move *move, const char *deployment,
 					const char *service)
 {
-	const char *prefix = jaco_arena_printf(move->arena, "/replica/%s/%s/", deployment, service);
+	const char *prefix = deploy_replicas_prefix(move->arena, deployment, service);
 	struct wire_strs hosts = {.n = 0};
 
-	RAFTD_FOREACH_READABLE(move->raftd, prefix, wire_replica, replica, move->arena)
-		if (replica.generations.n > 0)
-			wire_strs_add(&hosts, replica.generations.v[replica.generations.n - 1].host,
+	JACO_VIEW_FOREACH_RECORD(move->facts->view, prefix, wire_replica, replica)
+		if (replica->generations.n > 0)
+			wire_strs_add(&hosts,
+				      replica->generations.v[replica->generations.n - 1].host,
 				      move->arena);
 	return hosts;
 }
@@ -153,11 +153,10 @@ static int move_check_service(struct move *move, const struct jaco_service *serv
 				    "%s has several replicas, and each may have its own data; only "
 				    "a single copy can move",
 				    service->name);
-	if (stored && move_check_node(stored, &move->target, err) < 0)
+	if (stored && move_check_node(stored, move->target, err) < 0)
 		return -(int)err->code;
 	if (local)
-		move_ask(move, jaco_arena_printf(move->arena,
-						 "%s also %s, which does not move.",
+		move_ask(move, jaco_arena_printf(move->arena, "%s also %s, which does not move.",
 						 service->name, local));
 	if (service->job)
 		return 0;
@@ -177,16 +176,16 @@ static int move_check_absent(const struct move *move, const struct jaco_volume *
 			     struct jaco_err *err)
 {
 	const struct wire_operation *asked = move->asked;
-	int rc;
 
 	if (jaco_str_eq(volume->name, asked->part))
 		return jaco_err_set(err, JACO_PATH_NOT_FOUND, "%s has no data of %s/%s",
 				    asked->from_node, asked->deployment, asked->part);
-	RAFTD_FOREACH(move->raftd, "/node/", wire_node, node, move->arena, rc, err)
-		if (volume_is_on_node(move->raftd, move->arena, node.host, volume->engine_name))
+	JACO_VIEW_FOREACH_RECORD(move->facts->view, "/node/", wire_node, node)
+		if (volume_is_on_node(move->facts, node->host, volume->engine_name))
 			return jaco_err_set(err, JACO_CONFLICT, "%s is on %s, and %s on %s",
-					    asked->part, asked->from_node, volume->name, node.host);
-	return rc;
+					    asked->part, asked->from_node, volume->name,
+					    node->host);
+	return 0;
 }
 
 /* A service without replicas counts, since it will start on the node that has the data. */
@@ -215,21 +214,17 @@ static void move_ask_about_deployment(const struct move *move, const struct wire
 	}
 }
 
-static int move_ask_about_others(const struct move *move, const struct jaco_volume *volume,
-				 struct jaco_err *err)
+static void move_ask_about_others(const struct move *move, const struct jaco_volume *volume)
 {
-	int rc;
-
-	RAFTD_FOREACH(move->raftd, "/deployment/", wire_deployment, other, move->arena, rc, err)
-		if (!jaco_str_eq(other.name, move->deployment->name))
-			move_ask_about_deployment(move, &other, volume->engine_name);
+	JACO_VIEW_FOREACH_RECORD(move->facts->view, "/deployment/", wire_deployment, other)
+		if (!jaco_str_eq(other->name, move->deployment->name))
+			move_ask_about_deployment(move, other, volume->engine_name);
 	if (volume->is_external && !volume->is_kept)
 		move_ask(move, jaco_arena_printf(move->arena,
 						 "volume %s is external, so others may be using %s "
 						 "on %s; %s gets its own copy.",
 						 volume->name, volume->engine_name,
 						 move->asked->from_node, move->deployment->name));
-	return rc;
 }
 
 /* The copy takes the place of the directory that the new node has at that path. */
@@ -253,38 +248,33 @@ static int move_check_directory_users(const struct move *move, const struct wire
 static int move_check_directory(const struct move *move, const struct jaco_directory *directory,
 				struct jaco_err *err)
 {
-	int rc;
-
-	RAFTD_FOREACH(move->raftd, "/deployment/", wire_deployment, other, move->arena, rc, err) {
-		if (jaco_str_eq(other.name, move->deployment->name))
+	JACO_VIEW_FOREACH_RECORD(move->facts->view, "/deployment/", wire_deployment, other) {
+		if (jaco_str_eq(other->name, move->deployment->name))
 			continue;
-		if (move_check_directory_users(move, &other, directory->path, err) < 0)
+		if (move_check_directory_users(move, other, directory->path, err) < 0)
 			return -(int)err->code;
-		move_ask_about_deployment(move, &other, directory->path);
+		move_ask_about_deployment(move, other, directory->path);
 	}
 	wire_strs_add(&move->out->volumes, directory->name, move->arena);
-	return rc;
+	return 0;
 }
 
-int move_check_directories(struct raftd *raftd, struct jaco_arena *arena,
-			   const struct wire_operation *operation, struct jaco_err *err)
+int move_check_directories(const struct api_facts *facts, const struct wire_operation *operation,
+			   struct jaco_err *err)
 {
-	struct move move = {.raftd = raftd, .arena = arena, .asked = operation};
-	struct wire_deployment other;
-	int rc = 0;
+	struct move move = {.facts = facts, .arena = facts->arena, .asked = operation};
 
-	for (size_t i = 0; rc >= 0 && i < operation->volumes.n; i++) {
+	for (size_t i = 0; i < operation->volumes.n; i++) {
 		const char *path = operation->volumes.v[i].from;
-		char key[JACO_KEY_MAX + 1] = "";
 
-		while (path[0] == '/' &&
-		       (rc = store_next(&raftd->node.store, "/deployment/", key,
-					&wire_deployment_desc, arena, &other, NULL, err)) > 0)
-			if (!jaco_str_eq(other.name, operation->deployment) &&
-			    move_check_directory_users(&move, &other, path, err) < 0)
-				return -(int)err->code;
+		if (path[0] != '/')
+			continue;
+		JACO_VIEW_FOREACH_RECORD(facts->view, "/deployment/", wire_deployment, other)
+			if (!jaco_str_eq(other->name, operation->deployment) &&
+			    move_check_directory_users(&move, other, path, err) < 0)
+				return jaco_err_pass(err);
 	}
-	return rc;
+	return 0;
 }
 
 static int move_check_volume(const struct move *move, const char *name, struct jaco_err *err)
@@ -306,33 +296,32 @@ static int move_check_volume(const struct move *move, const char *name, struct j
 					    "file. Merge them into one volume first",
 					    name, manifest->volumes[i].name, volume->engine_name);
 	if (!jaco_str_is_in(name, move->in_use.items, move->in_use.n) &&
-	    !volume_is_on_node(move->raftd, move->arena, move->asked->from_node,
-			       volume->engine_name))
+	    !volume_is_on_node(move->facts, move->asked->from_node, volume->engine_name))
 		return move_check_absent(move, volume, err);
 	wire_strs_add(&move->out->volumes, name, move->arena);
-	return move_ask_about_others(move, volume, err);
+	move_ask_about_others(move, volume);
+	return 0;
 }
 
 static int move_check_target(struct move *move, struct jaco_err *err)
 {
 	const char *host = move->asked->node;
-	int rc = store_get(&move->raftd->node.store, jaco_keys_node(move->arena, host),
-			   &wire_node_desc, move->arena, &move->target, NULL, err);
 
-	if (rc <= 0)
-		return rc ? rc
-			  : jaco_err_set(err, JACO_NODE_NOT_FOUND, "there is no node %s", host);
-	if (move->target.intent != JACO_NODE_INTENT_ACTIVE)
+	move->target = jaco_keys_find_node(move->facts->view, host);
+	if (!move->target)
+		return jaco_err_set(err, JACO_NODE_NOT_FOUND, "there is no node %s", host);
+	if (move->target->intent != JACO_NODE_INTENT_ACTIVE)
 		return jaco_err_set(err, JACO_CONFLICT,
 				    "%s is cordoned. Run: jaco node uncordon %s", host, host);
 	return 0;
 }
 
-int move_plan(struct raftd *raftd, struct jaco_arena *arena, const struct wire_operation *move,
+int move_plan(const struct api_facts *facts, const struct wire_operation *move,
 	      const struct wire_deployment *deployment, const struct jaco_manifest *manifest,
 	      struct move_plan *out, struct jaco_err *err)
 {
-	struct move work = {.raftd = raftd,
+	struct jaco_arena *arena = facts->arena;
+	struct move work = {.facts = facts,
 			    .arena = arena,
 			    .asked = move,
 			    .deployment = deployment,
@@ -340,9 +329,9 @@ int move_plan(struct raftd *raftd, struct jaco_arena *arena, const struct wire_o
 			    .out = out};
 
 	*out = (struct move_plan){.volumes.n = 0};
-	if (move_check_target(&work, err) < 0 ||
-	    whereabouts_read(raftd, deployment, NULL, arena, &work.copies, err) < 0)
-		return -(int)err->code;
+	if (move_check_target(&work, err) < 0)
+		return jaco_err_pass(err);
+	work.copies = api_facts_get_copies(facts, deployment);
 	jaco_copies_update(&work.copies);
 	work.together = (struct jaco_strings){jaco_arena_append(arena, NULL, 0, sizeof(char *)), 1};
 	work.together.items[0] = move->part;
@@ -357,17 +346,17 @@ int move_plan(struct raftd *raftd, struct jaco_arena *arena, const struct wire_o
 	return 0;
 }
 
-int move_recheck(struct raftd *raftd, struct jaco_arena *arena, const struct wire_operation *move,
+int move_recheck(const struct api_facts *facts, const struct wire_operation *move,
 		 const struct wire_deployment *deployment, const struct jaco_manifest *manifest,
 		 struct jaco_err *err)
 {
 	struct wire_strs copied = {.n = 0};
 	struct move_plan now;
 
-	if (move_plan(raftd, arena, move, deployment, manifest, &now, err) < 0)
+	if (move_plan(facts, move, deployment, manifest, &now, err) < 0)
 		return -(int)err->code;
 	for (size_t i = 0; i < move->volumes.n; i++)
-		wire_strs_add(&copied, move->volumes.v[i].name, arena);
+		wire_strs_add(&copied, move->volumes.v[i].name, facts->arena);
 	for (size_t i = 0; i < now.volumes.n; i++)
 		if (!wire_strs_has(&copied, now.volumes.v[i]))
 			return jaco_err_set(

@@ -6,7 +6,7 @@
  * during the copy.  What only the engine knows is checked by the old node (move_send.h). */
 #pragma once
 
-#include "daemons/raftd/request/api.h"
+#include "daemons/raftd/request/api_facts.h"
 #include "libjaco/model/manifest/manifest.h"
 
 struct move_plan {
@@ -16,7 +16,7 @@ struct move_plan {
 
 /* Plan the move of the volume @move->part from @move->from_node to @move->node.
  * Errors: PATH_NOT_FOUND - no such volume, or not on that node; NODE_NOT_FOUND; CONFLICT. */
-int move_plan(struct raftd *raftd, struct jaco_arena *arena, const struct wire_operation *move,
+int move_plan(const struct api_facts *facts, const struct wire_operation *move,
 	      const struct wire_deployment *deployment, const struct jaco_manifest *manifest,
 	      struct move_plan *out, struct jaco_err *err);
 
@@ -26,10 +26,10 @@ int move_check_node(const struct wire_service *service, const struct wire_node *
 
 /* Check that no other deployment uses a path on @operation->node that @operation would put one of
  * its directories at.  Errors: CONFLICT. */
-int move_check_directories(struct raftd *raftd, struct jaco_arena *arena,
-			   const struct wire_operation *operation, struct jaco_err *err);
+int move_check_directories(const struct api_facts *facts, const struct wire_operation *operation,
+			   struct jaco_err *err);
 
 /* Check that @move may still switch, and leaves no volume behind.  Errors: as move_plan(). */
-int move_recheck(struct raftd *raftd, struct jaco_arena *arena, const struct wire_operation *move,
+int move_recheck(const struct api_facts *facts, const struct wire_operation *move,
 		 const struct wire_deployment *deployment, const struct jaco_manifest *manifest,
 		 struct jaco_err *err);

@@ -4,17 +4,15 @@
 #include <string.h>
 
 #include "daemons/raftd/data/expected.h"
-#include "daemons/raftd/store/read.h"
 #include "libjaco/base/str.h"
 #include "libjaco/model/ids.h"
 #include "libjaco/model/manifest/pieces.h"
 #include "libjaco/model/name.h"
 #include "libjaco/rules/copies.h"
 
-#define OVERRIDES_MARK VOLUME_APPENDED_MARK "where data is that was taken over.\nx-jaco-volumes:\n"
-#define KEY            "/volume/%s/%s"
-#define ANONYMOUS_MARK                                                                             \
-	VOLUME_APPENDED_MARK "the anonymous volumes that were imported.\n" JACO_ANONYMOUS_KEY ":\n"
+#define OVERRIDES_MARK                                                                             \
+	VOLUME_APPENDED_MARK "where data is that was taken over.\n" VOLUME_LIST_KEY ":\n"
+#define KEY "/volume/%s/%s"
 
 struct wire_bin volume_strip(struct wire_bin compose)
 {
@@ -44,21 +42,40 @@ struct wire_bin volume_strip_list(struct wire_bin compose, struct jaco_arena *ar
 	return (struct wire_bin){rest, before + compose.n - after};
 }
 
-void volume_append_list(struct wire_revision *revision, struct jaco_arena *arena)
+static void volume_append_quoted(struct jaco_buf *text, const char *value)
+{
+	jaco_buf_add_char(text, '"');
+	for (const unsigned char *at = (const unsigned char *)value; *at; at++)
+		if (*at < ' ' || *at == '"' || *at == '\\' || *at == 0x7f)
+			jaco_buf_printf(text, "\\x%02x", *at);
+		else
+			jaco_buf_add_char(text, (char)*at);
+	jaco_buf_add_char(text, '"');
+}
+
+struct wire_bin volume_append(struct wire_bin compose, const char *mark,
+			      const struct wire_dict *list, struct jaco_arena *arena)
 {
 	jaco_auto(jaco_buf) struct jaco_buf text = JACO_BUF_INIT;
 
-	if (revision->volumes.n == 0)
-		return;
-	jaco_buf_add(&text, revision->compose.data, revision->compose.n);
+	if (list->n == 0)
+		return compose;
+	jaco_buf_add(&text, compose.data, compose.n);
 	if (text.n > 0 && text.data[text.n - 1] != '\n')
 		jaco_buf_add_char(&text, '\n');
-	jaco_buf_add_str(&text, OVERRIDES_MARK);
-	for (size_t i = 0; i < revision->volumes.n; i++)
-		jaco_buf_printf(&text, "  \"%s\": \"%s\"\n", revision->volumes.v[i].key,
-				revision->volumes.v[i].value);
+	jaco_buf_add_str(&text, mark);
+	for (size_t i = 0; i < list->n; i++) {
+		jaco_buf_printf(&text, "  \"%s\": ", list->v[i].key);
+		volume_append_quoted(&text, list->v[i].value);
+		jaco_buf_add_char(&text, '\n');
+	}
+	return (struct wire_bin){jaco_arena_memdup(arena, text.data, text.n + 1), text.n};
+}
+
+void volume_append_list(struct wire_revision *revision, struct jaco_arena *arena)
+{
 	revision->compose =
-		(struct wire_bin){jaco_arena_memdup(arena, text.data, text.n + 1), text.n};
+		volume_append(revision->compose, OVERRIDES_MARK, &revision->volumes, arena);
 	revision->volumes.n = 0;
 }
 
@@ -75,7 +92,6 @@ bool volume_has_same_files(const struct wire_revision *a, const struct wire_revi
 				   volume_strip_list(b->compose, arena));
 }
 
-/* The names are later written into YAML without escaping. */
 int volume_check_names(const struct jaco_manifest *manifest, const struct wire_dict *volumes,
 		       struct jaco_err *err)
 {
@@ -96,16 +112,6 @@ int volume_check_request(const struct jaco_call *call, const struct jaco_manifes
 {
 	const char *own = jaco_arena_printf(call->arena, "jaco_%s_", manifest->deployment);
 
-	for (size_t i = 0; i < manifest->n_volumes; i++)
-		if (manifest->volumes[i].is_kept)
-			return jaco_err_set(
-				err, JACO_VALIDATION_FAILED,
-				"x-jaco-volumes is reserved for the cluster; use name: instead");
-	for (size_t i = 0; i < manifest->n_services; i++)
-		if (manifest->services[i].is_followed)
-			return jaco_err_set(err, JACO_VALIDATION_FAILED,
-					    JACO_FOLLOWED_KEY " is set by the cluster. Write the "
-							      "digest in image:");
 	if (volume_check_names(manifest, &req->volumes, err) < 0)
 		return -(int)err->code;
 	for (size_t i = 0; call->scope && i < req->volumes.n; i++)
@@ -152,32 +158,17 @@ static bool volume_is_asked_back(const struct jaco_manifest *old, const struct j
 	       (!before->has_name || volume_explicit_name(old->deployment, before));
 }
 
-/* Find the recorded engine name of @volume; *@out is NULL if there is none.  A record lapses while
- * the compose file has another name: for the volume.  Returns < 0 if the store cannot be read. */
-static int volume_find_recorded(struct raftd *raftd, struct jaco_arena *arena,
-				const char *deployment, const struct jaco_volume *volume,
-				const char **out, struct jaco_err *err)
+/* The recorded engine name of @volume, or NULL.  A record lapses while the compose file has another
+ * name: for the volume. */
+static const char *volume_find_recorded(const struct api_facts *facts, const char *deployment,
+					const struct jaco_volume *volume)
 {
-	struct wire_kept_volume kept;
-	int rc = store_get(&raftd->node.store,
-			   jaco_arena_printf(arena, KEY, deployment, volume->name),
-			   &wire_kept_volume_desc, arena, &kept, NULL, err);
+	const struct wire_kept_volume *kept =
+		jaco_view_getf(facts->view, KEY, deployment, volume->name);
 
-	*out = rc > 0 && jaco_str_eq(kept.instead, volume_explicit_name(deployment, volume))
-		       ? kept.engine_name
+	return kept && jaco_str_eq(kept->instead, volume_explicit_name(deployment, volume))
+		       ? kept->engine_name
 		       : NULL;
-	return rc;
-}
-
-static void volume_append_mount(struct jaco_buf *text, const char *volume, const char *mount)
-{
-	jaco_buf_printf(text, "  \"%s\": \"", volume);
-	for (const unsigned char *at = (const unsigned char *)mount; *at; at++)
-		if (*at < ' ' || *at == '"' || *at == '\\' || *at == 0x7f)
-			jaco_buf_printf(text, "\\x%02x", *at);
-		else
-			jaco_buf_add_char(text, (char)*at);
-	jaco_buf_add_str(text, "\"\n");
 }
 
 static bool volume_is_mount_requested(const struct wire_apply *req,
@@ -197,13 +188,10 @@ static bool volume_is_mounted(const struct jaco_manifest *manifest, const char *
 	return volume && jaco_pieces_access_by_any(manifest, volume->engine_name);
 }
 
-int volume_append_anonymous(struct raftd *raftd, struct jaco_arena *arena,
-			    const struct jaco_manifest *manifest, struct wire_apply *req,
-			    struct jaco_err *err)
+int volume_list_anonymous(const struct api_facts *facts, const struct jaco_manifest *manifest,
+			  const struct wire_apply *req, struct wire_dict *out, struct jaco_err *err)
 {
-	jaco_auto(jaco_buf) struct jaco_buf list = JACO_BUF_INIT, text = JACO_BUF_INIT;
-	const char *prefix = jaco_arena_printf(arena, KEY, manifest->deployment, "");
-	int rc;
+	const char *prefix = jaco_arena_printf(facts->arena, KEY, manifest->deployment, "");
 
 	for (size_t i = 0; i < req->anonymous.n; i++) {
 		const struct wire_pair *pair = &req->anonymous.v[i];
@@ -212,39 +200,29 @@ int volume_append_anonymous(struct raftd *raftd, struct jaco_arena *arena,
 		    !wire_dict_get(&req->volumes, pair->key) || strlen(pair->value) > JACO_PATH_MAX)
 			return jaco_err_set(err, JACO_VALIDATION_FAILED,
 					    "anonymous: cannot import %.63s", pair->key);
-		volume_append_mount(&list, pair->key, pair->value);
+		*JACO_ARENA_APPEND(facts->arena, out->v, out->n) = *pair;
 	}
-	RAFTD_FOREACH(raftd, prefix, wire_kept_volume, kept, arena, rc, err)
-		if (kept.mount && !volume_is_mount_requested(req, &kept) &&
-		    !volume_is_mounted(manifest, kept.volume))
-			volume_append_mount(&list, kept.volume, kept.mount);
-	if (rc < 0 || list.n == 0)
-		return rc;
-	jaco_buf_add(&text, req->compose.data, req->compose.n);
-	if (text.n > 0 && text.data[text.n - 1] != '\n')
-		jaco_buf_add_char(&text, '\n');
-	jaco_buf_add_str(&text, ANONYMOUS_MARK);
-	jaco_buf_add(&text, list.data, list.n);
-	req->compose = (struct wire_bin){jaco_arena_memdup(arena, text.data, text.n + 1), text.n};
-	return 1;
+	JACO_VIEW_FOREACH_RECORD(facts->view, prefix, wire_kept_volume, kept)
+		if (kept->mount && !volume_is_mount_requested(req, kept) &&
+		    !volume_is_mounted(manifest, kept->volume))
+			*JACO_ARENA_APPEND(facts->arena, out->v, out->n) =
+				(struct wire_pair){kept->volume, kept->mount};
+	return 0;
 }
 
-int volume_choose(struct raftd *raftd, const struct jaco_call *call,
-		  const struct jaco_manifest *manifest, const struct jaco_manifest *old,
-		  struct wire_apply *req, struct wire_dict *out, struct jaco_err *err)
+void volume_choose(const struct api_facts *facts, const struct jaco_manifest *manifest,
+		   const struct jaco_manifest *old, struct wire_apply *req, struct wire_dict *out)
 {
 	size_t n = manifest->n_volumes + 1, n_asked = 0;
-	struct wire_pair *chosen = jaco_arena_alloc_n(call->arena, n, sizeof(*chosen));
-	struct wire_pair *asked = jaco_arena_alloc_n(call->arena, n, sizeof(*asked));
+	struct wire_pair *chosen = jaco_arena_alloc_n(facts->arena, n, sizeof(*chosen));
+	struct wire_pair *asked = jaco_arena_alloc_n(facts->arena, n, sizeof(*asked));
 
 	*out = (struct wire_dict){.v = chosen};
 	for (size_t i = 0; i < manifest->n_volumes; i++) {
 		const struct jaco_volume *volume = &manifest->volumes[i];
-		const char *name = wire_dict_get(&req->volumes, volume->name), *recorded;
+		const char *name = wire_dict_get(&req->volumes, volume->name);
+		const char *recorded = volume_find_recorded(facts, manifest->deployment, volume);
 
-		if (volume_find_recorded(raftd, call->arena, manifest->deployment, volume,
-					 &recorded, err) < 0)
-			return -(int)err->code;
 		if (!name && recorded && !jaco_str_eq(recorded, volume->engine_name) &&
 		    volume_is_asked_back(old, volume))
 			name = volume->engine_name;
@@ -256,17 +234,6 @@ int volume_choose(struct raftd *raftd, const struct jaco_call *call,
 			chosen[out->n++] = (struct wire_pair){volume->name, name};
 	}
 	req->volumes = (struct wire_dict){.v = asked, .n = n_asked};
-	return 0;
-}
-
-int volume_is_any_recorded(struct raftd *raftd, struct jaco_arena *arena, struct jaco_err *err)
-{
-	int rc;
-
-	RAFTD_FOREACH(raftd, "/revision/", wire_revision, revision, arena, rc, err)
-		if (revision.volumes.n > 0)
-			return 1;
-	return rc;
 }
 
 static void volume_put_record(struct draft *txn, struct wire_kept_volume kept)
@@ -295,14 +262,15 @@ static void volume_keep_old_names(struct draft *txn, const struct jaco_manifest 
 }
 
 /* The earlier names of a volume follow it from @before to the data of @now. */
-static int volume_follow_switch(struct draft *txn, const struct jaco_manifest *manifest,
-				const char *before, const struct wire_kept_volume *now,
-				struct jaco_err *err)
+static void volume_follow_switch(struct draft *txn, const struct api_facts *facts,
+				 const struct jaco_manifest *manifest, const char *before,
+				 const struct wire_kept_volume *now)
 {
 	const char *prefix = jaco_arena_printf(txn->arena, KEY, now->deployment, "");
-	int rc;
 
-	RAFTD_FOREACH(txn->raftd, prefix, wire_kept_volume, kept, txn->arena, rc, err) {
+	JACO_VIEW_FOREACH_RECORD(facts->view, prefix, wire_kept_volume, stored) {
+		struct wire_kept_volume kept = *stored;
+
 		if (!jaco_str_eq(kept.engine_name, before) ||
 		    jaco_manifest_volume(manifest, kept.volume))
 			continue;
@@ -311,11 +279,10 @@ static int volume_follow_switch(struct draft *txn, const struct jaco_manifest *m
 		kept.revision = now->revision;
 		volume_put_record(txn, kept);
 	}
-	return rc;
 }
 
 /* The way back to the default name is recorded too: schedd needs the revision of every switch. */
-int volume_put(struct draft *txn, const struct wire_deployment *now,
+int volume_put(struct draft *txn, const struct api_facts *facts, const struct wire_deployment *now,
 	       const struct volume_change *change, struct jaco_err *err)
 {
 	const struct jaco_manifest *old = change->old, *manifest = change->manifest;
@@ -331,76 +298,64 @@ int volume_put(struct draft *txn, const struct wire_deployment *now,
 		const struct jaco_volume *volume = jaco_manifest_volume(manifest, pair->key);
 		const struct jaco_volume *before =
 			old ? jaco_manifest_volume(old, pair->key) : NULL;
-		struct wire_kept_volume kept;
-		int rc = store_get(&txn->raftd->node.store,
-				   jaco_arena_printf(txn->arena, KEY, now->name, pair->key),
-				   &wire_kept_volume_desc, txn->arena, &kept, NULL, err);
+		const struct wire_kept_volume *stored =
+			jaco_view_getf(facts->view, KEY, now->name, pair->key);
 		const char *mount =
-			rc > 0 ? kept.mount : wire_dict_get(&change->adopted, pair->key);
+			stored ? stored->mount : wire_dict_get(&change->adopted, pair->key);
+		struct wire_kept_volume kept = {.deployment = now->name,
+						.volume = pair->key,
+						.engine_name = pair->value,
+						.node = change->node,
+						.mount = volume->anonymous_at ? volume->anonymous_at
+									      : mount,
+						.revision = now->revision,
+						.instead = volume_explicit_name(now->name, volume)};
 
-		kept = (struct wire_kept_volume){
-			.deployment = now->name,
-			.volume = pair->key,
-			.engine_name = pair->value,
-			.node = change->node,
-			.mount = volume->anonymous_at ? volume->anonymous_at : mount,
-			.revision = now->revision,
-			.instead = volume_explicit_name(now->name, volume)};
 		volume_put_record(txn, kept);
 		if (old && !before)
 			volume_keep_old_names(txn, old, manifest, kept);
-		if (rc < 0 || (before && volume_follow_switch(txn, manifest, before->engine_name,
-							      &kept, err) < 0))
-			return jaco_err_pass(err);
+		if (before)
+			volume_follow_switch(txn, facts, manifest, before->engine_name, &kept);
 		data.places.v[data.places.n++] = pair->value;
 		if (before && !change->keeps_old && !jaco_str_eq(before->engine_name, pair->value))
 			data.replaced.v[data.replaced.n++] = before->engine_name;
 	}
 	for (size_t i = 0; i < change->directories.n; i++)
 		data.places.v[data.places.n++] = change->directories.v[i];
-	return expected_switch(txn, now, &data, err);
+	return expected_switch(txn, facts, now, &data, err);
 }
 
-int volume_rehome(struct draft *txn, const char *deployment, const char *const *paths, size_t n,
-		  const char *node, struct jaco_err *err)
+void volume_rehome(struct draft *txn, const struct api_facts *facts, const char *deployment,
+		   const struct wire_strs *paths, const char *node)
 {
 	const char *prefix = jaco_arena_printf(txn->arena, KEY, deployment, JACO_DIRECTORY_MARK);
-	char key[JACO_KEY_MAX + 1] = "";
-	struct wire_kept_volume kept;
-	uint64_t stored;
-	int rc;
+	const struct jaco_view_entry *entry;
 
-	while ((rc = store_next(&txn->raftd->node.store, prefix, key, &wire_kept_volume_desc,
-				txn->arena, &kept, &stored, err)) > 0) {
+	JACO_VIEW_FOREACH(facts->view, prefix, entry) {
+		struct wire_kept_volume kept = *(const struct wire_kept_volume *)entry->msg;
+
 		kept.node = node;
-		if (jaco_str_is_in(kept.engine_name, paths, n))
-			draft_replace(txn, key, stored, &wire_kept_volume_desc, &kept);
+		if (wire_strs_has(paths, kept.engine_name))
+			draft_replace(txn, entry->key, entry->revision, entry->desc, &kept);
 	}
-	return rc;
 }
 
-int volume_inherit(struct draft *txn, const char *deployment, struct jaco_err *err)
+void volume_inherit(struct draft *txn, const struct api_facts *facts, const char *deployment)
 {
 	const char *prefix = jaco_arena_printf(txn->arena, KEY, deployment, "");
-	char key[JACO_KEY_MAX + 1] = "";
-	struct wire_kept_volume kept;
-	uint64_t stored;
-	int rc;
+	const struct jaco_view_entry *entry;
 
-	while ((rc = store_next(&txn->raftd->node.store, prefix, key, &wire_kept_volume_desc,
-				txn->arena, &kept, &stored, err)) > 0) {
+	JACO_VIEW_FOREACH(facts->view, prefix, entry) {
+		struct wire_kept_volume kept = *(const struct wire_kept_volume *)entry->msg;
+
 		kept.revision = 0;
-		draft_replace(txn, key, stored, &wire_kept_volume_desc, &kept);
+		draft_replace(txn, entry->key, entry->revision, entry->desc, &kept);
 	}
-	return rc;
 }
 
-bool volume_is_on_node(struct raftd *raftd, struct jaco_arena *arena, const char *host,
-		       const char *engine_name)
+bool volume_is_on_node(const struct api_facts *facts, const char *host, const char *engine_name)
 {
-	struct wire_obs_volumes seen;
+	const struct wire_obs_volumes *seen = api_facts_find_report(facts, host, "volumes");
 
-	return read_observed(&raftd->node.records, host, "volumes", &wire_obs_volumes_desc, arena,
-			     &seen) &&
-	       jaco_copies_is_listed(&seen, engine_name);
+	return seen && jaco_copies_is_listed(seen, engine_name);
 }

@@ -9,15 +9,23 @@
  * any, the same list is appended to the stored compose document. */
 #pragma once
 
-#include "daemons/raftd/request/api.h"
+#include "daemons/raftd/request/api_facts.h"
+#include "daemons/raftd/store/draft.h"
 #include "libjaco/model/manifest/appended.h"
 #include "libjaco/model/manifest/manifest.h"
+#include "libjaco/wire/rpc.h"
+
+#define VOLUME_LIST_KEY "x-jaco-volumes"
 
 /* Returns @compose without the part that the cluster appended. */
 struct wire_bin volume_strip(struct wire_bin compose);
 
 /* Returns @compose without the list of volumes that the cluster appended. */
 struct wire_bin volume_strip_list(struct wire_bin compose, struct jaco_arena *arena);
+
+/* Returns @compose, followed by the comment and key @mark and by @list, unless that is empty. */
+struct wire_bin volume_append(struct wire_bin compose, const char *mark,
+			      const struct wire_dict *list, struct jaco_arena *arena);
 
 /* Append @revision->volumes to its compose document, where older versions read them. */
 void volume_append_list(struct wire_revision *revision, struct jaco_arena *arena);
@@ -30,11 +38,11 @@ bool volume_has_same_files(const struct wire_revision *a, const struct wire_revi
 int volume_check_names(const struct jaco_manifest *manifest, const struct wire_dict *volumes,
 		       struct jaco_err *err);
 
-/* Append to @req->compose where the imported anonymous volumes are mounted: those of @req, then
- * those of the records.  Returns 1 if there are any, else 0.  Errors: VALIDATION_FAILED. */
-int volume_append_anonymous(struct raftd *raftd, struct jaco_arena *arena,
-			    const struct jaco_manifest *manifest, struct wire_apply *req,
-			    struct jaco_err *err);
+/* List in @out, which is empty, where the imported anonymous volumes are mounted: those of @req,
+ * then those of the records.  Errors: VALIDATION_FAILED. */
+int volume_list_anonymous(const struct api_facts *facts, const struct jaco_manifest *manifest,
+			  const struct wire_apply *req, struct wire_dict *out,
+			  struct jaco_err *err);
 
 /* Errors: PERMISSION_DENIED - a scoped token names another deployment's data; VALIDATION_FAILED. */
 int volume_check_request(const struct jaco_call *call, const struct jaco_manifest *manifest,
@@ -43,19 +51,12 @@ int volume_check_request(const struct jaco_call *call, const struct jaco_manifes
 /* List in @out the engine names that replace those of @manifest, from @req->volumes or the records.
  *
  * @old  the current manifest; NULL: none, or this is a rollback.  A default name that is written as
- *       name: since then is a request to switch back, and is added to @req->volumes.
- *
- * Errors: INTERNAL. */
-int volume_choose(struct raftd *raftd, const struct jaco_call *call,
-		  const struct jaco_manifest *manifest, const struct jaco_manifest *old,
-		  struct wire_apply *req, struct wire_dict *out, struct jaco_err *err);
-
-/* Returns 1 if a stored revision has volumes that older versions do not read, else 0. */
-int volume_is_any_recorded(struct raftd *raftd, struct jaco_arena *arena, struct jaco_err *err);
+ *       name: since then is a request to switch back, and is added to @req->volumes. */
+void volume_choose(const struct api_facts *facts, const struct jaco_manifest *manifest,
+		   const struct jaco_manifest *old, struct wire_apply *req, struct wire_dict *out);
 
 /* Does the last report of @host list that volume? */
-bool volume_is_on_node(struct raftd *raftd, struct jaco_arena *arena, const char *host,
-		       const char *engine_name);
+bool volume_is_on_node(const struct api_facts *facts, const char *host, const char *engine_name);
 
 /* Does a record replace a volume that has an explicit name: in the compose file? */
 bool volume_is_replaced(const struct jaco_manifest *manifest);
@@ -71,15 +72,14 @@ struct volume_change {
 };
 
 /* Record that the revision @now switches to other data.  Its services no longer wait for what was
- * missing.  Errors: NODE_NOT_FOUND, INTERNAL. */
-int volume_put(struct draft *txn, const struct wire_deployment *now,
+ * missing.  Errors: NODE_NOT_FOUND. */
+int volume_put(struct draft *txn, const struct api_facts *facts, const struct wire_deployment *now,
 	       const struct volume_change *change, struct jaco_err *err);
 
-/* The directories @paths were restored on @node, so earlier moves of them no longer count.
- * Errors: INTERNAL. */
-int volume_rehome(struct draft *txn, const char *deployment, const char *const *paths, size_t n,
-		  const char *node, struct jaco_err *err);
+/* The directories @paths were restored on @node, so earlier moves of them no longer count. */
+void volume_rehome(struct draft *txn, const struct api_facts *facts, const char *deployment,
+		   const struct wire_strs *paths, const char *node);
 
 /* For a new deployment, which may count its revisions from 1 again: clear the revisions in the
- * records that an earlier one left.  Call this before volume_put().  Errors: INTERNAL. */
-int volume_inherit(struct draft *txn, const char *deployment, struct jaco_err *err);
+ * records that an earlier one left.  Call this before volume_put(). */
+void volume_inherit(struct draft *txn, const struct api_facts *facts, const char *deployment);

@@ -5,6 +5,7 @@
 
 #include "daemons/raftd/link/identity.h"
 #include "daemons/raftd/request/deployment.h"
+#include "daemons/raftd/store/read.h"
 #include "libjaco/base/digest.h"
 #include "libjaco/base/log.h"
 #include "libjaco/base/mem.h"
@@ -12,151 +13,10 @@
 #include "libjaco/base/time.h"
 #include "libjaco/crypto/seal.h"
 #include "libjaco/daemon/keys.h"
-#include "libjaco/model/name.h"
 #include "libjaco/wire/records.h"
 
 #define RETRY_MS        2000
 #define COMMON_NAME_MAX 64 /* RFC 5280 appendix A.1 */
-
-/* --- admission --- */
-
-struct admission {
-	struct raftd *raftd;
-	const struct jaco_call *call;
-	const struct jaco_manifest *manifest;
-	struct jaco_findings *findings;
-};
-
-static struct jaco_pos certificate_find_pos(const struct jaco_manifest *manifest,
-					    const char *domain)
-{
-	for (size_t i = 0; i < manifest->n_services; i++)
-		for (size_t k = 0; k < manifest->services[i].n_files; k++)
-			if (jaco_str_eq(manifest->services[i].files[k].domain, domain))
-				return manifest->services[i].files[k].pos;
-	return (struct jaco_pos){.file = NULL};
-}
-
-/* An administrator may put names below the wildcard of another deployment, as with routes. */
-static bool certificate_collides(const struct admission *admission, const char *a, const char *b)
-{
-	return admission->call->scope ? jaco_name_domains_overlap(a, b) : jaco_str_eq(a, b);
-}
-
-/* Refuse the new certificates that collide with @domain of @owner. */
-static void certificate_refuse_taken(const struct admission *admission,
-				     const struct wire_deployment *old, const char *domain,
-				     const char *owner)
-{
-	const struct jaco_manifest *manifest = admission->manifest;
-
-	for (size_t i = 0; i < manifest->certificates.n; i++) {
-		const char *own = manifest->certificates.items[i];
-
-		if (!jaco_str_eq(owner, manifest->deployment) && !jaco_records_cert_use(old, own) &&
-		    certificate_collides(admission, own, domain))
-			jaco_findings_error(admission->findings, JACO_ROUTE_CONFLICT,
-					    certificate_find_pos(manifest, own), "certificates",
-					    "choose a domain that only this deployment uses",
-					    "%.120s belongs to deployment \"%.40s\"", domain,
-					    owner);
-	}
-}
-
-static void certificate_refuse_routes(const struct admission *admission, const char *domain,
-				      const char *owner)
-{
-	const struct jaco_manifest *manifest = admission->manifest;
-
-	for (size_t i = 0; i < manifest->n_routes; i++)
-		if (certificate_collides(admission, manifest->routes[i].domain, domain))
-			jaco_findings_error(
-				admission->findings, JACO_ROUTE_CONFLICT, manifest->routes[i].pos,
-				"routes", "choose another domain",
-				"deployment \"%.40s\" has the private key of %.120s (certificates)",
-				owner, domain);
-}
-
-static int certificate_check_uses(const struct admission *admission,
-				  const struct wire_deployment *old, struct jaco_err *err)
-{
-	const struct jaco_view *census = store_census(&admission->raftd->node.store, err);
-
-	if (!census)
-		return jaco_err_pass(err);
-	JACO_VIEW_FOREACH_RECORD(census, "/deployment/", wire_deployment, other) {
-		if (other->deleting || jaco_str_eq(other->name, admission->manifest->deployment))
-			continue;
-		for (size_t i = 0; i < other->certificates.n; i++) {
-			const char *domain = other->certificates.v[i].domain;
-
-			certificate_refuse_taken(admission, old, domain, other->name);
-			certificate_refuse_routes(admission, domain, other->name);
-		}
-	}
-	return 0;
-}
-
-static int certificate_check_served(const struct admission *admission,
-				    const struct wire_deployment *old, struct jaco_err *err)
-{
-	struct jaco_arena *arena = admission->call->arena;
-	int rc;
-
-	RAFTD_FOREACH(admission->raftd, "/route/", wire_route, route, arena, rc, err)
-		certificate_refuse_taken(admission, old, route.domain, route.deployment);
-	if (rc < 0)
-		return rc;
-	RAFTD_FOREACH(admission->raftd, "/domain/", wire_customer_domain, customer, arena, rc, err)
-		certificate_refuse_taken(admission, old, customer.domain, customer.deployment);
-	return rc;
-}
-
-int certificate_admit(struct raftd *raftd, const struct jaco_call *call,
-		      const struct jaco_manifest *manifest, const struct wire_deployment *old,
-		      struct jaco_findings *findings, struct jaco_err *err)
-{
-	const struct admission admission = {raftd, call, manifest, findings};
-
-	for (size_t i = 0; call->scope && !call->allow_privileged && i < manifest->certificates.n;
-	     i++) {
-		const char *domain = manifest->certificates.items[i];
-
-		if (!jaco_records_cert_use(old, domain))
-			jaco_findings_error(findings, JACO_PERMISSION_DENIED,
-					    certificate_find_pos(manifest, domain), "certificates",
-					    "apply it once with another token, or on a node",
-					    "a token issued with --deployment cannot add the "
-					    "certificate of %.120s",
-					    domain);
-	}
-	if (certificate_check_uses(&admission, old, err) < 0 ||
-	    (manifest->certificates.n > 0 && certificate_check_served(&admission, old, err) < 0))
-		return jaco_err_pass(err);
-	return jaco_findings_to_err(findings, err);
-}
-
-void certificate_put(struct draft *txn, struct wire_deployment *now,
-		     const struct wire_deployment *old)
-{
-	struct wire_counter mark = {.next = 0};  /* only its revision counts */
-	struct jaco_err ignored = JACO_ERR_INIT; /* the comparison fails then */
-	uint64_t revision = 0;
-	bool has_new = false;
-
-	for (size_t i = 0; i < now->certificates.n; i++) {
-		struct wire_cert_use *use = &now->certificates.v[i];
-		const struct wire_cert_use *before = jaco_records_cert_use(old, use->domain);
-
-		use->digest = before ? before->digest : NULL;
-		has_new |= !before;
-	}
-	if (!has_new)
-		return;
-	(void)store_get(&txn->raftd->node.store, CERTIFICATE_MARKER, &wire_counter_desc, txn->arena,
-			&mark, &revision, &ignored);
-	draft_replace(txn, CERTIFICATE_MARKER, revision, &wire_counter_desc, &mark);
-}
 
 /* --- for containers --- */
 
@@ -205,11 +65,17 @@ static int certificate_read(struct raftd *raftd, struct jaco_call *call,
 			    struct jaco_err *err)
 {
 	struct wire_deployment deployment;
+	int rc;
 
 	if (manifest->preview_of)
 		return certificate_make_untrusted(call->arena, out, err);
-	if (deploy_read(raftd, call, manifest->deployment, &deployment, NULL, err) < 0)
-		return jaco_err_pass(err);
+	rc = store_get(&raftd->node.store, deploy_key(call->arena, manifest->deployment),
+		       &wire_deployment_desc, call->arena, &deployment, NULL, err);
+	if (rc < 0)
+		return rc;
+	if (rc == 0 || deployment.deleting)
+		return jaco_err_set(err, JACO_DEPLOYMENT_NOT_FOUND, "there is no deployment %s",
+				    manifest->deployment);
 	if (!jaco_records_cert_use(&deployment, out->domain))
 		return jaco_err_set(err, JACO_PERMISSION_DENIED,
 				    "%s no longer lists the certificate of %s", deployment.name,
@@ -292,19 +158,24 @@ static bool certificate_update(struct raftd *raftd, struct jaco_arena *arena, co
 
 static void certificate_on_timer(struct jaco_timer *timer, void *ctx)
 {
+	struct jaco_err err = JACO_ERR_INIT;
+	const struct jaco_view_entry *entry;
+	const struct jaco_view *census;
 	struct raftd *raftd = ctx;
-	char key[JACO_KEY_MAX + 1] = "";
 
-	while (raftd->node.is_initialised && store_is_leader(&raftd->node.store)) {
+	if (!raftd->node.is_initialised || !store_is_leader(&raftd->node.store))
+		return;
+	census = store_census(&raftd->node.store, &err);
+	if (!census) {
+		certificate_on_committed(raftd, NULL, &err);
+		return;
+	}
+	JACO_VIEW_FOREACH(census, "/deployment/", entry) {
 		jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
-		struct jaco_err ignored = JACO_ERR_INIT;
-		struct wire_deployment deployment;
-		uint64_t revision;
 
-		if (store_next(&raftd->node.store, "/deployment/", key, &wire_deployment_desc,
-			       &arena, &deployment, &revision, &ignored) <= 0)
-			return;
-		if (certificate_update(raftd, &arena, key, &deployment, revision))
+		if (((const struct wire_deployment *)entry->msg)->certificates.n > 0 &&
+		    certificate_update(raftd, &arena, entry->key, jaco_view_copy(entry, &arena),
+				       entry->revision))
 			jaco_timer_arm_if_idle(timer, RETRY_MS);
 	}
 }

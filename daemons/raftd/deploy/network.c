@@ -5,6 +5,7 @@
  * An apply may join a network while it is removed.  The network then lives on through that member,
  * as it would if the apply had come first and its declarer had left. */
 #include "daemons/raftd/admission/feature_gate.h"
+#include "daemons/raftd/request/api.h"
 #include "daemons/raftd/request/network_members.h"
 #include "libjaco/base/time.h"
 #include "libjaco/daemon/keys.h"
@@ -16,12 +17,13 @@ int raftd_on_network_create(struct raftd *raftd, struct jaco_call *call,
 	struct wire_shared_network record = {.name = req->name,
 					     .created = (uint64_t)jaco_time_wall_ms()};
 	struct draft txn = api_begin(raftd, call);
+	const struct api_facts *facts = api_facts_read(raftd, NULL, call->arena, err);
 	struct network_members members;
 
-	if (jaco_name_check_shared_network(req->name, err) < 0 ||
-	    feature_gate_require(raftd, call->arena, JACO_FEATURE_NETWORKS, err) < 0 ||
-	    network_members_read(raftd, req->name, NULL, call->arena, &members, err) < 0)
+	if (!facts || jaco_name_check_shared_network(req->name, err) < 0 ||
+	    feature_gate_require(facts, JACO_FEATURE_NETWORKS, err) < 0)
 		return jaco_err_pass(err);
+	members = network_members_read(facts->view, req->name, NULL);
 	if (members.created) {
 		api_reply_changed(raftd, call, members.created, NULL);
 		return 0;
@@ -38,10 +40,12 @@ int raftd_on_network_remove(struct raftd *raftd, struct jaco_call *call,
 {
 	const char *key = jaco_keys_network(call->arena, req->name);
 	struct draft txn = api_begin(raftd, call);
+	const struct jaco_view *census = store_census(&raftd->node.store, err);
 	struct network_members members;
 
-	if (network_members_read(raftd, req->name, NULL, call->arena, &members, err) < 0)
+	if (!census)
 		return jaco_err_pass(err);
+	members = network_members_read(census, req->name, NULL);
 	if (members.any)
 		return jaco_err_set(err, JACO_CONFLICT,
 				    "cannot remove network %s: %s is a member. Remove the network "

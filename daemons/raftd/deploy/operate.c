@@ -4,12 +4,14 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "daemons/raftd/data/directory.h"
-#include "daemons/raftd/data/storage.h"
+#include "daemons/raftd/admission/claim.h"
 #include "daemons/raftd/admission/feature_gate.h"
 #include "daemons/raftd/admission/foresee.h"
 #include "daemons/raftd/admission/rerun.h"
 #include "daemons/raftd/admission/together.h"
+#include "daemons/raftd/data/directory.h"
+#include "daemons/raftd/data/expected.h"
+#include "daemons/raftd/data/storage.h"
 #include "daemons/raftd/request/api.h"
 #include "daemons/raftd/request/deployment.h"
 #include "libjaco/base/skew.h"
@@ -18,18 +20,6 @@
 #include "libjaco/rules/operation.h"
 
 #define HISTORY_MAX 100
-
-/* 1 while a replica is on the books: its container runs, or may. */
-static int has_replicas(struct raftd *raftd, struct jaco_call *call, const char *deployment,
-			struct jaco_err *err)
-{
-	const char *prefix = jaco_arena_printf(call->arena, "/replica/%s/", deployment);
-	char key[JACO_KEY_MAX + 1] = "";
-	struct wire_replica replica;
-
-	return store_next(&raftd->node.store, prefix, key, &wire_replica_desc, call->arena,
-			  &replica, NULL, err);
-}
 
 /* Subnets stay until ipamd sees that no container uses them: a firewall scope must outlive the last
  * packet of its containers. */
@@ -60,18 +50,20 @@ int raftd_on_deploy_delete(struct raftd *raftd, struct jaco_call *call,
 			   const struct wire_delete *req, struct jaco_err *err)
 {
 	struct draft txn = api_begin(raftd, call);
+	const struct api_facts *facts = api_facts_read(raftd, req->deployment, call->arena, err);
 	const char *key = deploy_key(call->arena, req->deployment);
+	const struct jaco_view_entry *entry = facts ? jaco_view_entry(facts->view, key) : NULL;
 	struct wire_deployment deployment;
-	uint64_t revision;
-	int rc = store_get(&raftd->node.store, key, &wire_deployment_desc, call->arena, &deployment,
-			   &revision, err);
-	int runs = rc > 0 ? has_replicas(raftd, call, req->deployment, err) : 0;
+	bool runs; /* a replica is on the books: its container runs, or may */
 
-	if (rc < 0 || runs < 0)
-		return -(int)err->code;
-	if (rc == 0)
+	if (!facts)
+		return jaco_err_pass(err);
+	if (!entry)
 		return jaco_err_set(err, JACO_DEPLOYMENT_NOT_FOUND, "there is no deployment %s",
 				    req->deployment);
+	deployment = *(const struct wire_deployment *)entry->msg;
+	runs = jaco_view_count(facts->view,
+			       deploy_replicas_prefix(call->arena, req->deployment, NULL)) > 0;
 	/* it only finishes a deletion, and begins that of a preview whose time is over */
 	if (call->role == ROLE_SCHEDD && !deployment.deleting && !is_expired(&deployment))
 		return jaco_err_set(err, JACO_CONFLICT, "%s was applied again", req->deployment);
@@ -79,26 +71,23 @@ int raftd_on_deploy_delete(struct raftd *raftd, struct jaco_call *call,
 		api_reply_changed(raftd, call, raftd->node.store.machine.applied, NULL);
 		return 0;
 	}
-	draft_compare(&txn, key, revision);
+	draft_compare(&txn, key, entry->revision);
 	if (!deployment.deleting)
 		draft_audit(&txn, JACO_AUDIT_DELETE, call->identity,
 			    (const char *const[]){
 				    "deployment", req->deployment, "volumes",
 				    req->volumes || deployment.expires ? "true" : "false", NULL});
 	/* a manifest that cannot be read must not prevent a deletion */
-	if (!deployment.expires && !deployment.deleting &&
-	    directory_keep_deleted(&txn, &deployment,
-				   deploy_read_manifest(raftd, call, &deployment, &JACO_ERR_INIT),
-				   err) < 0)
-		return -(int)err->code;
+	if (!deployment.expires && !deployment.deleting)
+		directory_keep_deleted(&txn, facts, &deployment,
+				       deploy_read_manifest(facts, &deployment, &JACO_ERR_INIT));
 	deployment.deleting = true;
 	deployment.updated = (uint64_t)jaco_time_wall_ms();
 	if (runs)
 		draft_put(&txn, key, &wire_deployment_desc, &deployment);
 	else
 		forget(&txn, req->deployment);
-	if (deploy_drop_ingress(&txn, raftd, req->deployment, NULL, 0, err) < 0)
-		return -(int)err->code;
+	claim_release(&txn, facts, req->deployment, &(struct wire_strs){.n = 0});
 	return api_commit(&txn, call, req, api_reply_changed, NULL, err);
 }
 
@@ -114,12 +103,12 @@ static struct wire_service *need_service(const struct wire_deployment *deploymen
 }
 
 /* Check the new number against the manifest in force; with @is_reset, take it from there. */
-static int scale_read_manifest(struct raftd *raftd, struct jaco_call *call,
+static int scale_read_manifest(const struct api_facts *facts,
 			       const struct wire_deployment *deployment,
 			       struct wire_service *service, bool is_reset, uint32_t *replicas,
 			       struct jaco_err *err)
 {
-	const struct jaco_manifest *manifest = deploy_read_manifest(raftd, call, deployment, err);
+	const struct jaco_manifest *manifest = deploy_read_manifest(facts, deployment, err);
 	const struct jaco_service *found;
 
 	if (!manifest)
@@ -127,12 +116,13 @@ static int scale_read_manifest(struct raftd *raftd, struct jaco_call *call,
 	found = jaco_manifest_service(manifest, service->name);
 	if (is_reset)
 		*replicas = found ? found->replicas : 0;
-	return together_scale(raftd, manifest, service, *replicas, err);
+	return together_scale(facts, manifest, service, *replicas, err);
 }
 
 int raftd_on_deploy_scale(struct raftd *raftd, struct jaco_call *call, const struct wire_scale *req,
 			  struct jaco_err *err)
 {
+	const struct api_facts *facts = api_facts_read(raftd, req->deployment, call->arena, err);
 	struct draft txn = api_begin(raftd, call);
 	struct wire_deployment deployment;
 	struct wire_service *service;
@@ -141,7 +131,7 @@ int raftd_on_deploy_scale(struct raftd *raftd, struct jaco_call *call, const str
 
 	if (!req->reset && !JACO_HAS(req, scale, replicas))
 		return jaco_err_set(err, JACO_VALIDATION_FAILED, "replicas or reset is required");
-	if (deploy_read(raftd, call, req->deployment, &deployment, &revision, err) < 0)
+	if (!facts || deploy_read(facts, req->deployment, &deployment, &revision, err) < 0)
 		return -(int)err->code;
 	service = need_service(&deployment, req->service, err);
 	if (!service || deploy_refuse_stopped(&deployment, err) < 0)
@@ -149,11 +139,11 @@ int raftd_on_deploy_scale(struct raftd *raftd, struct jaco_call *call, const str
 	if (deploy_may_scale(&deployment, service, req->reset ? 0 : replicas, err) < 0)
 		return -(int)err->code;
 	if ((req->reset || (replicas > 1 && (service->stateful || service->volumes.n > 0))) &&
-	    scale_read_manifest(raftd, call, &deployment, service, req->reset, &replicas, err) < 0)
+	    scale_read_manifest(facts, &deployment, service, req->reset, &replicas, err) < 0)
 		return -(int)err->code;
 	JACO_SET(service, service, replicas, replicas);
 	JACO_SET(service, service, scaled, !req->reset);
-	if (foresee_change(raftd, &deployment, NULL, err) < 0)
+	if (foresee_change(facts, &deployment, NULL, err) < 0)
 		return jaco_err_pass(err);
 	deployment.updated = (uint64_t)jaco_time_wall_ms();
 	draft_replace(&txn, deploy_key(call->arena, req->deployment), revision,
@@ -168,12 +158,13 @@ int raftd_on_deploy_scale(struct raftd *raftd, struct jaco_call *call, const str
 int raftd_on_deploy_restart(struct raftd *raftd, struct jaco_call *call,
 			    const struct wire_deployment_ref *req, struct jaco_err *err)
 {
+	const struct api_facts *facts = api_facts_read(raftd, NULL, call->arena, err);
 	struct draft txn = api_begin(raftd, call);
 	struct wire_deployment deployment;
 	const bool *is_restarted;
 	uint64_t revision;
 
-	if (deploy_read(raftd, call, req->deployment, &deployment, &revision, err) < 0 ||
+	if (!facts || deploy_read(facts, req->deployment, &deployment, &revision, err) < 0 ||
 	    deploy_refuse_stopped(&deployment, err) < 0 ||
 	    (req->service && !need_service(&deployment, req->service, err)))
 		return -(int)err->code;
@@ -186,9 +177,8 @@ int raftd_on_deploy_restart(struct raftd *raftd, struct jaco_call *call,
 		if (req->service && service->job)
 			return deploy_refuse_job(req->deployment, req->service, err);
 		service->restart_nonce++;
-		if (!deploy_is_release_held(raftd, call, &deployment, service) &&
-		    deploy_resume(&txn, call, &deployment, service->name, err) < 0)
-			return -(int)err->code;
+		if (!deploy_is_release_held(facts, &deployment, service))
+			(void)deploy_resume(&txn, facts, &deployment, service->name);
 	}
 	deployment.updated = (uint64_t)jaco_time_wall_ms();
 	draft_replace(&txn, deploy_key(call->arena, req->deployment), revision,
@@ -202,6 +192,7 @@ int raftd_on_deploy_restart(struct raftd *raftd, struct jaco_call *call,
 static int set_stopped(struct raftd *raftd, struct jaco_call *call,
 		       const struct wire_deployment_ref *req, bool is_stopped, struct jaco_err *err)
 {
+	const struct api_facts *facts = api_facts_read(raftd, NULL, call->arena, err);
 	struct draft txn = api_begin(raftd, call);
 	struct wire_deployment deployment;
 	uint64_t revision;
@@ -211,14 +202,14 @@ static int set_stopped(struct raftd *raftd, struct jaco_call *call,
 				    "only a whole deployment can be stopped and started. For one "
 				    "service, run: jaco scale %s/%s 0",
 				    req->deployment, req->service);
-	if ((is_stopped && feature_gate_require(raftd, call->arena, JACO_FEATURE_STOP, err) < 0) ||
-	    deploy_read(raftd, call, req->deployment, &deployment, &revision, err) < 0)
+	if (!facts || (is_stopped && feature_gate_require(facts, JACO_FEATURE_STOP, err) < 0) ||
+	    deploy_read(facts, req->deployment, &deployment, &revision, err) < 0)
 		return -(int)err->code;
 	if (deployment.stopped == is_stopped) {
 		api_reply_changed(raftd, call, raftd->node.store.machine.applied, NULL);
 		return 0;
 	}
-	if (!is_stopped && foresee_change(raftd, &deployment, NULL, err) < 0)
+	if (!is_stopped && foresee_change(facts, &deployment, NULL, err) < 0)
 		return jaco_err_pass(err);
 	deployment.stopped = is_stopped;
 	deployment.updated = (uint64_t)jaco_time_wall_ms();
@@ -242,15 +233,34 @@ int raftd_on_deploy_start(struct raftd *raftd, struct jaco_call *call,
 	return set_stopped(raftd, call, req, false, err);
 }
 
+int raftd_on_deploy_start_empty(struct raftd *raftd, struct jaco_call *call,
+				const struct wire_part_ref *req, struct jaco_err *err)
+{
+	const struct api_facts *facts = api_facts_read(raftd, NULL, call->arena, err);
+	struct draft txn = api_begin(raftd, call);
+	struct wire_deployment deployment;
+	uint64_t revision;
+
+	if (!facts || deploy_read(facts, req->deployment, &deployment, &revision, err) < 0 ||
+	    expected_start_empty(&txn, facts, &deployment, req->part, err) < 0)
+		return jaco_err_pass(err);
+	draft_compare(&txn, deploy_key(call->arena, req->deployment), revision);
+	draft_audit(&txn, JACO_AUDIT_RESTART, call->identity,
+		    (const char *const[]){"deployment", req->deployment, "start_empty", req->part,
+					  NULL});
+	return api_commit(&txn, call, req, api_reply_changed, NULL, err);
+}
+
 int raftd_on_job_run(struct raftd *raftd, struct jaco_call *call,
 		     const struct wire_deployment_ref *req, struct jaco_err *err)
 {
+	const struct api_facts *facts = api_facts_read(raftd, NULL, call->arena, err);
 	struct draft txn = api_begin(raftd, call);
 	struct wire_deployment deployment;
 	struct wire_service *service;
 	uint64_t revision;
 
-	if (deploy_read(raftd, call, req->deployment, &deployment, &revision, err) < 0)
+	if (!facts || deploy_read(facts, req->deployment, &deployment, &revision, err) < 0)
 		return -(int)err->code;
 	service = need_service(&deployment, req->service ? req->service : "", err);
 	if (!service)
@@ -281,25 +291,21 @@ int raftd_on_deploy_history(struct raftd *raftd, struct jaco_call *call,
 			    const struct wire_deployment_ref *req, struct jaco_err *err)
 {
 	const char *prefix = jaco_arena_printf(call->arena, "/revision/%s/", req->deployment);
-	char key[JACO_KEY_MAX + 1] = "";
+	const struct api_facts *facts = api_facts_read(raftd, req->deployment, call->arena, err);
 	struct wire_deployment deployment;
 	struct wire_history history = {.has = 0};
-	int rc = 0;
 
-	if (deploy_read(raftd, call, req->deployment, &deployment, NULL, err) < 0)
+	if (!facts || deploy_read(facts, req->deployment, &deployment, NULL, err) < 0)
 		return -(int)err->code;
 	history.revisions.v =
 		jaco_arena_alloc_n(call->arena, HISTORY_MAX, sizeof(*history.revisions.v));
-	while (history.revisions.n < HISTORY_MAX &&
-	       (rc = store_next(&raftd->node.store, prefix, key, &wire_revision_desc, call->arena,
-				&history.revisions.v[history.revisions.n], NULL, err)) > 0) {
-		struct wire_revision *revision = &history.revisions.v[history.revisions.n++];
+	JACO_VIEW_FOREACH_RECORD(facts->view, prefix, wire_revision, stored) {
+		struct wire_revision revision = *stored;
 
-		revision->jaco = revision->compose = (struct wire_bin){.data = "", .n = 0};
-		history.revisions.n -= revision->number == JACO_REVISION_STAGED;
+		revision.jaco = revision.compose = (struct wire_bin){.data = "", .n = 0};
+		if (revision.number != JACO_REVISION_STAGED && history.revisions.n < HISTORY_MAX)
+			history.revisions.v[history.revisions.n++] = revision;
 	}
-	if (rc < 0)
-		return rc;
 	qsort(history.revisions.v, history.revisions.n, sizeof(*history.revisions.v), newest_first);
 	jaco_call_reply(call, raftd_deploy_history, &history);
 	return 0;

@@ -4,43 +4,41 @@
  * again, unchanged, with another secret or with the new image of a tag. */
 #include <string.h>
 
-#include "daemons/raftd/data/volume.h"
 #include "daemons/raftd/admission/feature_gate.h"
 #include "daemons/raftd/admission/revision.h"
-#include "daemons/raftd/admission/secret.h"
+#include "daemons/raftd/data/volume.h"
+#include "daemons/raftd/deploy/deploy.h"
+#include "daemons/raftd/request/api.h"
 #include "daemons/raftd/request/deployment.h"
 #include "libjaco/base/str.h"
 #include "libjaco/rules/operation.h"
 
 /* The last healthy revision with other files; 0: none.  Older versions made the revision before a
  * switch of volumes the rollback target. */
-static int redeploy_find_release(struct raftd *raftd, struct jaco_call *call,
-				 const struct wire_deployment *now, uint64_t *out,
-				 struct jaco_err *err)
+static int redeploy_find_release(const struct api_facts *facts, const struct wire_deployment *now,
+				 uint64_t *out, struct jaco_err *err)
 {
-	struct wire_revision current, earlier;
-	int rc = 0;
+	const struct wire_revision *earlier;
+	struct wire_revision current;
 
-	if (deploy_read_revision(raftd, call, now->name, now->revision, &current, err) < 0)
-		return -(int)err->code;
-	for (*out = now->previous; *out > 0; *out = JACO_MIN(earlier.previous, *out - 1)) {
-		rc = store_get(&raftd->node.store,
-			       deploy_revision_key(call->arena, now->name, *out),
-			       &wire_revision_desc, call->arena, &earlier, NULL, err);
-		if (rc <= 0 || !volume_has_same_files(&current, &earlier, call->arena))
+	if (deploy_read_revision(facts, now->name, now->revision, &current, err) < 0)
+		return jaco_err_pass(err);
+	for (*out = now->previous; *out > 0; *out = JACO_MIN(earlier->previous, *out - 1)) {
+		earlier = deploy_find_revision(facts, now->name, *out);
+		if (!earlier || !volume_has_same_files(&current, earlier, facts->arena))
 			break;
 	}
-	return JACO_MIN(rc, 0);
+	return 0;
 }
 
-static int redeploy_read_rollback_target(struct raftd *raftd, struct jaco_call *call,
+static int redeploy_read_rollback_target(const struct api_facts *facts,
 					 const struct wire_rollback *req, struct wire_revision *out,
 					 struct wire_rolled_back *answer, struct jaco_err *err)
 {
 	struct wire_deployment now;
 	uint64_t to = req->to;
 
-	if (deploy_read(raftd, call, req->deployment, &now, NULL, err) < 0 ||
+	if (deploy_read(facts, req->deployment, &now, NULL, err) < 0 ||
 	    deploy_refuse_stopped(&now, err) < 0)
 		return -(int)err->code;
 	if (req->undoes && req->undoes != now.revision)
@@ -53,7 +51,7 @@ static int redeploy_read_rollback_target(struct raftd *raftd, struct jaco_call *
 				    "return to it anyway, add --to %llu",
 				    req->deployment, (unsigned long long)now.previous,
 				    (unsigned long long)now.previous);
-	if (to == 0 && redeploy_find_release(raftd, call, &now, &to, err) < 0)
+	if (to == 0 && redeploy_find_release(facts, &now, &to, err) < 0)
 		return -(int)err->code;
 	if (to == 0)
 		return jaco_err_set(err, JACO_NO_PREVIOUS_REVISION,
@@ -67,9 +65,9 @@ static int redeploy_read_rollback_target(struct raftd *raftd, struct jaco_call *
 		return jaco_err_set(err, JACO_REVISION_NOT_FOUND, "%s has no revision %llu",
 				    req->deployment, (unsigned long long)to);
 	answer->revision = to;
-	if (!req->to && revision_skipped(raftd, call, &now, answer, err) < 0)
-		return -(int)err->code;
-	return deploy_read_revision(raftd, call, req->deployment, to, out, err);
+	if (!req->to)
+		revision_skipped(facts, &now, answer);
+	return deploy_read_revision(facts, req->deployment, to, out, err);
 }
 
 int raftd_on_deploy_rollback(struct raftd *raftd, struct jaco_call *call,
@@ -84,9 +82,10 @@ int raftd_on_deploy_rollback(struct raftd *raftd, struct jaco_call *call,
 				     .may_discard = req->discard,
 				     .is_failing = req->failing,
 				     .req = req};
+	const struct api_facts *facts = api_facts_read(raftd, req->deployment, call->arena, err);
 	struct wire_apply apply = {.has = 0};
 
-	if (redeploy_read_rollback_target(raftd, call, req, &restored, rolled_back, err) < 0)
+	if (!facts || redeploy_read_rollback_target(facts, req, &restored, rolled_back, err) < 0)
 		return -(int)err->code;
 	cause.is_pooled = restored.pooled;
 	apply.jaco = restored.jaco;
@@ -99,18 +98,16 @@ int raftd_on_deploy_rollback(struct raftd *raftd, struct jaco_call *call,
 int raftd_on_secret_set(struct raftd *raftd, struct jaco_call *call,
 			const struct wire_secret_set *req, struct jaco_err *err)
 {
-	struct deploy_cause cause = {.audit = JACO_AUDIT_APPLY, .sets_secret = true, .req = req};
+	struct deploy_cause cause = {.audit = JACO_AUDIT_APPLY, .secret = req, .req = req};
+	const struct api_facts *facts = api_facts_read(raftd, req->deployment, call->arena, err);
 	struct wire_apply apply = {.has = 0};
 	struct wire_deployment now;
 	struct wire_revision text;
 
-	if (feature_gate_require(raftd, call->arena, JACO_FEATURE_SECRET_SET, err) < 0 ||
-	    deploy_read(raftd, call, req->deployment, &now, NULL, err) < 0 ||
+	if (!facts || feature_gate_require(facts, JACO_FEATURE_SECRET_SET, err) < 0 ||
+	    deploy_read(facts, req->deployment, &now, NULL, err) < 0 ||
 	    deploy_refuse_stopped(&now, err) < 0 ||
-	    deploy_read_revision(raftd, call, now.name, now.revision, &text, err) < 0)
-		return -(int)err->code;
-	if (secret_replace(raftd->seal_key, now.name, req->name, req->value, &text.compose,
-			   call->arena, err) < 0)
+	    deploy_read_revision(facts, now.name, now.revision, &text, err) < 0)
 		return -(int)err->code;
 	cause.is_pooled = text.pooled;
 	apply.jaco = text.jaco;
@@ -121,17 +118,16 @@ int raftd_on_secret_set(struct raftd *raftd, struct jaco_call *call,
 
 /* A new image waits until the deployment's rollouts have finished, so that there is a working
  * revision to return to. */
-static int redeploy_check_no_rollout(struct raftd *raftd, struct jaco_call *call,
-				     const char *deployment, struct jaco_err *err)
+static int redeploy_check_no_rollout(const struct api_facts *facts, const char *deployment,
+				     struct jaco_err *err)
 {
-	const char *prefix = jaco_arena_printf(call->arena, "/rollout/%s/", deployment);
-	int rc;
+	const char *prefix = jaco_arena_printf(facts->arena, "/rollout/%s/", deployment);
 
-	RAFTD_FOREACH(raftd, prefix, wire_rollout, rollout, call->arena, rc, err)
-		if (rollout.state == JACO_ROLLOUT_IN_PROGRESS || rollout.overdue)
+	JACO_VIEW_FOREACH_RECORD(facts->view, prefix, wire_rollout, rollout)
+		if (rollout->state == JACO_ROLLOUT_IN_PROGRESS || rollout->overdue)
 			return jaco_err_set(err, JACO_CONFLICT, "%s/%s is being rolled out",
-					    deployment, rollout.service);
-	return rc;
+					    deployment, rollout->service);
+	return 0;
 }
 
 static int redeploy_check_follow(const struct wire_deployment *now, const struct wire_follow *req,
@@ -154,14 +150,14 @@ static int redeploy_check_follow(const struct wire_deployment *now, const struct
 int raftd_on_deploy_follow(struct raftd *raftd, struct jaco_call *call,
 			   const struct wire_follow *req, struct jaco_err *err)
 {
-	struct deploy_cause cause = {
-		.audit = JACO_AUDIT_APPLY, .sets_secret = true, .moved = req, .req = req};
+	struct deploy_cause cause = {.audit = JACO_AUDIT_APPLY, .moved = req, .req = req};
+	const struct api_facts *facts = api_facts_read(raftd, req->deployment, call->arena, err);
 	struct wire_apply apply = {.has = 0};
 	struct wire_deployment now;
 	struct wire_applied answer;
 	struct wire_revision text;
 
-	if (deploy_read(raftd, call, req->deployment, &now, NULL, err) < 0 ||
+	if (!facts || deploy_read(facts, req->deployment, &now, NULL, err) < 0 ||
 	    deploy_refuse_stopped(&now, err) < 0 || redeploy_check_follow(&now, req, err) < 0)
 		return -(int)err->code;
 	if (jaco_str_eq(deploy_service(&now, req->service)->followed, req->digest)) {
@@ -169,8 +165,8 @@ int raftd_on_deploy_follow(struct raftd *raftd, struct jaco_call *call,
 		jaco_call_reply(call, raftd_deploy_follow, &answer);
 		return 0;
 	}
-	if (redeploy_check_no_rollout(raftd, call, now.name, err) < 0 ||
-	    deploy_read_revision(raftd, call, now.name, now.revision, &text, err) < 0)
+	if (redeploy_check_no_rollout(facts, now.name, err) < 0 ||
+	    deploy_read_revision(facts, now.name, now.revision, &text, err) < 0)
 		return -(int)err->code;
 	cause.is_pooled = text.pooled;
 	apply.jaco = text.jaco;

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "daemons/raftd/admission/feature_gate.h"
+#include "daemons/raftd/request/api.h"
 #include "daemons/raftd/request/deployment.h"
 #include "libjaco/base/log.h"
 #include "libjaco/base/str.h"
@@ -116,21 +117,22 @@ static void refresh_on_timer(struct jaco_timer *timer, void *ctx)
 	struct raftd *raftd = ctx;
 	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
 	struct jaco_err err = JACO_ERR_INIT;
-	struct wire_deployment deployment;
-	char key[JACO_KEY_MAX + 1] = "";
-	uint64_t revision;
-	bool is_due = false;
+	const struct jaco_view_entry *entry;
+	const struct api_facts *facts;
 
 	jaco_timer_arm(timer, raftd->is_refreshed ? IDLE_MS : POLL_MS);
-	if (!raftd->node.is_initialised || !store_is_leader(&raftd->node.store))
+	if (!raftd->node.is_initialised || !store_is_leader(&raftd->node.store)) {
 		raftd->is_refreshed = false; /* the leader may have an older version */
-	else if (!raftd->is_refreshed &&
-		 feature_gate_is_open(raftd, &arena, JACO_FEATURE_VOLUMES, &err) > 0)
-		raftd->is_refreshed = is_due = true;
-	while (is_due && store_next(&raftd->node.store, "/deployment/", key, &wire_deployment_desc,
-				    &arena, &deployment, &revision, &err) > 0) {
-		refresh_deployment(raftd, key, &deployment, revision, &arena);
-		jaco_arena_reset(&arena);
+		return;
+	}
+	facts = raftd->is_refreshed ? NULL : api_facts_read(raftd, NULL, &arena, &err);
+	if (!facts || !feature_gate_is_open(facts, JACO_FEATURE_VOLUMES))
+		return;
+	raftd->is_refreshed = true;
+	JACO_VIEW_FOREACH(facts->view, "/deployment/", entry) {
+		jaco_auto(jaco_arena) struct jaco_arena scratch = JACO_ARENA_INIT;
+
+		refresh_deployment(raftd, entry->key, entry->msg, entry->revision, &scratch);
 	}
 }
 

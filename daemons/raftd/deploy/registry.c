@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "daemons/raftd/access/redact.h"
-#include "daemons/raftd/admission/feature_gate.h"
+#include "daemons/raftd/deploy/feature.h"
 #include "daemons/raftd/request/api.h"
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"
@@ -60,7 +60,7 @@ static int registry_check_command(struct raftd *raftd, const struct jaco_call *c
 	if (req->every_ms && (req->every_ms < EVERY_MIN_MS || req->every_ms > EVERY_MAX_MS))
 		return jaco_err_set(err, JACO_VALIDATION_FAILED,
 				    "a login can be renewed every 5s to 30d");
-	return feature_gate_require(raftd, call->arena, JACO_FEATURE_LOGIN_COMMAND, err);
+	return feature_require(raftd, call->arena, JACO_FEATURE_LOGIN_COMMAND, err);
 }
 
 int raftd_on_registry_login(struct raftd *raftd, struct jaco_call *call,

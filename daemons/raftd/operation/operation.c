@@ -4,13 +4,15 @@
  * or a promotion that need authorization, an audit record, or a new revision. */
 #include <inttypes.h>
 
+#include "daemons/raftd/admission/feature_gate.h"
 #include "daemons/raftd/data/expected.h"
 #include "daemons/raftd/data/move.h"
 #include "daemons/raftd/data/volume.h"
-#include "daemons/raftd/admission/feature_gate.h"
+#include "daemons/raftd/deploy/deploy.h"
 #include "daemons/raftd/operation/operation_draft.h"
 #include "daemons/raftd/operation/promotion.h"
 #include "daemons/raftd/operation/volume_switch.h"
+#include "daemons/raftd/request/api.h"
 #include "daemons/raftd/request/deployment.h"
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"
@@ -70,24 +72,23 @@ static bool operation_is_same(const struct wire_operation *running,
 }
 
 /* Returns 1 and fills @out if another operation has the data of @asked, else 0. */
-static int operation_find_running(struct raftd *raftd, struct jaco_arena *arena,
-				  const struct wire_operation *asked,
+static int operation_find_running(const struct api_facts *facts, const struct wire_operation *asked,
 				  struct wire_operation_submitted *out, struct jaco_err *err)
 {
-	const char *prefix = jaco_arena_printf(arena, "/operation/%s/", asked->deployment);
-	int rc, n = 0;
+	const char *prefix = jaco_arena_printf(facts->arena, "/operation/%s/", asked->deployment);
+	int n = 0;
 
-	RAFTD_FOREACH(raftd, prefix, wire_operation, other, arena, rc, err) {
+	JACO_VIEW_FOREACH_RECORD(facts->view, prefix, wire_operation, other) {
 		n++;
-		if (!jaco_operation_is_pending(&other) || !operation_conflicts(&other, asked))
+		if (!jaco_operation_is_pending(other) || !operation_conflicts(other, asked))
 			continue;
-		out->id = other.id;
-		out->existing = other.created == asked->created && operation_is_same(&other, asked);
+		out->id = other->id;
+		out->existing = other->created == asked->created && operation_is_same(other, asked);
 		out->busy = !out->existing;
 		return 1;
 	}
-	if (rc < 0 || n < OPERATIONS_MAX)
-		return rc;
+	if (n < OPERATIONS_MAX)
+		return 0;
 	return jaco_err_set(err, JACO_LIMIT_EXCEEDED,
 			    "%s has %d operations that run, or wait for an unreachable node",
 			    asked->deployment, n);
@@ -105,9 +106,12 @@ int raftd_on_operation_submit(struct raftd *raftd, struct jaco_call *call,
 {
 	struct wire_operation_submitted *answer = jaco_arena_alloc(call->arena, sizeof(*answer));
 	struct draft txn = api_begin(raftd, call);
-	struct wire_counter serial = {.next = 1};
+	const struct api_facts *facts = api_facts_read(raftd, req->deployment, call->arena, err);
+	const struct wire_counter *last =
+		facts ? jaco_view_get(facts->view, JACO_OPERATION_SERIAL) : NULL;
+	struct wire_counter serial = last ? *last : (struct wire_counter){.next = 1};
 	struct wire_strs questions = {.n = 0};
-	uint64_t serial_revision = 0, revision;
+	uint64_t revision;
 	struct wire_deployment deployment;
 	struct wire_operation operation;
 	int rc;
@@ -117,14 +121,12 @@ int raftd_on_operation_submit(struct raftd *raftd, struct jaco_call *call,
 				    "schedd may only promote standbys");
 	if (req->kind == JACO_OPERATION_UPGRADE)
 		return jaco_err_set(err, JACO_VALIDATION_FAILED, "only an apply starts an upgrade");
-	if (feature_gate_require(raftd, call->arena, JACO_FEATURE_OPERATIONS, err) < 0 ||
-	    deploy_read(raftd, call, req->deployment, &deployment, &revision, err) < 0 ||
-	    store_get(&raftd->node.store, JACO_OPERATION_SERIAL, &wire_counter_desc, call->arena,
-		      &serial, &serial_revision, err) < 0 ||
-	    operation_draft(raftd, call, req, &deployment, serial.next, &operation, &questions,
-			    err) < 0)
+	if (!facts || feature_gate_require(facts, JACO_FEATURE_OPERATIONS, err) < 0 ||
+	    deploy_read(facts, req->deployment, &deployment, &revision, err) < 0 ||
+	    operation_draft(raftd, facts, call, req, &deployment, serial.next, &operation,
+			    &questions, err) < 0)
 		return -(int)err->code;
-	rc = operation_find_running(raftd, call->arena, &operation, answer, err);
+	rc = operation_find_running(facts, &operation, answer, err);
 	if (rc == 0 && questions.n > 0 && !req->confirmed) {
 		answer->questions = questions;
 		rc = 1;
@@ -133,11 +135,13 @@ int raftd_on_operation_submit(struct raftd *raftd, struct jaco_call *call,
 		operation_on_submitted(raftd, call, 0, answer);
 	if (rc != 0)
 		return JACO_MIN(rc, 0);
-	if (operation.standby && promotion_claim(&txn, &operation, err) < 0)
+	if (operation.standby && promotion_claim(&txn, facts, &operation, err) < 0)
 		return -(int)err->code;
 	answer->id = serial.next++;
 	draft_compare(&txn, deploy_key(call->arena, req->deployment), revision);
-	draft_replace(&txn, JACO_OPERATION_SERIAL, serial_revision, &wire_counter_desc, &serial);
+	draft_replace(&txn, JACO_OPERATION_SERIAL,
+		      api_facts_get_version(facts, JACO_OPERATION_SERIAL), &wire_counter_desc,
+		      &serial);
 	draft_put(&txn, jaco_operation_key(req->deployment, operation.id, call->arena),
 		  &wire_operation_desc, &operation);
 	operation_audit(&txn, call->identity, &operation, "start");
@@ -149,14 +153,15 @@ int raftd_on_operation_submit(struct raftd *raftd, struct jaco_call *call,
 int raftd_on_operation_plan(struct raftd *raftd, struct jaco_call *call,
 			    const struct wire_operation_submit *req, struct jaco_err *err)
 {
+	const struct api_facts *facts = api_facts_read(raftd, req->deployment, call->arena, err);
 	struct wire_strs questions = {.n = 0};
 	struct wire_deployment deployment;
 	struct wire_operation plan;
 
 	if (req->kind != JACO_OPERATION_PROMOTE)
 		return jaco_err_set(err, JACO_VALIDATION_FAILED, "only a promotion has a dry run");
-	if (deploy_read(raftd, call, req->deployment, &deployment, NULL, err) < 0 ||
-	    operation_draft(raftd, call, req, &deployment, 0, &plan, &questions, err) < 0)
+	if (!facts || deploy_read(facts, req->deployment, &deployment, NULL, err) < 0 ||
+	    operation_draft(raftd, facts, call, req, &deployment, 0, &plan, &questions, err) < 0)
 		return jaco_err_pass(err);
 	jaco_call_reply(call, raftd_operation_plan, &plan);
 	return 0;
@@ -223,37 +228,33 @@ int raftd_on_operation_cancel(struct raftd *raftd, struct jaco_call *call,
 
 /* The services that use a directory have no volume record to follow.  So make @operation->node
  * their home, and drop their replicas on the node that is lost. */
-static int operation_rehome(struct draft *txn, const struct wire_deployment *deployment,
-			    const struct wire_operation *operation, const char *name,
-			    struct jaco_err *err)
+static void operation_rehome(struct draft *txn, const struct api_facts *facts,
+			     const struct wire_deployment *deployment,
+			     const struct wire_operation *operation, const char *name)
 {
-	const char *prefix =
-		jaco_arena_printf(txn->arena, "/replica/%s/%s/", deployment->name, name);
 	const char *book = jaco_arena_printf(txn->arena, "/counter/%s/%s", deployment->name, name);
+	const char *prefix = deploy_replicas_prefix(txn->arena, deployment->name, name);
 	const struct wire_service *service = deploy_service(deployment, name);
-	struct store *store = &txn->raftd->node.store;
-	struct wire_counter counter = {.next = 0};
-	char key[JACO_KEY_MAX + 1] = "";
-	struct wire_replica replica;
-	uint64_t revision = 0;
-	int rc;
+	const struct wire_counter *stored = jaco_view_get(facts->view, book);
+	struct wire_counter counter = stored ? *stored : (struct wire_counter){.next = 0};
+	const struct jaco_view_entry *entry;
 
 	if (!service || jaco_records_has_copies(service))
-		return 0;
-	if (store_get(store, book, &wire_counter_desc, txn->arena, &counter, &revision, err) < 0)
-		return -(int)err->code;
+		return;
 	counter.home = operation->node;
-	draft_replace(txn, book, revision, &wire_counter_desc, &counter);
-	while ((rc = store_next(store, prefix, key, &wire_replica_desc, txn->arena, &replica, NULL,
-				err)) > 0)
-		if (!service->job && replica.generations.n > 0 &&
-		    !jaco_str_eq(replica.generations.v[replica.generations.n - 1].host,
-				 operation->node))
-			draft_delete(txn, key);
-	return rc;
+	draft_replace(txn, book, api_facts_get_version(facts, book), &wire_counter_desc, &counter);
+	JACO_VIEW_FOREACH(facts->view, prefix, entry) {
+		const struct wire_replica *replica = entry->msg;
+		size_t n = replica->generations.n;
+
+		if (!service->job && n > 0 &&
+		    !jaco_str_eq(replica->generations.v[n - 1].host, operation->node))
+			draft_delete(txn, entry->key);
+	}
 }
 
-static int operation_switch_directories(struct draft *txn, const struct wire_deployment *deployment,
+static int operation_switch_directories(struct draft *txn, const struct api_facts *facts,
+					const struct wire_deployment *deployment,
 					struct wire_operation *operation, struct jaco_err *err)
 {
 	const char **paths =
@@ -270,17 +271,17 @@ static int operation_switch_directories(struct draft *txn, const struct wire_dep
 		if (!jaco_str_eq(operation->result, paths[0]))
 			return 0; /* it is next to the original, which stays in use */
 	}
-	if (expected_switch(txn, deployment,
+	if (expected_switch(txn, facts, deployment,
 			    &(struct expected_switch){.places = {paths, operation->volumes.n},
 						      .node = operation->node},
 			    err) < 0)
 		return -(int)err->code;
-	if (!operation->from_node && volume_rehome(txn, deployment->name, paths,
-						   operation->volumes.n, operation->node, err) < 0)
-		return -(int)err->code;
-	for (size_t i = 0; !operation->from_node && i < operation->services.n; i++)
-		if (operation_rehome(txn, deployment, operation, operation->services.v[i], err) < 0)
-			return -(int)err->code;
+	if (operation->from_node)
+		return 0;
+	volume_rehome(txn, facts, deployment->name,
+		      &(struct wire_strs){paths, operation->volumes.n}, operation->node);
+	for (size_t i = 0; i < operation->services.n; i++)
+		operation_rehome(txn, facts, deployment, operation, operation->services.v[i]);
 	return 0;
 }
 
@@ -298,12 +299,12 @@ static bool operation_is_per_node(const struct wire_deployment *deployment,
 	return false;
 }
 
-static int operation_switch_volumes(struct draft *txn, struct jaco_call *call,
+static int operation_switch_volumes(struct draft *txn, const struct api_facts *facts,
+				    struct jaco_call *call,
 				    const struct wire_deployment *deployment,
 				    struct wire_operation *operation, struct jaco_err *err)
 {
-	const struct jaco_manifest *manifest =
-		deploy_read_manifest(txn->raftd, call, deployment, err);
+	const struct jaco_manifest *manifest = deploy_read_manifest(facts, deployment, err);
 	struct wire_pair *pairs =
 		jaco_arena_alloc_n(call->arena, operation->volumes.n + 1, sizeof(*pairs));
 	struct volume_switch change = {
@@ -333,30 +334,32 @@ static int operation_switch_volumes(struct draft *txn, struct jaco_call *call,
 		pairs[change.volumes.n++] = (struct wire_pair){one->name, one->to};
 	}
 	if (operation->kind == JACO_OPERATION_MOVE &&
-	    move_recheck(txn->raftd, call->arena, operation, deployment, manifest, err) < 0)
+	    move_recheck(facts, operation, deployment, manifest, err) < 0)
 		return -(int)err->code;
-	if (operation->standby && promotion_finish(txn, deployment, manifest, operation, err) < 0)
+	if (operation->standby &&
+	    promotion_finish(txn, facts, deployment, manifest, operation, err) < 0)
 		return -(int)err->code;
-	return volume_switch(txn, &change, &operation->switched, err);
+	return volume_switch(txn, facts, &change, &operation->switched, err);
 }
 
-static int operation_switch(struct draft *txn, struct jaco_call *call,
-			    struct wire_operation *operation, struct jaco_err *err)
+static int operation_switch(struct draft *txn, const struct api_facts *facts,
+			    struct jaco_call *call, struct wire_operation *operation,
+			    struct jaco_err *err)
 {
 	struct wire_deployment deployment;
 
-	if (deploy_read(txn->raftd, call, operation->deployment, &deployment, NULL, err) < 0)
+	if (deploy_read(facts, operation->deployment, &deployment, NULL, err) < 0)
 		return -(int)err->code;
 	if (deployment.created != operation->created)
 		return jaco_err_set(err, JACO_CONFLICT, "%s was deleted", operation->deployment);
 	return jaco_operation_is_directory(operation)
-		       ? operation_switch_directories(txn, &deployment, operation, err)
-		       : operation_switch_volumes(txn, call, &deployment, operation, err);
+		       ? operation_switch_directories(txn, facts, &deployment, operation, err)
+		       : operation_switch_volumes(txn, facts, call, &deployment, operation, err);
 }
 
 /* Apply the staged files with the new volume.  That commits the record too, and replies. */
-static int operation_switch_upgrade(struct raftd *raftd, struct jaco_call *call,
-				    const struct wire_operation_ref *req,
+static int operation_switch_upgrade(struct raftd *raftd, const struct api_facts *facts,
+				    struct jaco_call *call, const struct wire_operation_ref *req,
 				    const struct wire_operation *operation, uint64_t revision,
 				    struct jaco_err *err)
 {
@@ -366,8 +369,8 @@ static int operation_switch_upgrade(struct raftd *raftd, struct jaco_call *call,
 				     .req = req};
 	struct wire_revision staged;
 
-	if (deploy_read_revision(raftd, call, operation->deployment, JACO_REVISION_STAGED, &staged,
-				 err) < 0)
+	if (deploy_read_revision(facts, operation->deployment, JACO_REVISION_STAGED, &staged, err) <
+	    0)
 		return jaco_err_pass(err);
 	cause.is_pooled = staged.pooled;
 	cause.author = staged.author;
@@ -383,21 +386,22 @@ int raftd_on_operation_switch(struct raftd *raftd, struct jaco_call *call,
 			      const struct wire_operation_ref *req, struct jaco_err *err)
 {
 	struct draft txn = api_begin(raftd, call);
+	const struct api_facts *facts = api_facts_read(raftd, req->deployment, call->arena, err);
 	struct jaco_err why = JACO_ERR_INIT;
 	struct wire_operation operation;
 	uint64_t revision;
 
-	if (operation_read(raftd, call, req, &operation, &revision, err) < 0)
+	if (!facts || operation_read(raftd, call, req, &operation, &revision, err) < 0)
 		return -(int)err->code;
 	if (operation.phase != JACO_PHASE_SWITCH) {
 		api_reply_changed(raftd, call, raftd->node.store.machine.applied, NULL);
 		return 0;
 	}
 	if (operation.kind == JACO_OPERATION_UPGRADE &&
-	    operation_switch_upgrade(raftd, call, req, &operation, revision, &why) >= 0)
+	    operation_switch_upgrade(raftd, facts, call, req, &operation, revision, &why) >= 0)
 		return 0;
 	if (operation.kind == JACO_OPERATION_UPGRADE ||
-	    operation_switch(&txn, call, &operation, &why) < 0) {
+	    operation_switch(&txn, facts, call, &operation, &why) < 0) {
 		txn = api_begin(raftd, call);
 		operation.switched = 0;
 		operation_fail(&operation, jaco_arena_strdup(call->arena, why.text));

@@ -23,6 +23,7 @@
 
 struct operation_draft {
 	struct raftd *raftd;
+	const struct api_facts *facts;
 	struct jaco_call *call;
 	const struct wire_operation_submit *req;
 	const struct jaco_manifest *manifest;
@@ -158,11 +159,12 @@ static const struct jaco_backup *draft_find_backup(const struct operation_draft 
 	const char *name = jaco_arena_printf(draft->call->arena, JACO_BACKUP_JOB "%s", req->part);
 	const struct jaco_manifest *manifest;
 	const struct jaco_service *job;
+	const struct api_facts *facts = api_facts_read(draft->raftd, of, draft->call->arena, err);
 	struct wire_deployment record;
 
-	if (deploy_read(draft->raftd, draft->call, of, &record, NULL, err) < 0)
+	if (!facts || deploy_read(facts, of, &record, NULL, err) < 0)
 		return NULL;
-	manifest = deploy_read_manifest(draft->raftd, draft->call, &record, err);
+	manifest = deploy_read_manifest(facts, &record, err);
 	if (!manifest)
 		return NULL;
 	job = jaco_manifest_service(manifest, name);
@@ -208,8 +210,7 @@ static int draft_restore(const struct operation_draft *draft, struct jaco_err *e
 	if (backup->kind == JACO_BACKUP_DUMP)
 		return draft_add_database(draft, backup, err);
 	draft->out->exchanges =
-		backup->path && feature_gate_is_open(draft->raftd, draft->call->arena,
-						     JACO_FEATURE_EXCHANGE, err) > 0;
+		backup->path && feature_gate_is_open(draft->facts, JACO_FEATURE_EXCHANGE);
 	return backup->path ? draft_add_directory(draft, backup->path, backup->path, err)
 			    : draft_add_volume(draft, backup->part, err);
 }
@@ -217,12 +218,9 @@ static int draft_restore(const struct operation_draft *draft, struct jaco_err *e
 static int draft_check_node(const struct operation_draft *draft, const char *host,
 			    struct jaco_err *err)
 {
-	struct jaco_arena *arena = draft->call->arena;
-	struct wire_node node;
-	int rc = store_get(&draft->raftd->node.store, jaco_keys_node(arena, host), &wire_node_desc,
-			   arena, &node, NULL, err);
-
-	return rc ? rc : jaco_err_set(err, JACO_NODE_NOT_FOUND, "there is no node %s", host);
+	return jaco_keys_find_node(draft->facts->view, host)
+		       ? 0
+		       : jaco_err_set(err, JACO_NODE_NOT_FOUND, "there is no node %s", host);
 }
 
 static int draft_move_directories(const struct operation_draft *draft,
@@ -232,8 +230,7 @@ static int draft_move_directories(const struct operation_draft *draft,
 		const struct jaco_directory *one =
 			jaco_manifest_directory(draft->manifest, names->v[i]);
 
-		if (one && (feature_gate_require(draft->raftd, draft->call->arena,
-						 JACO_FEATURE_DIRECTORIES, err) < 0 ||
+		if (one && (feature_gate_require(draft->facts, JACO_FEATURE_DIRECTORIES, err) < 0 ||
 			    draft_add_directory(draft, one->name, one->path, err) < 0))
 			return -(int)err->code;
 	}
@@ -270,8 +267,7 @@ static int draft_move(const struct operation_draft *draft, struct jaco_err *err)
 				    "a move needs two different nodes");
 	out->source = JACO_SOURCE_NODE;
 	out->from_node = req->from_node;
-	if (move_plan(draft->raftd, draft->call->arena, out, draft->deployment, draft->manifest,
-		      &plan, err) < 0)
+	if (move_plan(draft->facts, out, draft->deployment, draft->manifest, &plan, err) < 0)
 		return -(int)err->code;
 	*draft->questions = plan.questions;
 	for (size_t i = 0; i < plan.volumes.n; i++)
@@ -291,10 +287,9 @@ static int draft_promotion(const struct operation_draft *draft, struct jaco_err 
 
 	questions->v = jaco_arena_alloc(arena, sizeof(*questions->v));
 	draft->out->abandons = draft->req->abandon;
-	if (promotion_draft(draft->raftd, arena, draft->deployment, draft->out, questions->v, err) <
-		    0 ||
+	if (promotion_draft(draft->facts, draft->deployment, draft->out, questions->v, err) < 0 ||
 	    draft_check_scope(draft, err) < 0 ||
-	    move_check_directories(draft->raftd, arena, draft->out, err) < 0)
+	    move_check_directories(draft->facts, draft->out, err) < 0)
 		return -(int)err->code;
 	questions->n = questions->v[0] != NULL;
 	return 0;
@@ -360,7 +355,7 @@ static void draft_ask_about_standby(const struct operation_draft *draft)
 	struct wire_strs *questions = draft->questions;
 	struct jaco_arena *arena = draft->call->arena;
 	const char *question =
-		promotion_describe_instead(draft->raftd, arena, draft->deployment, draft->out);
+		promotion_describe_instead(draft->facts, draft->deployment, draft->out);
 	const char **all = jaco_arena_alloc_n(arena, questions->n + 1, sizeof(*all));
 
 	if (!question)
@@ -371,13 +366,14 @@ static void draft_ask_about_standby(const struct operation_draft *draft)
 	questions->v = all;
 }
 
-int operation_draft(struct raftd *raftd, struct jaco_call *call,
+int operation_draft(struct raftd *raftd, const struct api_facts *facts, struct jaco_call *call,
 		    const struct wire_operation_submit *req,
 		    const struct wire_deployment *deployment, uint64_t id,
 		    struct wire_operation *out, struct wire_strs *out_questions,
 		    struct jaco_err *err)
 {
 	struct operation_draft draft = {.raftd = raftd,
+					.facts = facts,
 					.call = call,
 					.req = req,
 					.deployment = deployment,
@@ -395,7 +391,7 @@ int operation_draft(struct raftd *raftd, struct jaco_call *call,
 				       .started = now_ms,
 				       .since = now_ms};
 	out->volumes.v = jaco_arena_alloc_n(call->arena, VOLUMES_MAX, sizeof(*out->volumes.v));
-	draft.manifest = deploy_read_manifest(raftd, call, deployment, err);
+	draft.manifest = deploy_read_manifest(facts, deployment, err);
 	if (!draft.manifest || (req->node && draft_check_node(&draft, req->node, err) < 0) ||
 	    (req->kind == JACO_OPERATION_MOVE      ? draft_move
 	     : req->kind == JACO_OPERATION_PROMOTE ? draft_promotion

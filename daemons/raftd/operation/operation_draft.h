@@ -5,11 +5,12 @@
 #pragma once
 
 #include "daemons/raftd/request/api.h"
+#include "daemons/raftd/request/api_facts.h"
 
-/* Fill @out for operation @id on @deployment.  Its texts live in the arena of @call.
+/* Fill @out for operation @id on @deployment.  Its texts may be borrowed from @facts.
  * @out_questions gets the consequences that the user must accept, if there are any.
  * Errors: VALIDATION_FAILED, PATH_NOT_FOUND, NODE_NOT_FOUND, PERMISSION_DENIED, CONFLICT. */
-int operation_draft(struct raftd *raftd, struct jaco_call *call,
+int operation_draft(struct raftd *raftd, const struct api_facts *facts, struct jaco_call *call,
 		    const struct wire_operation_submit *req,
 		    const struct wire_deployment *deployment, uint64_t id,
 		    struct wire_operation *out, struct wire_strs *out_questions,

@@ -3,36 +3,37 @@
  * promotion.h - starts and ends promotions, as libjaco/rules/takeover.h decides. */
 #pragma once
 
-#include "daemons/raftd/request/api.h"
+#include "daemons/raftd/request/api_facts.h"
+#include "daemons/raftd/store/draft.h"
 #include "libjaco/model/manifest/manifest.h"
 
 /* Complete @operation, whose part and abandons are the user's, from the standby of that service.
  * @out_question gets the loss that the user must accept, or NULL.  Errors: UNKNOWN_SERVICE,
  * PATH_NOT_FOUND - it has no standby; CONFLICT, UNAVAILABLE - that cannot take over now. */
-int promotion_draft(struct raftd *raftd, struct jaco_arena *arena,
-		    const struct wire_deployment *deployment, struct wire_operation *operation,
-		    const char **out_question, struct jaco_err *err);
+int promotion_draft(const struct api_facts *facts, const struct wire_deployment *deployment,
+		    struct wire_operation *operation, const char **out_question,
+		    struct jaco_err *err);
 
 /* Reserve the standby for @operation.  The transaction fails if its record changes first. */
-int promotion_claim(struct draft *txn, const struct wire_operation *operation,
-		    struct jaco_err *err);
+int promotion_claim(struct draft *txn, const struct api_facts *facts,
+		    const struct wire_operation *operation, struct jaco_err *err);
 
 /* For the switch: delete the record.  If nothing was lost, the old primary becomes the standby.
  * Errors: CONFLICT - the service's data has changed. */
-int promotion_finish(struct draft *txn, const struct wire_deployment *deployment,
-		     const struct jaco_manifest *manifest, const struct wire_operation *operation,
-		     struct jaco_err *err);
+int promotion_finish(struct draft *txn, const struct api_facts *facts,
+		     const struct wire_deployment *deployment, const struct jaco_manifest *manifest,
+		     const struct wire_operation *operation, struct jaco_err *err);
 
 /* A question for the user if a standby has the data that @restore is to bring back; else NULL. */
-const char *promotion_describe_instead(struct raftd *raftd, struct jaco_arena *arena,
+const char *promotion_describe_instead(const struct api_facts *facts,
 				       const struct wire_deployment *deployment,
 				       const struct wire_operation *restore);
 
 /* Why a drain cannot move @service, which has data; NULL if it can count on a standby. */
-const char *promotion_why_stays(struct raftd *raftd, struct jaco_arena *arena,
+const char *promotion_why_stays(const struct api_facts *facts,
 				const struct wire_deployment *deployment,
 				const struct wire_service *service);
 
 /* Add the standbys that a drain of @host would promote to @out. */
-int promotion_list_for_drain(struct raftd *raftd, struct jaco_arena *arena, const char *host,
-			     struct wire_drain_plan *out, struct jaco_err *err);
+void promotion_list_for_drain(const struct api_facts *facts, const char *host,
+			      struct wire_drain_plan *out);

@@ -4,18 +4,18 @@
  * again: a switch must not fail because of a route or a node that is unrelated to the data. */
 #include "daemons/raftd/operation/volume_switch.h"
 
-#include "daemons/raftd/data/volume.h"
 #include "daemons/raftd/admission/feature_gate.h"
 #include "daemons/raftd/admission/rerun.h"
 #include "daemons/raftd/admission/revision.h"
 #include "daemons/raftd/admission/secret.h"
+#include "daemons/raftd/data/volume.h"
 #include "daemons/raftd/request/deployment.h"
 #include "libjaco/base/str.h"
-#include "libjaco/base/time.h"
 #include "libjaco/wire/records.h"
 
 struct switching {
 	struct draft *txn;
+	const struct api_facts *facts;
 	const struct volume_switch *change;
 	struct wire_deployment deployment; /* read, then updated */
 	uint64_t stored;                   /* store revision of its record */
@@ -25,30 +25,16 @@ struct switching {
 
 static const struct jaco_manifest *switch_parse(const struct switching *sw, struct jaco_err *err)
 {
-	struct wire_revision opened = sw->revision;
-
-	if (secret_open(sw->txn->raftd->seal_key, opened.deployment, &opened.compose,
-			sw->txn->arena, err) < 0)
-		return NULL;
-	return deploy_manifest(&opened, sw->txn->arena, err);
+	return secret_read_revision(sw->facts->seal_key, &sw->revision, sw->txn->arena, err);
 }
 
 static int switch_read(struct switching *sw, struct jaco_err *err)
 {
-	struct store *store = &sw->txn->raftd->node.store;
-	struct jaco_arena *arena = sw->txn->arena;
 	const char *name = sw->change->deployment;
-	int rc = store_get(store, deploy_key(arena, name), &wire_deployment_desc, arena,
-			   &sw->deployment, &sw->stored, err);
 
-	if (rc > 0 && !sw->deployment.deleting)
-		rc = store_get(store, deploy_revision_key(arena, name, sw->deployment.revision),
-			       &wire_revision_desc, arena, &sw->revision, NULL, err);
-	if (rc < 0)
-		return rc;
-	if (rc == 0 || sw->deployment.deleting)
-		return jaco_err_set(err, JACO_DEPLOYMENT_NOT_FOUND, "there is no deployment %s",
-				    name);
+	if (deploy_read(sw->facts, name, &sw->deployment, &sw->stored, err) < 0 ||
+	    deploy_read_revision(sw->facts, name, sw->deployment.revision, &sw->revision, err) < 0)
+		return jaco_err_pass(err);
 	sw->old = switch_parse(sw, err);
 	return sw->old ? 0 : -(int)err->code;
 }
@@ -101,7 +87,7 @@ static int switch_put_records(const struct switching *sw, struct jaco_err *err)
 						     .node = change->node,
 						     .revision = sw->deployment.revision});
 	}
-	return volume_put(sw->txn, &sw->deployment,
+	return volume_put(sw->txn, sw->facts, &sw->deployment,
 			  &(struct volume_change){.old = sw->old,
 						  .manifest = sw->manifest,
 						  .volumes = change->volumes,
@@ -122,8 +108,8 @@ static void switch_update_services(struct switching *sw)
 	sw->deployment.has_pieces = true;
 	if (has_specs) {
 		sw->revision.specs = (struct wire_dict){.n = 0};
-		secret_hide_hashes(sw->txn->raftd->seal_key, sw->manifest, &sw->deployment, NULL,
-				   fresh, arena, &sw->revision.specs);
+		secret_hide_hashes(sw->facts->seal_key, sw->manifest, &sw->deployment, NULL, fresh,
+				   arena, &sw->revision.specs);
 	}
 	for (size_t i = 0; i < sw->deployment.services.n; i++) {
 		struct wire_service *service = &sw->deployment.services.v[i];
@@ -162,7 +148,7 @@ static void switch_write(struct switching *sw, bool is_common)
 				     .networks = sw->revision.networks,
 				     .pooled = sw->revision.pooled,
 				     .author = change->who,
-				     .time = (uint64_t)jaco_time_wall_ms(),
+				     .time = sw->facts->now_ms,
 				     .message = change->why};
 
 	if (!is_common)
@@ -178,7 +164,7 @@ static void switch_write(struct switching *sw, bool is_common)
 		      now);
 	draft_put(txn, deploy_revision_key(txn->arena, now->name, next.number), &wire_revision_desc,
 		  &next);
-	revision_prune(txn, kept, now);
+	revision_prune(txn, sw->facts, kept, now);
 }
 
 static void switch_audit(const struct switching *sw)
@@ -192,22 +178,17 @@ static void switch_audit(const struct switching *sw)
 						  revision, "message", sw->change->why, NULL});
 }
 
-int volume_switch(struct draft *txn, const struct volume_switch *change, uint64_t *out_revision,
-		  struct jaco_err *err)
+int volume_switch(struct draft *txn, const struct api_facts *facts,
+		  const struct volume_switch *change, uint64_t *out_revision, struct jaco_err *err)
 {
-	struct switching sw = {.txn = txn, .change = change};
-	int is_common;
+	struct switching sw = {.txn = txn, .facts = facts, .change = change};
 
 	if (switch_read(&sw, err) < 0 || volume_check_names(sw.old, &change->volumes, err) < 0 ||
-	    switch_choose(&sw, err) < 0 ||
-	    feature_gate_check(txn->raftd, txn->arena, sw.manifest, sw.old, err) < 0)
+	    switch_choose(&sw, err) < 0 || feature_gate_check(facts, sw.manifest, sw.old, err) < 0)
 		return -(int)err->code;
-	is_common = feature_gate_is_open(txn->raftd, txn->arena, JACO_FEATURE_VOLUMES, err);
-	if (is_common < 0)
-		return is_common;
 	if (change->volumes.n + change->directories.n > 0) {
 		switch_update_services(&sw);
-		switch_write(&sw, is_common);
+		switch_write(&sw, feature_gate_is_open(facts, JACO_FEATURE_VOLUMES));
 		switch_audit(&sw);
 	}
 	if (switch_put_records(&sw, err) < 0)

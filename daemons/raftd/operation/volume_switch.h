@@ -3,16 +3,17 @@
  * volume_switch.h - makes the revision that switches a deployment to other volumes. */
 #pragma once
 
-#include "daemons/raftd/request/api.h"
+#include "daemons/raftd/request/api_facts.h"
+#include "daemons/raftd/store/draft.h"
 
 struct volume_switch {
 	const char *deployment;
-	struct wire_dict volumes; /* name in the compose file -> name in the engine */
+	struct wire_dict volumes;     /* name in the compose file -> name in the engine */
 	struct wire_strs directories; /* paths that were moved to @node */
-	const char *node;         /* has them, and their services move there; NULL: they stay */
-	bool leaves_rest;         /* they go there without the rest of their data */
-	const char *who;          /* identity, for the history and the audit log */
-	const char *why;          /* message of the new revision, such as "backup restore" */
+	const char *node;             /* has them, and their services move there; NULL: they stay */
+	bool leaves_rest;             /* they go there without the rest of their data */
+	const char *who;              /* identity, for the history and the audit log */
+	const char *why;              /* message of the new revision, such as "backup restore" */
 };
 
 /* Add to @txn the switch of a deployment to other volumes: their records, and a new revision with
@@ -27,6 +28,6 @@ struct volume_switch {
  * @out_revision  the deployment's revision after the commit; may be NULL
  *
  * Errors: DEPLOYMENT_NOT_FOUND; VALIDATION_FAILED - no such volume, or an invalid engine name;
- * UNAVAILABLE - a member's version is too old; INTERNAL. */
-int volume_switch(struct draft *txn, const struct volume_switch *change, uint64_t *out_revision,
-		  struct jaco_err *err);
+ * UNAVAILABLE - a member's version is too old. */
+int volume_switch(struct draft *txn, const struct api_facts *facts,
+		  const struct volume_switch *change, uint64_t *out_revision, struct jaco_err *err);

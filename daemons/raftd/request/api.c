@@ -215,15 +215,3 @@ int api_authorize(void *ctx, struct jaco_call *call, struct jaco_err *err)
 		return jaco_err_set(err, JACO_CLUSTER_UNINITIALIZED, "%s", raftd->node.removed);
 	return call->is_remote ? remote_authorize(raftd, call, err) : 0;
 }
-
-/* Every replica's record names its host once per generation; count the newest. */
-uint32_t api_count_replicas(struct raftd *raftd, struct jaco_arena *arena, const char *host)
-{
-	uint32_t n = 0;
-
-	RAFTD_FOREACH_READABLE(raftd, "/replica/", wire_replica, replica, arena)
-		if (!replica.done && replica.generations.n > 0 &&
-		    strcmp(replica.generations.v[replica.generations.n - 1].host, host) == 0)
-			n++;
-	return n;
-}

@@ -47,10 +47,6 @@ int api_get_sealed(struct raftd *raftd, const char *key, const struct jaco_desc 
 		   struct jaco_arena *arena, void *out, uint64_t *out_revision,
 		   struct jaco_err *err);
 
-/* Replicas that are wanted on @host: every record names its host once per generation; the newest
- * counts.  Completed replicas and job runs do not, since a drain leaves them. */
-uint32_t api_count_replicas(struct raftd *raftd, struct jaco_arena *arena, const char *host);
-
 /* Role, term or leader changed. */
 void api_tell_leadership(struct raftd *raftd);
 

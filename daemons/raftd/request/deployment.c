@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "daemons/raftd/request/deployment.h"
 
-#include <string.h>
-
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/keys.h"
 #include "libjaco/model/manifest/manifest.h"
@@ -13,35 +11,55 @@ const char *deploy_key(struct jaco_arena *arena, const char *name)
 	return jaco_keys_deployment(arena, name);
 }
 
+const char *deploy_replicas_prefix(struct jaco_arena *arena, const char *name, const char *service)
+{
+	return jaco_keys_replica(arena, service ? jaco_arena_printf(arena, "%s/%s/", name, service)
+						: jaco_arena_printf(arena, "%s/", name));
+}
+
 const char *deploy_revision_key(struct jaco_arena *arena, const char *name, uint64_t number)
 {
 	return jaco_arena_printf(arena, "/revision/%s/%llu", name, (unsigned long long)number);
 }
 
-int deploy_read(struct raftd *raftd, struct jaco_call *call, const char *name,
-		struct wire_deployment *out, uint64_t *out_revision, struct jaco_err *err)
+int deploy_read(const struct api_facts *facts, const char *name, struct wire_deployment *out,
+		uint64_t *out_revision, struct jaco_err *err)
 {
-	int rc = store_get(&raftd->node.store, deploy_key(call->arena, name), &wire_deployment_desc,
-			   call->arena, out, out_revision, err);
+	const struct jaco_view_entry *entry =
+		jaco_view_entry(facts->view, deploy_key(facts->arena, name));
 
-	if (rc == 0)
+	if (!entry)
 		return jaco_err_set(err, JACO_DEPLOYMENT_NOT_FOUND, "there is no deployment %s",
 				    name);
-	if (rc > 0 && out->deleting)
-		return jaco_err_set(err, JACO_DEPLOYMENT_NOT_FOUND, "%s is being deleted", name);
-	return rc;
+	*out = *(struct wire_deployment *)jaco_view_copy(entry, facts->arena);
+	if (out_revision)
+		*out_revision = entry->revision;
+	return out->deleting
+		       ? jaco_err_set(err, JACO_DEPLOYMENT_NOT_FOUND, "%s is being deleted", name)
+		       : 0;
 }
 
-int deploy_read_revision(struct raftd *raftd, struct jaco_call *call, const char *name,
-			 uint64_t number, struct wire_revision *out, struct jaco_err *err)
+const struct wire_revision *deploy_find_revision(const struct api_facts *facts, const char *name,
+						 uint64_t number)
 {
-	int rc = store_get(&raftd->node.store, deploy_revision_key(call->arena, name, number),
-			   &wire_revision_desc, call->arena, out, NULL, err);
+	return jaco_view_get(facts->view, deploy_revision_key(facts->arena, name, number));
+}
 
-	return rc ? rc
-		  : jaco_err_set(err, JACO_REVISION_NOT_FOUND,
-				 "revision %llu of %s is no longer stored",
-				 (unsigned long long)number, name);
+int deploy_refuse_revision(const char *name, uint64_t number, struct jaco_err *err)
+{
+	return jaco_err_set(err, JACO_REVISION_NOT_FOUND, "revision %llu of %s is no longer stored",
+			    (unsigned long long)number, name);
+}
+
+int deploy_read_revision(const struct api_facts *facts, const char *name, uint64_t number,
+			 struct wire_revision *out, struct jaco_err *err)
+{
+	const struct wire_revision *stored = deploy_find_revision(facts, name, number);
+
+	if (!stored)
+		return deploy_refuse_revision(name, number, err);
+	*out = *stored;
+	return 0;
 }
 
 const struct jaco_manifest *deploy_manifest(const struct wire_revision *revision,
@@ -53,17 +71,17 @@ const struct jaco_manifest *deploy_manifest(const struct wire_revision *revision
 	return jaco_records_manifest(revision, &findings, &manifest, err) < 0 ? NULL : manifest;
 }
 
-/* --- services, routes and rollouts --- */
+/* --- services and rollouts --- */
 
-const struct jaco_manifest *deploy_read_manifest(struct raftd *raftd, struct jaco_call *call,
+const struct jaco_manifest *deploy_read_manifest(const struct api_facts *facts,
 						 const struct wire_deployment *now,
 						 struct jaco_err *err)
 {
 	struct wire_revision text;
 
-	if (deploy_read_revision(raftd, call, now->name, now->revision, &text, err) < 0)
+	if (deploy_read_revision(facts, now->name, now->revision, &text, err) < 0)
 		return NULL;
-	return deploy_manifest(&text, call->arena, err);
+	return deploy_manifest(&text, facts->arena, err);
 }
 
 struct wire_service *deploy_service(const struct wire_deployment *deployment, const char *name)
@@ -71,32 +89,16 @@ struct wire_service *deploy_service(const struct wire_deployment *deployment, co
 	return JACO_FIND(deployment->services.v, deployment->services.n, .name, name);
 }
 
-int deploy_drop_ingress(struct draft *txn, struct raftd *raftd, const char *deployment,
-			const char *const *keep, size_t n_keep, struct jaco_err *err)
-{
-	const struct jaco_view *census = store_census(&raftd->node.store, err);
-	const struct jaco_view_entry *entry;
-	char key[JACO_KEY_MAX + 1] = "";
-	struct wire_tcproute port;
-	int rc;
-
-	if (!census)
-		return jaco_err_pass(err);
-	JACO_VIEW_FOREACH(census, "/route/", entry)
-		if (jaco_str_eq(((const struct wire_route *)entry->msg)->deployment, deployment) &&
-		    !jaco_str_is_in(entry->key, keep, n_keep))
-			draft_delete(txn, entry->key);
-	while ((rc = store_next(&raftd->node.store, "/tcproute/", key, &wire_tcproute_desc,
-				txn->arena, &port, NULL, err)) > 0)
-		if (jaco_str_eq(port.deployment, deployment) && !jaco_str_is_in(key, keep, n_keep))
-			draft_delete(txn, key);
-	return rc;
-}
-
 static const char *deploy_rollout_key(struct jaco_arena *arena, const char *deployment,
 				      const char *service)
 {
 	return jaco_arena_printf(arena, "/rollout/%s/%s", deployment, service);
+}
+
+const struct wire_rollout *deploy_find_rollout(const struct api_facts *facts,
+					       const char *deployment, const char *service)
+{
+	return jaco_view_get(facts->view, deploy_rollout_key(facts->arena, deployment, service));
 }
 
 static bool deploy_is_rollback_pending(const struct wire_deployment *deployment,
@@ -108,66 +110,49 @@ static bool deploy_is_rollback_pending(const struct wire_deployment *deployment,
 /* A paused or aborted rollout blocks all further steps of its revision.  A new request implies that
  * the user has seen the failure, so delete the record, also that of a rolled-back rollout.  Keep it
  * only while the rollback of the revision is still pending. */
-int deploy_resume(struct draft *txn, struct jaco_call *call,
-		  const struct wire_deployment *deployment, const char *service,
-		  struct jaco_err *err)
+bool deploy_resume(struct draft *txn, const struct api_facts *facts,
+		   const struct wire_deployment *deployment, const char *service)
 {
-	const char *key = deploy_rollout_key(call->arena, deployment->name, service);
-	struct wire_rollout rollout;
-	uint64_t revision;
-	int rc = store_get(&txn->raftd->node.store, key, &wire_rollout_desc, call->arena, &rollout,
-			   &revision, err);
-	bool has_stopped = rc > 0 && (rollout.state == JACO_ROLLOUT_PAUSED ||
-				      rollout.state == JACO_ROLLOUT_ABORTED);
+	const char *key = deploy_rollout_key(facts->arena, deployment->name, service);
+	const struct wire_rollout *rollout = jaco_view_get(facts->view, key);
+	bool has_stopped = rollout && (rollout->state == JACO_ROLLOUT_PAUSED ||
+				       rollout->state == JACO_ROLLOUT_ABORTED);
+	bool was_rolled_back = rollout && rollout->state == JACO_ROLLOUT_ROLLED_BACK &&
+			       !deploy_is_rollback_pending(deployment, rollout);
 
-	if (rc < 0)
-		return rc;
-	if (has_stopped || (rc > 0 && rollout.state == JACO_ROLLOUT_ROLLED_BACK &&
-			    !deploy_is_rollback_pending(deployment, &rollout))) {
-		draft_compare(txn, key, revision);
+	if (has_stopped || was_rolled_back) {
+		draft_compare(txn, key, api_facts_get_version(facts, key));
 		draft_delete(txn, key);
 	}
 	return has_stopped;
 }
 
-bool deploy_is_release_held(struct raftd *raftd, struct jaco_call *call,
-			    const struct wire_deployment *deployment,
+bool deploy_is_release_held(const struct api_facts *facts, const struct wire_deployment *deployment,
 			    const struct wire_service *service)
 {
-	const char *name = deployment->name;
-	const char *prefix = jaco_keys_replica(
-		call->arena, jaco_arena_printf(call->arena, "%s/%s/", name, service->name));
-	struct jaco_err ignored = JACO_ERR_INIT;
-	struct wire_rollout rollout;
+	const struct wire_rollout *rollout =
+		deploy_find_rollout(facts, deployment->name, service->name);
+	const char *prefix = deploy_replicas_prefix(facts->arena, deployment->name, service->name);
 
-	if (service->one_shot ||
-	    store_get(&raftd->node.store, deploy_rollout_key(call->arena, name, service->name),
-		      &wire_rollout_desc, call->arena, &rollout, NULL, &ignored) <= 0 ||
-	    rollout.state != JACO_ROLLOUT_PAUSED || !rollout.migrated ||
-	    rollout.to_revision != deployment->revision)
+	if (service->one_shot || !rollout || rollout->state != JACO_ROLLOUT_PAUSED ||
+	    !rollout->migrated || rollout->to_revision != deployment->revision)
 		return false;
-	RAFTD_FOREACH_READABLE(raftd, prefix, wire_replica, replica, call->arena)
-		if (replica.generations.n > 0 &&
-		    !jaco_str_eq(replica.generations.v[0].spec_hash, service->spec_hash))
+	JACO_VIEW_FOREACH_RECORD(facts->view, prefix, wire_replica, replica)
+		if (replica->generations.n > 0 &&
+		    !jaco_str_eq(replica->generations.v[0].spec_hash, service->spec_hash))
 			return true;
 	return false;
 }
 
-bool deploy_waits_for_image(struct raftd *raftd, struct jaco_call *call, const char *deployment)
+bool deploy_waits_for_image(const struct api_facts *facts, const char *deployment)
 {
-	const struct records *records = &raftd->node.records;
-	struct jaco_arena *arena = call->arena;
-	const struct record *record = NULL;
-	const char *prefix = jaco_arena_printf(arena, "/obs/replica/%s-", deployment);
-	struct wire_obs_replica seen;
+	const char *prefix = jaco_arena_printf(facts->arena, "/obs/replica/%s-", deployment);
 
-	while ((record = records_next(records, prefix, record ? record->key : NULL))) {
-		if (jaco_unpack(&wire_obs_replica_desc, record->value.data, record->value.n, arena,
-				&seen, NULL) < 0 ||
-		    strcmp(seen.deployment, deployment) != 0)
+	JACO_VIEW_FOREACH_RECORD(facts->view, prefix, wire_obs_replica, seen) {
+		if (!jaco_str_eq(seen->deployment, deployment))
 			continue;
-		for (size_t i = 0; i < seen.generations.n; i++) {
-			const char *code = seen.generations.v[i].code;
+		for (size_t i = 0; i < seen->generations.n; i++) {
+			const char *code = seen->generations.v[i].code;
 
 			if (jaco_str_eq(code, jaco_code_name(JACO_IMAGE_NOT_FOUND)) ||
 			    jaco_str_eq(code, jaco_code_name(JACO_IMAGE_PULL_FAILED)))

@@ -5,14 +5,14 @@
 #include "libjaco/daemon/keys.h"
 
 static void members_add(struct network_members *members, const struct wire_deployment *deployment,
-			const char *name, struct jaco_arena *arena)
+			const char *name)
 {
 	for (size_t i = 0; i < deployment->networks.n; i++) {
 		const struct wire_network *network = &deployment->networks.v[i];
 
 		if (!jaco_str_eq(network->shared, name))
 			continue;
-		members->any = jaco_arena_strdup(arena, deployment->name);
+		members->any = deployment->name;
 		members->has_ipv6 |= network->ipv6;
 		if (!network->external && !(network->copy && members->declarer)) {
 			members->is_declarer_copy = network->copy;
@@ -22,25 +22,18 @@ static void members_add(struct network_members *members, const struct wire_deplo
 	}
 }
 
-int network_members_read(struct raftd *raftd, const char *name, const char *except,
-			 struct jaco_arena *arena, struct network_members *out,
-			 struct jaco_err *err)
+struct network_members network_members_read(const struct jaco_view *view, const char *name,
+					    const char *except)
 {
-	jaco_auto(jaco_arena) struct jaco_arena scratch = JACO_ARENA_INIT;
-	struct store *store = &raftd->node.store;
-	struct wire_shared_network record;
-	int rc;
+	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
+	const struct jaco_view_entry *record =
+		jaco_view_entry(view, jaco_keys_network(&arena, name));
+	struct network_members members = {.created = record ? record->revision : 0};
 
-	*out = (struct network_members){.created = 0};
-	if (store_get(store, jaco_keys_network(arena, name), &wire_shared_network_desc, &scratch,
-		      &record, &out->created, err) < 0)
-		return jaco_err_pass(err);
-	RAFTD_FOREACH(raftd, "/deployment/", wire_deployment, deployment, &scratch, rc, err) {
-		if (!deployment.deleting && !jaco_str_eq(deployment.name, except))
-			members_add(out, &deployment, name, arena);
-		jaco_arena_reset(&scratch);
-	}
-	return rc;
+	JACO_VIEW_FOREACH_RECORD(view, "/deployment/", wire_deployment, deployment)
+		if (!deployment->deleting && !jaco_str_eq(deployment->name, except))
+			members_add(&members, deployment, name);
+	return members;
 }
 
 bool network_members_exist(const struct network_members *members)

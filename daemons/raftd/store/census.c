@@ -4,46 +4,20 @@
 #include <string.h>
 
 #include "libjaco/base/str.h"
-#include "libjaco/wire/codec.h"
 #include "libjaco/wire/wire.h"
 
-#define REPLICAS "/replica/"
+#define OBSERVED "/obs/"
 
-static const char *const census_prefixes[] = {"/deployment/", "/route/", "/subnet/"};
+static const char *const census_prefixes[] = {
+	"/cluster/domain", "/counter/",  "/cron/",     "/deployment/", "/domain/",
+	"/expected/",      "/network/",  "/node/",     "/operation/",  "/publishing/",
+	"/replica/",       "/rollout/",  "/route/",    "/serial/",     "/standby/",
+	"/subnet/",        "/tcproute/", "/upgraded/", "/volume/"};
 
-static void census_trim_deployment(struct wire_deployment *deployment)
-{
-	*deployment = (struct wire_deployment){.name = deployment->name,
-					       .services = deployment->services,
-					       .asked = deployment->asked,
-					       .deleting = deployment->deleting,
-					       .preview_of = deployment->preview_of,
-					       .certificates = deployment->certificates};
-	for (size_t i = 0; i < deployment->services.n; i++) {
-		struct wire_service *service = &deployment->services.v[i];
+static const char *const census_topics[] = {"engine", "ingress",  "liveness",
+					    "places", "standbys", "volumes"};
 
-		*service = (struct wire_service){.name = service->name,
-						 .replicas = service->replicas,
-						 .placement = service->placement};
-	}
-}
-
-static enum jaco_view_need census_trim(const struct jaco_desc *desc, void *msg, const char *host)
-{
-	struct wire_route *route = msg;
-	struct wire_subnet *subnet = msg;
-
-	if (desc == &wire_deployment_desc)
-		census_trim_deployment(msg);
-	else if (desc == &wire_route_desc)
-		*route = (struct wire_route){.deployment = route->deployment,
-					     .domain = route->domain};
-	else
-		*subnet = (struct wire_subnet){.deployment = subnet->deployment,
-					       .network = subnet->network,
-					       .cidr = subnet->cidr};
-	return JACO_VIEW_TRIMMED;
-}
+/* --- stored records --- */
 
 static void census_copy_key(char out[static JACO_KEY_MAX + 1], struct kv_bytes key)
 {
@@ -61,7 +35,7 @@ static int census_fill(struct census *census, struct machine *machine, const cha
 		census_copy_key(key, pair.key);
 		if (jaco_view_put(&census->view, key, pair.revision, pair.value.data, pair.value.n,
 				  err) < 0)
-			return jaco_err_pass(err);
+			return jaco_err_wrap(err, "%s", key);
 	}
 	return rc;
 }
@@ -69,67 +43,14 @@ static int census_fill(struct census *census, struct machine *machine, const cha
 const struct jaco_view *census_view(struct census *census, struct machine *machine,
 				    struct jaco_err *err)
 {
-	census->view.trim = census_trim;
 	for (size_t i = 0; i < JACO_ARRAY_SIZE(census_prefixes) && !census->view.is_loaded; i++)
 		if (census_fill(census, machine, census_prefixes[i], err) < 0) {
 			census_clear(census);
 			return NULL;
 		}
 	census->view.is_loaded = true;
+	census->view.revision = machine->applied;
 	return &census->view;
-}
-
-static void census_add_replica(struct census *census, struct kv_bytes value, int step)
-{
-	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
-	struct jaco_err ignored = JACO_ERR_INIT;
-	struct wire_replica replica;
-	const char *host;
-	uint32_t *count;
-
-	if (value.n == 0 ||
-	    jaco_unpack(&wire_replica_desc, value.data, value.n, &arena, &replica, &ignored) < 0 ||
-	    replica.generations.n == 0)
-		return;
-	host = replica.generations.v[replica.generations.n - 1].host;
-	count = jaco_strmap_find(&census->counts, host);
-	if (!count) {
-		count = jaco_arena_alloc(&census->arena, sizeof(*count));
-		jaco_strmap_put(&census->counts, jaco_arena_strdup(&census->arena, host), count);
-	}
-	*count += (uint32_t)step;
-}
-
-static void census_clear_counts(struct census *census)
-{
-	jaco_strmap_fini(&census->counts);
-	jaco_arena_fini(&census->arena);
-	census->has_counts = false;
-}
-
-static void census_fill_counts(struct census *census, struct machine *machine)
-{
-	struct jaco_err ignored = JACO_ERR_INIT;
-	char key[JACO_KEY_MAX + 1] = "";
-	struct machine_change pair;
-	int rc;
-
-	census_clear_counts(census);
-	while ((rc = machine_next(machine, KV_TEXT(REPLICAS), KV_TEXT(key), &pair, &ignored)) > 0) {
-		census_copy_key(key, pair.key);
-		census_add_replica(census, pair.value, 1);
-	}
-	census->has_counts = rc == 0;
-}
-
-uint32_t census_count_replicas(struct census *census, struct machine *machine, const char *host)
-{
-	const uint32_t *count;
-
-	if (!census->has_counts)
-		census_fill_counts(census, machine);
-	count = jaco_strmap_find(&census->counts, host);
-	return count ? *count : 0;
 }
 
 void census_note(struct census *census, const struct machine_change *change)
@@ -137,10 +58,6 @@ void census_note(struct census *census, const struct machine_change *change)
 	struct jaco_err ignored = JACO_ERR_INIT; /* census_view() reports it */
 	char key[JACO_KEY_MAX + 1];
 
-	if (census->has_counts && kv_bytes_start(change->key, KV_TEXT(REPLICAS))) {
-		census_add_replica(census, change->previous, -1);
-		census_add_replica(census, change->value, 1);
-	}
 	for (size_t i = 0; i < JACO_ARRAY_SIZE(census_prefixes) && census->view.is_loaded; i++) {
 		if (!kv_bytes_start(change->key, KV_TEXT(census_prefixes[i])))
 			continue;
@@ -157,5 +74,64 @@ void census_clear(struct census *census)
 {
 	jaco_view_close(&census->view);
 	census->view.is_loaded = false;
-	census_clear_counts(census);
+	census->n_observed = 0;
+}
+
+/* --- reports --- */
+
+static bool census_wants_report(const struct record *record)
+{
+	if (!record->value.data || record->is_strange)
+		return false;
+	return jaco_str_starts(record->key, "/obs/replica/") ||
+	       jaco_str_is_in(strrchr(record->key, '/') + 1, census_topics,
+			      JACO_ARRAY_SIZE(census_topics));
+}
+
+/* Remove the reports from index @at up to the key @next; NULL: all the rest. */
+static void census_drop_reports(struct jaco_view *view, size_t at, const char *next)
+{
+	while (jaco_view_below(view, at, OBSERVED) && (!next || strcmp(view->v[at]->key, next) < 0))
+		jaco_view_remove(view, view->v[at]->key);
+}
+
+/* Reports change far more often than the API reads them, so they are decoded only here.  Both lists
+ * are sorted by key, and are walked side by side. */
+void census_observe(struct census *census, const struct records *records)
+{
+	struct jaco_view *view = &census->view;
+	size_t at = jaco_view_lower(view, OBSERVED);
+
+	if (census->n_observed == records->changes)
+		return;
+	census->n_observed = records->changes;
+	for (size_t i = 0; i < records->n; i++) {
+		const struct record *record = records->items[i];
+		struct jaco_err unreadable = JACO_ERR_INIT;
+		bool is_current;
+
+		if (!census_wants_report(record))
+			continue;
+		census_drop_reports(view, at, record->key);
+		is_current = at < view->n && view->v[at]->revision == record->change &&
+			     jaco_str_eq(view->v[at]->key, record->key);
+		if (is_current ||
+		    jaco_view_put(view, record->key, record->change, record->value.data,
+				  record->value.n, &unreadable) >= 0)
+			at++;
+	}
+	census_drop_reports(view, at, NULL);
+}
+
+uint32_t census_count_replicas(const struct jaco_view *view, const char *host, bool with_completed)
+{
+	uint32_t n = 0;
+
+	JACO_VIEW_FOREACH_RECORD(view, "/replica/", wire_replica, replica) {
+		size_t last = replica->generations.n;
+
+		n += last > 0 && (with_completed || !replica->done) &&
+		     jaco_str_eq(replica->generations.v[last - 1].host, host);
+	}
+	return n;
 }

@@ -1,34 +1,34 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * census.h - keeps decoded what admission and `cluster.status` need to know of all deployments, so
- * that a call does not read them all from the store.  It is filled on first use. */
+ * census.h - keeps a view of the cluster for raftd's API, as the other daemons keep theirs.  It is
+ * filled on first use.
+ *
+ * It has the records about nodes, deployments, their data and their ingress.  It lacks revisions,
+ * which are large, and all that is sealed or secret. */
 #pragma once
 
 #include "daemons/raftd/kv/machine.h"
-#include "libjaco/base/strmap.h"
+#include "daemons/raftd/observed/record.h"
 #include "libjaco/daemon/view.h"
 
 /* Zero-initialized: not filled yet. */
 struct census {
 	struct jaco_view view;
-	struct jaco_strmap counts; /* by host; both in @arena */
-	struct jaco_arena arena;
-	bool has_counts;
+	uint64_t n_observed; /* records.changes at the last census_observe() */
 };
 
-/*
- * A view with only these fields, valid until the next change of the store:
- *   /deployment/  name, deleting, preview_of, asked, certificates; name, placement and replicas of
- *                 each service
- *   /route/       deployment, domain
- *   /subnet/      deployment, network, cidr
- * NULL: @err is INTERNAL or VALIDATION_FAILED, a record cannot be read.
- */
+/* The view, valid until the next change of the store or call of census_observe().
+ * NULL: @err is INTERNAL or VALIDATION_FAILED, and names a record that cannot be read. */
 const struct jaco_view *census_view(struct census *census, struct machine *machine,
 				    struct jaco_err *err);
 
-/* The replicas whose newest generation is on @host. */
-uint32_t census_count_replicas(struct census *census, struct machine *machine, const char *host);
+/* Bring the reports in the view up to date: those of replicas, and those of nodes about their
+ * liveness, engine, ingress, data and standbys.  One that this version cannot read is missing.
+ * Call census_view() first. */
+void census_observe(struct census *census, const struct records *records);
+
+/* The replicas in @view whose newest generation is on @host. */
+uint32_t census_count_replicas(const struct jaco_view *view, const char *host, bool with_completed);
 
 /* Must be called for every change of the machine. */
 void census_note(struct census *census, const struct machine_change *change);

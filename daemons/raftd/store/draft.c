@@ -85,8 +85,13 @@ void draft_delete_prefix(struct draft *txn, const char *prefix)
 void draft_audit(struct draft *txn, enum jaco_audit_type type, const char *identity,
 		 const char *const *pairs)
 {
-	struct wire_audit audit = {
-		.type = type, .identity = identity, .time = (uint64_t)jaco_time_wall_ms()};
+	draft_audit_at(txn, (uint64_t)jaco_time_wall_ms(), type, identity, pairs);
+}
+
+void draft_audit_at(struct draft *txn, uint64_t time_ms, enum jaco_audit_type type,
+		    const char *identity, const char *const *pairs)
+{
+	struct wire_audit audit = {.type = type, .identity = identity, .time = time_ms};
 	size_t n = 0;
 
 	while (pairs && pairs[2 * n])

@@ -30,4 +30,7 @@ void draft_delete_prefix(struct draft *txn, const char *prefix);
 /* Set the audit record of the transaction.  @pairs is key, value, key, value ..., NULL. */
 void draft_audit(struct draft *txn, enum jaco_audit_type type, const char *identity,
 		 const char *const *pairs);
+/* The same for the wall time @time_ms. */
+void draft_audit_at(struct draft *txn, uint64_t time_ms, enum jaco_audit_type type,
+		    const char *identity, const char *const *pairs);
 void draft_audit_raw(struct draft *txn, const struct wire_audit *audit);

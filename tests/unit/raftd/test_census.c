@@ -74,7 +74,7 @@ static void put_replica(const char *key, const char *host)
 static void expect_filled_anew(size_t n)
 {
 	struct jaco_err err = JACO_ERR_INIT;
-	struct census fresh = {.has_counts = false};
+	struct census fresh = {.n_observed = 0};
 	const struct jaco_view *kept = census_view(&world.census, &world.machine, &err);
 	const struct jaco_view *read = census_view(&fresh, &world.machine, &err);
 
@@ -100,9 +100,10 @@ JT_CASE(a_census_that_followed_the_changes_equals_a_new_one)
 	put("/deployment/shop", &wire_deployment_desc, &(struct wire_deployment){.name = "shop"});
 	put("/subnet/shop/a/n1", &wire_subnet_desc, &(struct wire_subnet){.cidr = "10.0.0.0/24"});
 	put_replica("/replica/shop/web/0", "n1");
-	expect_filled_anew(4);
+	put("/revision/shop/1", &wire_counter_desc, &(struct wire_counter){.next = 1});
+	expect_filled_anew(5);
 	apply((struct txn_op){.kind = TXN_DELETE_PREFIX, .key = KV_TEXT("/route/")});
-	expect_filled_anew(2);
+	expect_filled_anew(3);
 	world_end();
 }
 
@@ -119,24 +120,65 @@ JT_CASE(an_unreadable_record_is_an_error_until_it_is_replaced)
 	world_end();
 }
 
+static uint32_t count_replicas(const char *host)
+{
+	return census_count_replicas(census_view(&world.census, &world.machine, &JACO_ERR_INIT),
+				     host, true);
+}
+
 JT_CASE(replicas_count_for_the_node_of_their_newest_generation)
 {
 	world_begin();
 	put_replica("/replica/shop/web/0", "n1");
 	put_replica("/replica/shop/web/1", "n1");
-	JT_EQ(census_count_replicas(&world.census, &world.machine, "n1"), 2);
-	JT_EQ(census_count_replicas(&world.census, &world.machine, "old"), 0);
+	JT_EQ(count_replicas("n1"), 2);
+	JT_EQ(count_replicas("old"), 0);
 	put_replica("/replica/shop/web/1", "n2");
-	JT_EQ(census_count_replicas(&world.census, &world.machine, "n1"), 1);
-	JT_EQ(census_count_replicas(&world.census, &world.machine, "n2"), 1);
+	JT_EQ(count_replicas("n1"), 1);
+	JT_EQ(count_replicas("n2"), 1);
 	put_replica("/replica/blog/web/0", "n2");
 	apply((struct txn_op){.kind = TXN_DELETE_PREFIX, .key = KV_TEXT("/replica/shop/")});
-	JT_TRUE(world.census.has_counts);
-	JT_EQ(census_count_replicas(&world.census, &world.machine, "n1"), 0);
-	JT_EQ(census_count_replicas(&world.census, &world.machine, "n2"), 1);
+	JT_EQ(count_replicas("n1"), 0);
+	JT_EQ(count_replicas("n2"), 1);
 	world_end();
 }
 
-JT_MAIN(JT_RUN(a_census_that_followed_the_changes_equals_a_new_one),
+/* @state NULL: withdraw the report. */
+static void report(struct records *records, const char *key, const char *state)
+{
+	jaco_auto(jaco_buf) struct jaco_buf raw = JACO_BUF_INIT;
+	struct jaco_err err = JACO_ERR_INIT;
+	const struct record *record;
+
+	if (state)
+		JT_OK(jaco_pack(&raw, &wire_obs_engine_desc,
+				&(struct wire_obs_engine){.state = state}, &err),
+		      &err);
+	JT_EQ(records_publish(records, key, (struct kv_bytes){raw.data, raw.n}, &record, &err), 1);
+	census_observe(&world.census, records);
+}
+
+JT_CASE(reports_come_change_and_go)
+{
+	static const char key[] = "/obs/node/n1/engine";
+	const struct jaco_view *view = &world.census.view;
+	struct records records;
+
+	world_begin();
+	records_init(&records, "n1", 1);
+	put_route("/route/a/", "shop");
+	expect_filled_anew(1);
+	report(&records, key, "ready");
+	JT_STR(((const struct wire_obs_engine *)jaco_view_get(view, key))->state, "ready");
+	report(&records, key, "disk_full");
+	JT_STR(((const struct wire_obs_engine *)jaco_view_get(view, key))->state, "disk_full");
+	report(&records, key, NULL);
+	expect_filled_anew(1);
+	records_fini(&records);
+	world_end();
+}
+
+JT_MAIN(JT_RUN(reports_come_change_and_go),
+	JT_RUN(a_census_that_followed_the_changes_equals_a_new_one),
 	JT_RUN(an_unreadable_record_is_an_error_until_it_is_replaced),
 	JT_RUN(replicas_count_for_the_node_of_their_newest_generation))

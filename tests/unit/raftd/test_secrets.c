@@ -45,7 +45,7 @@ JT_CASE(sealing_twice_never_looks_the_same)
 JT_CASE(what_is_compared_looks_the_same_under_one_name)
 {
 	jaco_auto(jaco_buf) struct jaco_buf one = JACO_BUF_INIT, two = JACO_BUF_INIT,
-				    other = JACO_BUF_INIT, open = JACO_BUF_INIT;
+					    other = JACO_BUF_INIT, open = JACO_BUF_INIT;
 	struct jaco_err err = JACO_ERR_INIT;
 
 	JT_OK(jaco_seal_close_equal(key, "a", "hunter2", 7, &one, &err), &err);
@@ -73,31 +73,31 @@ JT_CASE(secrets_of_a_compose_document_are_sealed_and_nothing_else)
 				   "secrets:\n"
 				   "  text: {content: *p}\n"
 				   "  none: {content: \"\"}\n"
-				   "  bytes: {x-jaco-encoding: base64, content: aHVudGVyAA==}\n"
-				   "# The rest is the cluster's: where data is that was taken "
-				   "over.\n"
-				   "x-jaco-volumes:\n"
-				   "  \"a\": \"b\"\n";
+				   "  bytes: {x-jaco-encoding: base64, content: aHVudGVyAA==}\n";
 	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
-	struct wire_bin doc = {text, sizeof(text) - 1}, sealed, again, foreign;
+	struct wire_bin jaco = {"deployment: shop\n", 17}, sealed, opened;
+	struct documents files =
+		documents_parse(jaco, (struct wire_bin){text, sizeof(text) - 1}, &arena);
 	struct jaco_err err = JACO_ERR_INIT;
 
-	JT_OK(secret_seal(key, "shop", &doc, &arena, &err), &err);
-	sealed = again = foreign = doc;
+	JT_EQ(secret_seal(key, &files, &err), 1);
+	sealed = documents_write_own(&files);
 	JT_FALSE(has(&sealed, "hunter2"));
 	JT_FALSE(has(&sealed, "aHVudGVyAA"));
 	JT_TRUE(has(&sealed, "greeting"));
-	JT_TRUE(has(&sealed, "\n# The rest is the cluster's"));
-	JT_OK(secret_seal(key, "shop", &again, &arena, &err), &err);
-	JT_TRUE(again.data == sealed.data);
-	JT_OK(secret_open(key, "shop", &again, &arena, &err), &err);
-	JT_TRUE(has(&again, "content: hunter2"));
-	JT_TRUE(has(&again, "aHVudGVyAA=="));
-	JT_FALSE(has(&again, "sealed"));
-	JT_OK(secret_seal(key, "shop", &again, &arena, &err), &err);
-	JT_EQ(again.n, sealed.n);
-	JT_MEM(again.data, sealed.data, sealed.n);
-	JT_FAILS_WITH(secret_open(key, "other", &foreign, &arena, &err), VALIDATION_FAILED,
+	files = documents_parse(jaco, sealed, &arena);
+	JT_EQ(secret_seal(key, &files, &err), 0);
+	JT_OK(secret_open(key, "shop", &files, &err), &err);
+	opened = documents_write_own(&files);
+	JT_TRUE(has(&opened, "content: hunter2"));
+	JT_TRUE(has(&opened, "aHVudGVyAA=="));
+	JT_FALSE(has(&opened, "sealed"));
+	JT_EQ(secret_seal(key, &files, &err), 1);
+	opened = documents_write_own(&files);
+	JT_EQ(opened.n, sealed.n);
+	JT_MEM(opened.data, sealed.data, sealed.n);
+	files = documents_parse(jaco, sealed, &arena);
+	JT_FAILS_WITH(secret_open(key, "other", &files, &err), VALIDATION_FAILED,
 		      "secrets.text: the content was encrypted by another cluster", &err);
 }
 

@@ -1,0 +1,465 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * admission.c - takes an apply through five phases, in the order of this file:
+ *
+ * 1. Read the files, and the revision in force.
+ * 2. Complete the files with what the cluster remembers: secrets, images, and where data is.
+ * 3. Check them against the other deployments, the members and the caller's rights.
+ * 4. Decide the memberships, the numbers of replicas, and which services go to their data.
+ * 5. Make the plan, and then the records.
+ *
+ * After a refusal, the caller discards the transaction. */
+#include "daemons/raftd/admission/admission.h"
+
+#include <string.h>
+
+#include "daemons/raftd/access/node_path.h"
+#include "daemons/raftd/access/scope.h"
+#include "daemons/raftd/admission/claim_certificate.h"
+#include "daemons/raftd/admission/colocate.h"
+#include "daemons/raftd/admission/commit.h"
+#include "daemons/raftd/admission/facts.h"
+#include "daemons/raftd/admission/feature_gate.h"
+#include "daemons/raftd/admission/followed.h"
+#include "daemons/raftd/admission/foresee.h"
+#include "daemons/raftd/admission/held.h"
+#include "daemons/raftd/admission/inherit.h"
+#include "daemons/raftd/admission/plan_answer.h"
+#include "daemons/raftd/admission/preview.h"
+#include "daemons/raftd/admission/protection.h"
+#include "daemons/raftd/admission/revision.h"
+#include "daemons/raftd/admission/secret.h"
+#include "daemons/raftd/admission/together.h"
+#include "daemons/raftd/admission/upgrade.h"
+#include "libjaco/base/str.h"
+#include "libjaco/model/manifest/pieces.h"
+#include "libjaco/model/manifest/rerun.h"
+#include "libjaco/model/recipe/initial.h"
+#include "libjaco/wire/fits.h"
+#include "libjaco/wire/records.h"
+
+#define PLAN_DIGITS_MIN 12 /* of its hash: what jaco diff shows */
+
+#define FIRST_ANCHOR "- &env1\n" /* of variables that services share, see yaml_render.c */
+
+/* @err has the first error of the findings.  Add the others to it, and fail. */
+static int admission_refuse(struct apply *apply, struct jaco_err *err)
+{
+	struct jaco_findings *findings = &apply->findings;
+	size_t n = 0;
+
+	for (size_t i = 0; i < findings->n; i++) {
+		char key[24];
+
+		if (findings->items[i].severity != JACO_SEVERITY_ERROR || ++n < 2)
+			continue;
+		(void)jaco_str_format(key, sizeof(key), "finding_%zu", n);
+		jaco_err_detail(err, key, "%s: %s", jaco_code_name(findings->items[i].code),
+				jaco_finding_text(findings, &findings->items[i]));
+	}
+	return jaco_err_pass(err);
+}
+
+/* --- 1. read --- */
+
+/* A confined token may not mount what belongs to another deployment. */
+static int admission_check_volume_names(const struct apply *apply, struct jaco_err *err)
+{
+	const struct jaco_manifest *manifest = apply->manifest;
+	const char *own = jaco_arena_printf(apply->arena, "jaco_%s_", manifest->deployment);
+
+	for (size_t i = 0; apply->call->scope && i < manifest->n_volumes; i++) {
+		const char *name = manifest->volumes[i].engine_name;
+
+		if (!manifest->volumes[i].is_kept && jaco_str_starts(name, "jaco_") &&
+		    !jaco_str_starts(name, own))
+			return jaco_err_set(err, JACO_PERMISSION_DENIED,
+					    "the token of %s does not cover volume %s",
+					    apply->call->identity, name);
+	}
+	return 0;
+}
+
+/* Make the manifest from the files as they are now, and check it against the cluster.  Engine names
+ * and digests enter spec hashes and rights, so a change of them needs this again. */
+static int admission_resolve(struct apply *apply, struct jaco_err *err)
+{
+	if (documents_resolve(&apply->files, &apply->findings, &apply->manifest, err) < 0)
+		return admission_refuse(apply, err);
+	if (scope_check(apply->call, apply->manifest->deployment, err) < 0 ||
+	    admission_check_volume_names(apply, err) < 0)
+		return jaco_err_pass(err);
+	if (apply->cluster.other_services + apply->manifest->n_services > JACO_SERVICES_MAX &&
+	    feature_gate_require(apply->facts, JACO_FEATURE_MANY_SERVICES, err) < 0)
+		return jaco_err_pass(err);
+	return jaco_manifest_admit(apply->manifest, &apply->cluster, &apply->findings, err) < 0
+		       ? admission_refuse(apply, err)
+		       : 0;
+}
+
+/* A manifest that an older version wrote and that can no longer be read counts as absent:
+ * everything shows as added, and nothing is refused because of it. */
+static void admission_read_old(struct apply *apply)
+{
+	const char *name = apply->files.deployment;
+	const struct jaco_view_entry *entry =
+		jaco_view_entry(apply->facts->view, deploy_key(apply->arena, name));
+	struct jaco_err unreadable = JACO_ERR_INIT;
+	const struct wire_revision *revision;
+	struct jaco_findings findings;
+
+	if (!entry)
+		return;
+	apply->old = *(struct wire_deployment *)jaco_view_copy(entry, apply->arena);
+	apply->old_revision = entry->revision;
+	apply->had_old = true;
+	apply->is_born = apply->old.deleting;
+	revision = deploy_find_revision(apply->facts, name, apply->old.revision);
+	if (apply->is_born || !revision)
+		return;
+	apply->old_text = *revision;
+	apply->old_files = documents_parse_revision(revision, apply->arena);
+	(void)secret_open(apply->facts->seal_key, name, &apply->old_files, &unreadable);
+	(void)documents_resolve(&apply->old_files, &findings, &apply->old_manifest, &unreadable);
+}
+
+/* Files that say the same as before bring no old value back: that of secret.set stays. */
+static int admission_read_secrets(struct apply *apply, struct jaco_err *err)
+{
+	const struct wire_secret_set *set = apply->cause->secret;
+	const char *sealed_for = apply->req->secrets_of;
+	const uint8_t *key = apply->facts->seal_key;
+	struct documents *files = &apply->files;
+
+	if (secret_open(key, sealed_for ? sealed_for : files->deployment, files, err) < 0)
+		return jaco_err_pass(err);
+	if (set)
+		return secret_replace(key, set->name, set->value, files, err);
+	return apply->cause->is_by_user
+		       ? secret_keep(key, &apply->old_files, files, &apply->kept_secrets, err)
+		       : 0;
+}
+
+static int admission_refuse_reserved_keys(const struct jaco_manifest *manifest,
+					  struct jaco_err *err)
+{
+	for (size_t i = 0; i < manifest->n_volumes; i++)
+		if (manifest->volumes[i].is_kept)
+			return jaco_err_set(err, JACO_VALIDATION_FAILED,
+					    VOLUME_LIST_KEY
+					    " is reserved for the cluster; use name: instead");
+	for (size_t i = 0; i < manifest->n_services; i++)
+		if (manifest->services[i].is_followed)
+			return jaco_err_set(err, JACO_VALIDATION_FAILED,
+					    JACO_FOLLOWED_KEY " is set by the cluster. Write the "
+							      "digest in image:");
+	return 0;
+}
+
+/* The secrets of a deployment are opened only for a caller that covers it.  For any other, and for
+ * files without a valid name, admission_resolve() has the refusal. */
+static int admission_read(struct apply *apply, struct jaco_err *err)
+{
+	const char *name = apply->files.deployment;
+
+	facts_gather(apply->facts, apply->call, name, &apply->cluster);
+	apply->cluster.is_pooled = apply->cause->is_pooled;
+	if (*name && scope_covers(apply->call, name)) {
+		admission_read_old(apply);
+		if (admission_read_secrets(apply, err) < 0)
+			return jaco_err_pass(err);
+	}
+	if (admission_resolve(apply, err) < 0 ||
+	    admission_refuse_reserved_keys(apply->manifest, err) < 0)
+		return jaco_err_pass(err);
+	colocate_read(apply);
+	return 0;
+}
+
+/* --- 2. complete --- */
+
+/* An apply keeps the images that follow_tag found; a rollback restores those of its revision. */
+static void admission_keep_images(struct apply *apply)
+{
+	const struct wire_revision *restored = apply->cause->restored;
+	const struct jaco_manifest *base = restored ? NULL : apply->old_manifest;
+
+	if (restored && memmem(restored->compose.data, restored->compose.n, JACO_FOLLOWED_KEY,
+			       strlen(JACO_FOLLOWED_KEY)))
+		base = deploy_manifest(restored, apply->arena, &JACO_ERR_INIT);
+	apply->files.images =
+		followed_keep(base, apply->manifest, apply->cause->moved, apply->arena);
+}
+
+static int admission_keep_anonymous(struct apply *apply, struct jaco_err *err)
+{
+	if (apply->req->anonymous.n > 0 &&
+	    feature_gate_require(apply->facts, JACO_FEATURE_ANONYMOUS, err) < 0)
+		return jaco_err_pass(err);
+	if (apply->manifest->preview_of)
+		return 0;
+	return volume_list_anonymous(apply->facts, apply->manifest, apply->req,
+				     &apply->files.anonymous, err);
+}
+
+/* Does the current revision mount @engine_name, without driver_opts of its own? */
+static bool admission_has_plain_volume(const struct jaco_manifest *old, const char *engine_name)
+{
+	const struct jaco_volume *volume =
+		old ? JACO_FIND(old->volumes, old->n_volumes, .engine_name, engine_name) : NULL;
+
+	return volume && volume->driver_opts.n == 0 && jaco_pieces_access_by_any(old, engine_name);
+}
+
+/* Files without driver_opts still get the directory that an existing volume is bound to.  A token
+ * keeps such a volume if an administrator has applied it that way. */
+static int admission_check_bound_volumes(const struct apply *apply, struct jaco_err *err)
+{
+	for (size_t i = 0; i < apply->manifest->n_volumes; i++) {
+		const char *name = apply->manifest->volumes[i].engine_name;
+
+		if (jaco_pieces_access_by_any(apply->manifest, name) &&
+		    !admission_has_plain_volume(apply->old_manifest, name) &&
+		    node_path_check_volume(apply->facts, apply->call, name, err) < 0)
+			return jaco_err_pass(err);
+	}
+	return 0;
+}
+
+/* The records decide which data is used, whatever revision the files come from. */
+static int admission_choose_volumes(struct apply *apply, struct jaco_err *err)
+{
+	if (volume_check_request(apply->call, apply->manifest, apply->req, err) < 0)
+		return jaco_err_pass(err);
+	if (feature_gate_is_open(apply->facts, JACO_FEATURE_ANONYMOUS))
+		colocate_adopt(apply);
+	volume_choose(apply->facts, apply->manifest,
+		      apply->cause->restored ? NULL : apply->old_manifest, apply->req,
+		      &apply->files.volumes);
+	if (apply->files.volumes.n > 0 && admission_resolve(apply, err) < 0)
+		return jaco_err_pass(err);
+	return admission_check_bound_volumes(apply, err);
+}
+
+static int admission_complete(struct apply *apply, struct jaco_err *err)
+{
+	int has_other_volumes;
+
+	admission_keep_images(apply);
+	if (admission_keep_anonymous(apply, err) < 0)
+		return jaco_err_pass(err);
+	if (apply->files.images.n + apply->files.anonymous.n > 0 &&
+	    admission_resolve(apply, err) < 0)
+		return jaco_err_pass(err);
+	if (admission_choose_volumes(apply, err) < 0)
+		return jaco_err_pass(err);
+	has_other_volumes = upgrade_decide(apply, err);
+	return has_other_volumes > 0 ? admission_resolve(apply, err) : has_other_volumes;
+}
+
+/* --- 3. check --- */
+
+/* With open secrets, which are shorter. */
+static int admission_check_size(struct apply *apply, struct jaco_err *err)
+{
+	struct wire_bin own = documents_write_own(&apply->files);
+	struct jaco_document jaco = {"jaco.yaml", apply->files.jaco.data, apply->files.jaco.n};
+	struct jaco_document compose = {"compose.yaml", own.data, own.n};
+
+	return jaco_fits_check(apply->manifest, &jaco, &compose, &apply->findings, err) < 0
+		       ? admission_refuse(apply, err)
+		       : 0;
+}
+
+/* The files are final.  Write the compose document as it enters the state. */
+static int admission_write_compose(struct apply *apply, struct jaco_err *err)
+{
+	int is_sealed =
+		apply->may_seal ? secret_seal(apply->facts->seal_key, &apply->files, err) : 0;
+	const struct wire_bin *stored = &apply->stored;
+
+	if (is_sealed < 0 || documents_write(&apply->files, &apply->stored, err) < 0)
+		return jaco_err_pass(err);
+	if (!is_sealed)
+		return 0;
+	/* an older member writes out the aliases when it decrypts, and cannot read the result */
+	if (!apply->cause->restored &&
+	    memmem(stored->data, stored->n, FIRST_ANCHOR, strlen(FIRST_ANCHOR)) &&
+	    feature_gate_require(apply->facts, JACO_FEATURE_SHARED_ENV, err) < 0)
+		return jaco_err_pass(err);
+	if (stored->n + apply->files.jaco.n <= JACO_DOCUMENTS_MAX)
+		return 0;
+	return jaco_err_set(err, JACO_LIMIT_EXCEEDED,
+			    "jaco.yaml and the compose document with encrypted secrets have %zu "
+			    "bytes, at most %d fit. Mount large files instead",
+			    stored->n + apply->files.jaco.n, JACO_DOCUMENTS_MAX);
+}
+
+static int admission_check(struct apply *apply, struct jaco_err *err)
+{
+	const struct deploy_cause *cause = apply->cause;
+
+	if (admission_check_size(apply, err) < 0 || preview_check(apply, err) < 0)
+		return jaco_err_pass(err);
+	if (claim_certificate_check(apply->facts, apply->call, apply->manifest, &apply->old,
+				    &apply->findings, err) < 0)
+		return admission_refuse(apply, err);
+	if (admission_write_compose(apply, err) < 0)
+		return jaco_err_pass(err);
+	/* what was in force before may come back, whoever has joined or stayed old since */
+	if (!cause->restored &&
+	    feature_gate_check(apply->facts, apply->manifest, apply->old_manifest, err) < 0)
+		return jaco_err_pass(err);
+	if (cause->undoes || cause->upgrade)
+		return 0;
+	return held_check(apply->facts->view, apply->manifest, apply->old_manifest, err);
+}
+
+/* --- 4. decide --- */
+
+/* Stored files that are applied again join nothing: nobody reads that plan. */
+static int admission_share_networks(struct apply *apply, struct jaco_err *err)
+{
+	const struct deploy_cause *cause = apply->cause;
+	bool only_switches_data = apply->req->volumes.n > 0 && has_same_files(apply);
+	bool is_stored = cause->restored || cause->secret || cause->moved || only_switches_data;
+
+	apply->sharing = (struct sharing){.facts = apply->facts,
+					  .call = apply->call,
+					  .req = apply->req,
+					  .manifest = apply->manifest,
+					  .old_manifest = apply->old_manifest,
+					  .old = apply_find_current(apply),
+					  .restored = cause->restored,
+					  .may_join = !is_stored,
+					  .findings = &apply->findings};
+	return sharing_decide(&apply->sharing, err);
+}
+
+/* An automatic rollback returns to what still runs. */
+static int admission_check_room(struct apply *apply, struct jaco_err *err)
+{
+	const struct jaco_manifest *manifest = apply->manifest;
+
+	if (apply->cause->undoes || foresee_change(apply->facts, apply->after, manifest, err) == 0)
+		return 0;
+	if (err->code != JACO_LIMIT_EXCEEDED || manifest->n_services == 0)
+		return jaco_err_pass(err);
+	jaco_findings_error(&apply->findings, err->code, manifest->services[0].pos, "services",
+			    NULL, "%s", err->text);
+	return jaco_findings_to_err(&apply->findings, err);
+}
+
+static int admission_place(struct apply *apply, struct jaco_err *err)
+{
+	const struct wire_deployment *current = apply_find_current(apply);
+
+	if (admission_share_networks(apply, err) < 0)
+		return jaco_err_pass(err);
+	apply->after = jaco_records_deployment(apply->manifest, apply->arena);
+	if (current)
+		inherit_overrides(apply, apply->after);
+	together_decide(apply->facts, apply->manifest, current, apply->after);
+	sharing_complete(&apply->sharing, apply->after);
+	if (admission_check_room(apply, err) < 0)
+		return jaco_err_pass(err);
+	return colocate_decide(apply, err);
+}
+
+/* --- 5. the plan and the records --- */
+
+/* @asked: the hash that the user got from jaco diff, or NULL. */
+static int admission_check_hash(const char *asked, const char *hash, struct jaco_err *err)
+{
+	if (!asked)
+		return 0;
+	if (strlen(asked) < PLAN_DIGITS_MIN || asked[strspn(asked, "0123456789abcdef")] != '\0')
+		return jaco_err_set(
+			err, JACO_VALIDATION_FAILED,
+			"%.64s is not a plan: use the %d or more digits that jaco diff shows",
+			asked, PLAN_DIGITS_MIN);
+	if (!jaco_str_starts(hash, asked))
+		return jaco_err_set(err, JACO_CONFLICT,
+				    "%s is not the current plan: the files, their variables or the "
+				    "deployment changed. Run jaco diff again",
+				    asked);
+	return 0;
+}
+
+/* The same files, volumes and shared networks, in a form that every member reads. */
+static bool admission_is_same(const struct apply *apply)
+{
+	if (!has_same_files(apply) || apply->sharing.is_changed ||
+	    (apply->old_text.volumes.n > 0 && !apply->may_record))
+		return false;
+	for (size_t i = 0; i < apply->manifest->n_volumes; i++)
+		if (!jaco_str_eq(apply->manifest->volumes[i].engine_name,
+				 apply->old_manifest->volumes[i].engine_name))
+			return false;
+	return true;
+}
+
+static int admission_plan(struct apply *apply, struct wire_applied *plan, struct jaco_err *err)
+{
+	char *hash = jaco_arena_alloc(apply->arena, JACO_HASH_MAX + 1);
+	const struct deploy_cause *cause = apply->cause;
+
+	apply->diff = jaco_manifest_diff(apply->old_manifest, apply->manifest, apply->arena);
+	/* an older leader would take the derived hashes for changes */
+	if (!cause->restored && feature_gate_is_open(apply->facts, JACO_FEATURE_RERUN))
+		jaco_rerun_add(apply->manifest, &apply->diff, apply->arena);
+	jaco_plan_hash(apply->manifest, apply->old.revision, hash);
+	if (admission_check_hash(apply->req->plan, hash, err) < 0)
+		return jaco_err_pass(err);
+	protection_warn(apply);
+	jaco_initial_warn(apply->old_manifest, apply->manifest, &apply->findings);
+	*plan = (struct wire_applied){.plan = hash,
+				      .dry_run = apply->req->dry_run,
+				      .revision = apply->old.revision,
+				      .store_revision = apply->facts->view->revision,
+				      .rolled_back = cause->rolled_back,
+				      .kept_secrets = apply->kept_secrets};
+	plan_answer_fill(apply, plan);
+	plan->changed = apply->diff.n > 0 || plan->changes.n > 0;
+	JACO_SET(plan, applied, same, admission_is_same(apply));
+	if (cause->rolled_back)
+		revision_find_crossed(apply, cause->rolled_back);
+	upgrade_describe(apply, plan);
+	return 0;
+}
+
+static int admission_write(struct apply *apply, struct wire_applied *plan, struct draft *txn,
+			   struct jaco_err *err)
+{
+	if (apply->req->dry_run)
+		return ADMISSION_NOTHING;
+	if (upgrade_is_in_the_way(apply))
+		return upgrade_start(apply, plan, txn, err);
+	/* taking one back makes a new one even of the same text: the scheduler waits for it */
+	if (plan->same && !apply->cause->undoes) {
+		commit_resume(apply, plan, txn);
+		return ADMISSION_RESUME;
+	}
+	return commit_revision(apply, plan, txn, err) < 0 ? jaco_err_pass(err) : ADMISSION_REVISION;
+}
+
+int admission_decide(const struct admission_request *request, const struct api_facts *facts,
+		     struct wire_applied *out_plan, struct draft *txn, struct jaco_err *err)
+{
+	struct apply *apply = jaco_arena_alloc(facts->arena, sizeof(*apply));
+
+	*apply = (struct apply){
+		.facts = facts,
+		.call = request->caller,
+		.cause = request->cause,
+		.arena = facts->arena,
+		.req = jaco_arena_memdup(facts->arena, request->options, sizeof(*apply->req)),
+		.files = request->files,
+		.may_record = feature_gate_is_open(facts, JACO_FEATURE_VOLUMES),
+		.may_seal = feature_gate_is_open(facts, JACO_FEATURE_SECRETS)};
+	if (admission_read(apply, err) < 0 || admission_complete(apply, err) < 0 ||
+	    admission_check(apply, err) < 0 || admission_place(apply, err) < 0 ||
+	    admission_plan(apply, out_plan, err) < 0)
+		return jaco_err_pass(err);
+	return admission_write(apply, out_plan, txn, err);
+}

@@ -1,0 +1,51 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * admission.h - decides an apply: from the files, the facts about the cluster and the cause, it
+ * makes the plan and the records to write, or a refusal.
+ *
+ * Applies, rollbacks, new secrets, followed tags and the switch of an upgrade all come here.  This
+ * folder is pure: it reads no store, clock or connection.  tests/golden/admission has examples. */
+#pragma once
+
+#include "daemons/raftd/admission/documents.h"
+#include "daemons/raftd/request/api_facts.h"
+#include "daemons/raftd/store/draft.h"
+#include "libjaco/wire/rpc.h"
+
+/* The reason for an apply. */
+struct deploy_cause {
+	enum jaco_audit_type audit;
+	const struct wire_revision *restored; /* rollback: the revision to apply again */
+	uint64_t undoes;                      /* failed revision being rolled back; 0: none */
+	bool is_by_user;                      /* deploy.apply, with the files of its caller */
+	bool is_pooled;                       /* as the stored revision that is applied again */
+	const struct wire_secret_set *secret; /* secret.set: the new value */
+	const struct wire_follow *moved;      /* follow_tag: the tag that has a new image */
+	struct wire_rolled_back *rolled_back; /* rollback: details for the reply */
+	bool may_discard;                     /* rollback: rollback.discard */
+	bool is_failing;                      /* rollback: rollback.failing */
+	const struct wire_operation *upgrade; /* its switch applies the staged files */
+	uint64_t upgrade_revision;            /* store revision of that record */
+	const char *author;                   /* of those files; NULL: the caller */
+	const void *req;                      /* request to run again after a conflict */
+};
+
+struct admission_request {
+	struct documents files;
+	const struct wire_apply *options; /* its two documents are not read */
+	const struct deploy_cause *cause;
+	const struct jaco_call *caller; /* only its identity and its rights are read */
+};
+
+enum admission_outcome {
+	ADMISSION_NOTHING,  /* to write: a dry run, or the same upgrade is running */
+	ADMISSION_REVISION, /* a new revision */
+	ADMISSION_RESUME,   /* the same files again, which resumes what has stopped */
+	ADMISSION_UPGRADE,  /* the files are staged, and a database is converted first */
+};
+
+/* Fill @out_plan, and add the records and their conditions to @txn.  Returns an admission_outcome.
+ * @out_plan borrows from @facts, which must have been read for the deployment of the files.
+ * Errors: those of deploy.apply. */
+int admission_decide(const struct admission_request *request, const struct api_facts *facts,
+		     struct wire_applied *out_plan, struct draft *txn, struct jaco_err *err);

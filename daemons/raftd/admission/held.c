@@ -1,0 +1,54 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "daemons/raftd/admission/held.h"
+
+#include "libjaco/base/str.h"
+#include "libjaco/daemon/holder.h"
+#include "libjaco/model/manifest/pieces.h"
+#include "libjaco/wire/wire.h"
+
+static int held_refuse(const char *service, const char *data, struct jaco_holder holder,
+		       struct jaco_err *err)
+{
+	jaco_err_set(err, JACO_CONFLICT, "service %s cannot mount %.200s: %s %s/%s", service, data,
+		     holder.kind == JACO_HOLDER_STANDBY ? "it is the standby of"
+							: "a restore or move is filling it for",
+		     holder.deployment, holder.part);
+	jaco_err_detail(err, "hint",
+			"give the service a volume of its own. To copy data into it, see "
+			"jaco-data(7)");
+	return jaco_err_pass(err);
+}
+
+/* A deployment keeps the data that it has switched to, even while the holder's record remains. */
+static int held_check_record(const struct jaco_desc *desc, const void *record,
+			     const struct jaco_manifest *manifest, const struct jaco_manifest *old,
+			     struct jaco_err *err)
+{
+	for (size_t i = 0; i < manifest->n_services; i++)
+		for (size_t k = 0; k < manifest->services[i].n_mounts; k++) {
+			const char *data = jaco_pieces_place(&manifest->services[i].mounts[k]);
+			struct jaco_holder holder;
+
+			if (!data)
+				continue;
+			holder = jaco_holder_of(desc, record, data);
+			if (holder.kind != JACO_HOLDER_NONE &&
+			    !(jaco_str_eq(holder.deployment, manifest->deployment) &&
+			      jaco_pieces_access_by_any(old, data)))
+				return held_refuse(manifest->services[i].name, data, holder, err);
+		}
+	return 0;
+}
+
+int held_check(const struct jaco_view *view, const struct jaco_manifest *manifest,
+	       const struct jaco_manifest *old, struct jaco_err *err)
+{
+	static const char *const holders[] = {"/standby/", "/operation/"};
+	const struct jaco_view_entry *entry;
+
+	for (size_t i = 0; i < JACO_ARRAY_SIZE(holders); i++)
+		JACO_VIEW_FOREACH(view, holders[i], entry)
+			if (held_check_record(entry->desc, entry->msg, manifest, old, err) < 0)
+				return jaco_err_pass(err);
+	return 0;
+}

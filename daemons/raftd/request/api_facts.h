@@ -1,0 +1,63 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * api_facts.h - all that a decision of the API may know about the cluster, read once for each call.
+ *
+ * Reading is the only step that can fail.  Code that takes these facts touches no store, clock or
+ * connection, so a test can hand it any cluster. */
+#pragma once
+
+#include "libjaco/daemon/config.h"
+#include "libjaco/daemon/keys.h"
+#include "libjaco/daemon/sshd.h"
+#include "libjaco/rules/copies.h"
+
+struct raftd;
+
+struct api_facts {
+	/* store/census.h, with the revisions of one deployment.  node.knows is the level that the
+	 * member has now, which its stored record may lag behind.  Borrowed until control returns
+	 * to the loop, so copy what an answer needs after a commit. */
+	const struct jaco_view *view;
+	struct jaco_arena *arena;
+	const struct jaco_config *config;
+	const uint8_t *seal_key;
+	const char *host;     /* this node */
+	uint64_t now_ms;      /* wall */
+	uint64_t descriptors; /* that the ingress may open */
+
+	/* Only an apply needs these, and sets them. */
+	struct jaco_sshd sshd; /* of this node */
+	bool exposes_storage_password;
+};
+
+/* @deployment  whose revisions are needed; NULL: none
+ * Returns NULL if a record cannot be read; @err names it. */
+struct api_facts *api_facts_read(struct raftd *raftd, const char *deployment,
+				 struct jaco_arena *arena, struct jaco_err *err);
+
+/* Put the nodes' fresh looks at paths, which @req has, in the place of their last reports. */
+void api_facts_add_looks(struct api_facts *facts, const struct wire_apply *req);
+
+/* The store revision of the record at @key, for a transaction's condition; 0: it does not exist. */
+static inline uint64_t api_facts_get_version(const struct api_facts *facts, const char *key)
+{
+	const struct jaco_view_entry *entry = jaco_view_entry(facts->view, key);
+
+	return entry ? entry->revision : 0;
+}
+
+static inline const void *api_facts_find_report(const struct api_facts *facts, const char *host,
+						const char *topic)
+{
+	return jaco_view_getf(facts->view, "/obs/node/%s/%s", host, topic);
+}
+
+/* The stored copies of @deployment's data, and the members. */
+static inline struct jaco_copies api_facts_get_copies(const struct api_facts *facts,
+						      const struct wire_deployment *deployment)
+{
+	struct jaco_copies copies = jaco_copies_read(facts->view, deployment, facts->arena);
+
+	jaco_copies_read_members(&copies);
+	return copies;
+}
