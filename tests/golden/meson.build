@@ -1,6 +1,7 @@
 # see tests/meson.build
 subdir('placement')
 subdir('plan')
+subdir('admission')
 subdir('nft')
 subdir('mesh')
 subdir('dns')
