@@ -199,7 +199,10 @@ class Host:
 
     def power_cut(self):
         """Supervisor, daemons, engine and containers end at once; what lives in memory is gone: the
-        engine's run directory, its mounts, the namespace's interfaces and rules."""
+        engine's run directory, its mounts, the namespace's interfaces and rules.  Its kernel answers no other host
+        until power_on(), so they find it down, as they would a real server."""
+        if self.wire:
+            self.wire.switch_port(self.name, "down")
         pids = [c["State"]["Pid"] for c in self.api.inspected() if c["State"]["Pid"]]
         self.supervisor.kill()
         self.supervisor.wait()
@@ -221,6 +224,8 @@ class Host:
         subprocess.run(self.enter("nft", "flush", "ruleset"))
 
     def power_on(self):
+        if self.wire:
+            self.wire.switch_port(self.name, "up")
         self.start_engine()
         self.start()
 

@@ -46,6 +46,10 @@ class Wire:
         sh("ip", "-n", self.ns, "link", "set", name, "master", "br0", "up")
         self.ends[name] = ns
 
+    def switch_port(self, name, state):
+        """@state is "down" or "up".  Unlike a fault, this stays after mend()."""
+        sh("ip", "-n", self.ns, "link", "set", name, state)
+
     def reached_by(self, host):
         """The hosts that @host certainly reaches, with itself.  A fault that names no port may concern any."""
         def is_hit(name):

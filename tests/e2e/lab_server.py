@@ -48,7 +48,7 @@ class Server(Machine):
     def power_cut(self):
         if not self.process:
             return
-        sh("ip", "-n", self.wire.ns, "link", "set", self.name, "down")     # no peer sees a connection close
+        self.wire.switch_port(self.name, "down")     # no peer sees a connection close
         if self.process.poll() is None:
             kill(int(self.pid()))
         self.process.wait()
