@@ -27,6 +27,7 @@ NETWORK = "10.96.0."
 STORAGE = NETWORK + "100:8000"
 FIRST_SERVERS, MOST_SERVERS = 3, 5
 SEED_ROWS = 3000
+FIRST_HABITS = frozenset({"protect"})
 NAME = r"w\d{6}w"
 
 
@@ -36,6 +37,7 @@ class Hit:
     server: str
     start: float
     end: float = math.inf
+    is_loss: bool = False   # the server is gone without a handover
 
 
 def each(function, items):
@@ -184,19 +186,18 @@ class Company:
     def found(self):
         self.founders = self.rent(FIRST_SERVERS)
         self.do("server add --package %s %s" % (self.dist, " ".join(server.target for server in self.founders)))
-        each(Server.configure, self.founders)
         self.away.clear()
         self.say("servers are installed")
         self.do("backup setup rest:http://%s/ --recovery recovery" % STORAGE)
         self.do("apply --no-wait", life_shop.write_site(self.home + "/blog", "blog", "blog"))
         self.do("cert import " + life_shop.write_certificate(self.home, life_shop.MAIL))
-        self.do("apply --wait", life_shop.write_shop(self.home + "/r0", "r0"))
+        self.do("apply --wait", life_shop.write_shop(self.home + "/r0", "r0", FIRST_HABITS))
         rows = "insert into orders select 'w' || lpad(n::text, 6, '0') || 'w' from generate_series(1, %d) n" % SEED_ROWS
         self.do("exec shop/db -- psql -qc " + shlex.quote(life_shop.SCHEMA + "; " + rows))
         self.do("exec shop/files -- sh -c 'printf w000001w >/srv/uploads/w000001w'")
         self.do("backup run shop")
         self.do("backup drill shop")  # or it would follow by itself, during a random step
-        self.do("apply --wait", life_shop.write_shop(self.home + "/r1", "r1"))
+        self.do("apply --wait", life_shop.write_shop(self.home + "/r1", "r1", FIRST_HABITS))
         self.say("the shop is deployed")
         each(Server.power_cut, self.founders)
         each(lambda server: server.save("%s/%s" % (self.saved, server.name)), self.founders)
@@ -222,9 +223,9 @@ class Company:
         self.away = set()           # servers that are cut off, off, or not members
         self.hits = [Hit(server.name, time.monotonic()) for server in self.servers]
         self.packages, self.upgrades = self.dist, 0
-        self.habits, self.release_numbers = set(), itertools.count(2)
+        self.habits, self.release_numbers = set(FIRST_HABITS), itertools.count(2)
         self.was_rolled_back_in_trouble = False
-        self.traits = {"r0": set(), "r1": set()}    # of each release
+        self.traits = {"r0": FIRST_HABITS, "r1": FIRST_HABITS}    # of each release
         self.checkout = self.home + "/r1"       # the last good files of the shop
         self.stopped = False
         self.backups = {"db": [], "uploads": []}    # ids of this life, oldest first

@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 """Judges the cluster after each step, only from outside: by requests, by commands, and by what the engines run.
 
-    1  Every acknowledged write is there.  After a restore, the data equals the backup.
+    1  Every acknowledged write is there, except the last ten seconds of uploads after their takeover.
+       After a restore, the data equals the backup.
     2  Requests succeed, or `status --exit-code` fails within a minute and names the deployment.
     3  The first command that `status` suggests, run as printed, helps and harms nothing else.
     4  All connected members reach the same index and state hash.
@@ -10,6 +11,7 @@
     7  On a healthy cluster, a release, restart or scale of the web service fails no request (life_steps_app.py).
     8  An upgrade or restart of JACO fails no request and cuts no connection (life_unnoticed.py)."""
 import itertools
+import math
 import re
 import time
 
@@ -26,6 +28,9 @@ PATIENCE_S = 15     # until the administrator reacts to an alarm
 RECOVERY_S = 150    # after a fault has ended, or after a remedy
 NETWORK_S = 120
 MOST_REMEDIES = 4
+UPLOADS_LOSS_S = 10     # as jaco-data(7) and the plan promise
+NOTICE_S = 3            # from the start of a step until its fault takes effect
+OF_PROTECTION = r"^jaco-copy\.|-standby-run-|-backup-db-run-"    # copiers, the standby and the WAL archiver
 CRASH = r"jaco-[a-z-]+\.service: Main process exited, code=(dumped|killed), status=\d+/(SEGV|ABRT|SYS|BUS|ILL|FPE)"
 
 
@@ -168,7 +173,7 @@ def nothing_is_left(company, first_seen):
             "docker ps --format '{{or (.Label \"jaco.replica_id\") .Names}}'; echo -; docker volume ls -q; echo -; "
             "docker network ls -f type=custom --format '{{.Name}}'").split("-\n")
         containers = [name for name in containers.split()
-                      if server.name not in standbys or not re.search(r"^jaco-copy\.|-standby-run-", name)]
+                      if server.name not in standbys or not re.search(OF_PROTECTION, name)]
         return ([(server.name, "container", name) for name in containers
                  if (server.name, name) not in replicas or containers.count(name) > 1] +
                 [(server.name, "volume", name) for name in found.split() if (server.name, name) not in volumes and
@@ -198,6 +203,15 @@ class Judge:
     def __init__(self, company):
         self.company, self.unused_networks = company, {}
         self.blog_server, self.blog_answers, self.hanging = None, 0, []
+        self.uploads_server = None
+
+    def allow_loss_of_uploads(self):
+        """Only if their server was lost, and they run on another one now."""
+        company = self.company
+        before, self.uploads_server = self.uploads_server, company.server_of("shop/files").name
+        for hit in company.hits:
+            if hit.is_loss and hit.end == math.inf and hit.server == before != self.uploads_server:
+                company.ledgers["uploads"].allow_loss(hit.start - UPLOADS_LOSS_S, hit.start + NOTICE_S)
 
     def check_blog(self):
         company = self.company
@@ -218,6 +232,7 @@ class Judge:
         recover(company)
         must_hold(4, "the same state on all members", lambda: members_agree(company))
         if not company.stopped:
+            self.allow_loss_of_uploads()
             check_data(company)
         must_hold(6, "the removal of leftovers", lambda: nothing_is_left(company, self.unused_networks))
         check_daemons(company)

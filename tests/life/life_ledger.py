@@ -4,7 +4,7 @@ import collections
 import math
 
 Write = collections.namedtuple("Write", "name start end is_acknowledged")
-Restore = collections.namedtuple("Restore", "content start end")
+Restore = collections.namedtuple("Restore", "content start end may_be_later")
 
 
 def describe(names, words):
@@ -17,13 +17,19 @@ class Ledger:
         self.writes = []                # that were not in it
         self.restores = []              # that may have happened since
         self.is_replaced = False        # one of them certainly has
+        self.ends = {}                  # of all writes, by name
+        self.at_risk = set()            # that a takeover may have lost since
 
     def record(self, write):
         self.writes.append(write)
+        self.ends[write.name] = write.end
 
-    def begin_restore(self, content, start):
-        """Until it is confirmed, the data may be all old or all new."""
-        self.restores.append(Restore(set(content), start, math.inf))
+    def allow_loss(self, since, until):
+        self.at_risk |= {name for name, end in list(self.ends.items()) if since <= end <= until}
+
+    def begin_restore(self, content, start, may_be_later=False):
+        """Until it is confirmed, the data may be all old or all new.  @may_be_later: it replays the WAL too."""
+        self.restores.append(Restore(set(content), start, math.inf, may_be_later))
         return len(self.restores) - 1
 
     def confirm_restore(self, index, end):
@@ -34,13 +40,16 @@ class Ledger:
         return {w.name for w in list(self.writes) if w.is_acknowledged and w.start > after and w.end < before}
 
     def fault_if_kept(self, found, read_at):
-        return describe((self.content | self.acknowledged(-math.inf, read_at)) - found, "acknowledged writes are lost")
+        expected = (self.content | self.acknowledged(-math.inf, read_at)) - self.at_risk
+        return describe(expected - found, "acknowledged writes are lost")
 
     def fault_if_restored(self, found, read_at, restore):
         older = self.content | {w.name for w in list(self.writes) if w.end < restore.start}
+        extra = set() if restore.may_be_later else found & older - restore.content
         return (describe(restore.content - found, "items of the backup are missing") or
-                describe(self.acknowledged(restore.end, read_at) - found, "writes after the restore are lost") or
-                describe(found & older - restore.content, "items are not in the backup"))
+                describe(self.acknowledged(restore.end, read_at) - self.at_risk - found,
+                         "writes after the restore are lost") or
+                describe(extra, "items are not in the backup"))
 
     def fault_of(self, found, read_at, may_be_kept):
         faults = [self.fault_if_kept(found, read_at)] if may_be_kept else []
@@ -57,5 +66,5 @@ class Ledger:
         if not fault:
             count = len(self.writes)    # clients append meanwhile
             self.writes[:count] = [w for w in self.writes[:count] if w.end >= read_at]
-            self.content, self.restores, self.is_replaced = set(found), [], False
+            self.content, self.restores, self.is_replaced, self.at_risk = set(found), [], False, set()
         return fault

@@ -12,7 +12,6 @@ from lab_server import DISK_SIZE, ENGINE, STATE
 UNIT_SETTINGS = """[Service]
 Environment=LD_PRELOAD=/usr/lib/clock-shift.so SHIFT=/etc/clock-shift JACO_FAULT=set8:keep_entries
 """
-CONFIG = "reschedule_after: 20s\n"
 
 
 class Server(lab_server.Server):
@@ -24,9 +23,6 @@ class Server(lab_server.Server):
         self.run("cat >/usr/lib/clock-shift.so", BUILD + "/tests/tools/libclock-shift.so")
         self.run("mkdir /etc/systemd/system/jaco-.service.d /var/log/journal; head -c 8 /dev/zero >/etc/clock-shift; "
                  "printf '%s' >/etc/systemd/system/jaco-.service.d/life.conf; journalctl --flush" % UNIT_SETTINGS)
-
-    def configure(self):
-        self.run("printf '%s' >>/etc/jaco/jacod.yaml; systemctl restart jaco-schedd jaco-runtimed" % CONFIG)
 
     # --- disks ---
 

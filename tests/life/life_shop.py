@@ -59,6 +59,7 @@ networks: {databases: {name: databases}}
 """
 OVERLAY = """deployment: shop
 acme: off
+protect: %(protect)s
 preview: {domain: preview.test}
 routes:
   - {domain: shop.test, service: front, port: 8080}
@@ -70,8 +71,8 @@ services:
   - {name: docs, idle: 1m, rollout: {monitor: 1s}}
   - {name: worker%(workers)s, rollout: {monitor: 1s}, certificates: [{domain: mail.test, target: /run/tls}]}
   - {name: front, rollout: {monitor: 1s}}
-  - {name: files%(standby)s, rollout: {monitor: 1s}}
-  - {name: db%(standby)s, rollout: {monitor: 1s}}
+  - {name: files, rollout: {monitor: 1s}}
+  - {name: db, rollout: {monitor: 1s}}
 jobs:
   - name: report
     schedule: "* * * * *"
@@ -143,7 +144,7 @@ WORK = {"persistent_worker": 'while :; do psql -q <<"END"; sleep 1; done\n%s \\w
         "self_migrating": 'while :; do psql -qc "%s; %s"; sleep 0.2; done' % (SCHEMA, BEAT)}
 PLAIN_WORK = 'while :; do psql -qc "%s"; sleep 5; done' % BEAT
 # A release that adds or removes one of these interrupts the database or the uploads.
-DATA_TRAITS = {"init_script", "shared_database", "standbys", "migration"}
+DATA_TRAITS = {"init_script", "shared_database", "protect", "migration"}
 
 
 def write_files(directory, files):
@@ -175,7 +176,7 @@ def write_shop(directory, release, traits=()):
         "work": json.dumps(next((command for trait, command in WORK.items() if trait in traits), PLAIN_WORK)),
         "db_networks": "\n    networks: [default, databases]" if "shared_database" in traits else "",
         "init_script": ', "./init.sql:/docker-entrypoint-initdb.d/init.sql:ro"' if "init_script" in traits else ""}
-    overlay = OVERLAY % {"standby": ", standby: true" * ("standbys" in traits),
+    overlay = OVERLAY % {"protect": json.dumps("protect" in traits),
                          "log": "\n  point_in_time: 1d" * ("point_in_time" in traits),
                          "workers": ", placement: global" * ("persistent_worker" in traits)}
     write_files(directory + "/site", {"release": release, "large": "x" * 200000})    # too large for the revision

@@ -129,13 +129,16 @@ class Act:
                 raise Violation(5, "after exit status %s, %s" % (self.status, e)) from e
         return None
 
-    def hit(self, *servers):
-        self.company.hits += [Hit(server.name, time.monotonic()) for server in servers]
+    def hit(self, *servers, is_loss=False):
+        self.company.hits += [Hit(server.name, time.monotonic(), is_loss=is_loss) for server in servers]
 
     @contextlib.contextmanager
-    def outage(self, *servers):
+    def outage(self, *servers, is_loss=True):
         """Meanwhile clients and checks leave these servers out."""
-        self.hit(*servers)
+        self.hit(*servers, is_loss=is_loss)
         self.company.away.update(servers)
         yield
         self.company.away.difference_update(servers)
+
+    def planned_outage(self, *servers):
+        return self.outage(*servers, is_loss=False)

@@ -185,8 +185,8 @@ def restart_behind_nginx(act):
 @step(applies=is_running, weight=0.5)
 def stop(act):
     if act.attempt("jaco stop shop" + WAIT):
-        act.expect("the end of all containers except standbys", lambda: all(
-            "-standby-run-" in name
+        act.expect("the end of all containers except standbys and the WAL archiver", lambda: all(
+            "-standby-run-" in name or "-backup-db-run-" in name
             for server in act.company.connected() for name in server.containers("label=jaco.deployment=shop")))
 
 

@@ -14,6 +14,7 @@ from life_step import ALONE, SERVERS, is_running, step
 from life_steps_app import WAIT
 from life_steps_data import SERVICE, VOLUME, latest_contents, replace_data
 from life_steps_reboot import report_cost
+from life_steps_standby import ready_standbys
 from life_unnoticed import unnoticed
 
 
@@ -24,7 +25,6 @@ def node(company, server):
 def add_servers(act, servers):
     company = act.company
     act.insist("jaco server add --package %s %s" % (company.packages, " ".join(s.target for s in servers)))
-    each(Server.configure, servers)
     for server in servers:
         act.expect("the state on " + server.name, lambda: server.get("get deployments"), always=True)
     company.away.difference_update(servers)
@@ -87,10 +87,14 @@ def replace_server(act):
     """It is gone for good, with its data.  The administrator rents another one."""
     company, server = act.company, act.server()
     act.execute("jaco delete shop-pr-1 --volumes --yes --wait")
+    standbys = ready_standbys(company)
     lost = {part: content for part, content in latest_contents(act).items()
-            if company.server_of(SERVICE[part]) is server}
+            if company.server_of(SERVICE[part]) is server and SERVICE[part] not in standbys}
+    server.run("echo 'revision_history: 12' >>/etc/jaco/jacod.yaml; systemctl reload jaco-raftd")
+    act.expect("the setting in the node's record", lambda: "revision_history" in company.connected()[0].run(
+        "jaco rpc kv.get '%s'" % json.dumps({"key": "/node/" + server.name})))
     labels, start = node(company, server).get("labels"), time.monotonic()
-    act.hit(server)
+    act.hit(server, is_loss=True)
     company.discard(server)
     watch(company, 0)
     wait_for("the loss to be noticed", lambda: node(company, server)["state"] == "unreachable")
@@ -98,7 +102,7 @@ def replace_server(act):
     act.insist("jaco server replace --yes --package %s %s %s" % (company.packages, server.name, new.target),
                lambda: "there is no server" in act.output)
     act.expect("the replacement", lambda: not node(company, server) and node(company, new).get("labels") == labels)
-    act.expect("its settings", lambda: new.run("grep ^reschedule_after: /etc/jaco/jacod.yaml"))
+    act.expect("its settings", lambda: new.run("grep ^revision_history: /etc/jaco/jacod.yaml"))
     company.away.discard(new)
     report_cost(company, company.clients.outcomes(start))
     if lost:
@@ -152,7 +156,6 @@ def lose_all_servers(act):
     act.kill_after = None
     act.insist("jaco context use " + re.search(r"jaco --context (\S+) status", act.output)[1])
     act.expect("the start at boot", lambda: all(server.run("systemctl is-enabled jaco.target") for server in servers))
-    each(Server.configure, servers)
     company.away.difference_update(servers)
 
 

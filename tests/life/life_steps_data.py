@@ -59,7 +59,9 @@ def await_operations(act):
 def replace_data(act, contents, line, until_done=False):
     """@contents: what each part has after the command."""
     ledgers, start = act.company.ledgers, time.monotonic()
-    restores = {part: ledgers[part].begin_restore(content, start) for part, content in contents.items()}
+    replays_wal = "protect" in act.company.habits and not re.search(" --(id|at) ", line)
+    restores = {part: ledgers[part].begin_restore(content, start, may_be_later=replays_wal and part == "db")
+                for part, content in contents.items()}
     if (act.insist if until_done else act.attempt)(line):
         for part, index in restores.items():
             ledgers[part].confirm_restore(index, time.monotonic())
@@ -226,7 +228,7 @@ def remove_uploads(act, advice, while_stopped=lambda: None):
     act.kill_after = None
 
 
-@step(ALONE, applies=lambda company: is_running(company) and "standbys" not in company.habits, weight=0.5)
+@step(ALONE, applies=lambda company: is_running(company) and "protect" not in company.habits, weight=0.5)
 def lose_uploads(act):
     """The administrator starts without the files, then restores them."""
     contents = {"uploads": latest_contents(act)["uploads"]}

@@ -17,7 +17,8 @@ def has_current_span(company, since):
 
 @step(ALONE, applies=is_running, weight=0.5)
 def restore_db_to_a_time(act):
-    """First beside the database, then in place.  Other steps expect dumps, so the log is switched off again."""
+    """First beside the database, then in place.  Without `protect`, other steps expect dumps, so the log is
+    switched off again."""
     company, ledger = act.company, act.company.ledgers["db"]
     kill_after, act.kill_after = act.kill_after, None
     began = datetime.datetime.now(datetime.timezone.utc)

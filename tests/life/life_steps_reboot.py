@@ -32,7 +32,7 @@ def reboot_servers(act):
     company, start = act.company, time.monotonic()
     places, unused, standbys = stateless_places(company), unused_volumes(company), ready_standbys(company)
     has_room = len(company.uncordoned()) == len(company.connected()) > 2
-    with firmware(act.company.connected(), act.outage) as rebooted:
+    with firmware(act.company.connected(), act.planned_outage) as rebooted:
         act.insist("jaco server reboot --run 'touch /run/reboot-required' --if-needed")
     outcomes = company.clients.outcomes(start)
     report_cost(company, outcomes)
@@ -64,7 +64,7 @@ def update_servers(act):
     engines, start = {server: engine_of(server) for server in servers}, time.monotonic()
     has_room = len(company.uncordoned()) == len(servers) > 2
     act.hit(with_engine)
-    with firmware(servers, act.outage) as rebooted:
+    with firmware(servers, act.planned_outage) as rebooted:
         act.insist("jaco server update")
     outcomes = company.clients.outcomes(start)
     report_cost(company, outcomes)
@@ -95,7 +95,7 @@ def stop_jaco_on_primary(act):
     if not standby and "shop/db will be down" not in act.output:
         raise Violation(5, "the database is not named: " + act.output)
     start = time.monotonic()
-    with act.outage(server):
+    with act.planned_outage(server):
         server.run("systemctl stop jaco.target")
         must_hold(2, "a planned absence", lambda: any(
             row["key"] == "absence of " + server.name for row in company.connected()[0].ask("status")[1]["conditions"]))
@@ -111,7 +111,7 @@ def reboot_all_at_once(act):
     """As unattended upgrades do it.  The servers take turns, so the blog stays up."""
     company, servers, start = act.company, act.company.connected(), time.monotonic()
     has_room = len(company.uncordoned()) == len(servers) > 2
-    with firmware(servers, act.outage) as rebooted:
+    with firmware(servers, act.planned_outage) as rebooted:
         for server in servers:
             server.run("systemd-run --on-active=1 --timer-property=AccuracySec=100ms systemctl reboot")
         must_hold(5, "the reboot of all servers", lambda: len(rebooted) == len(servers), 500)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Steps that give the shop's database and uploads standbys, promote them, and lose the primary.  ./losses has more."""
+"""Steps that switch `protect` off and on, promote the standbys, and lose the primary.  ./losses has more."""
 import datetime
 import time
 
@@ -17,12 +17,17 @@ def ready_standbys(company):
             if row["state"] == READY[row["service"]]}
 
 
-@step(applies=can_move, weight=2)
-def release_standbys(act):
-    """From now on the database and the uploads have standbys.  Only the former takes over automatically."""
-    deploy(act, "standbys")
+@step(applies=lambda company: can_move(company) and "protect" not in company.habits, weight=4)
+def release_protect(act):
+    deploy(act, "protect")
     if act.status == 0:
         act.expect("both standbys", lambda: len(ready_standbys(act.company)) == 2, 120)
+
+
+@step(applies=lambda company: is_running(company) and "protect" in company.habits, weight=0.5)
+def release_without_protect(act):
+    act.company.habits.remove("protect")
+    deploy(act)
 
 
 def promote(act, part):
@@ -35,7 +40,7 @@ def promote(act, part):
 
 
 def has_standby(part):
-    return lambda company: "standbys" in company.habits and SERVICE[part] in ready_standbys(company)
+    return lambda company: "protect" in company.habits and SERVICE[part] in ready_standbys(company)
 
 
 @step(applies=has_standby("db"), weight=3)
@@ -57,7 +62,7 @@ def power_loss_of_primary(act):
     """The shop takes orders again before the server returns, and nobody has to act."""
     company, service = act.company, SERVICE["db"]
     if not company.get("status shop").get("standbys"):
-        release_standbys(act)
+        release_protect(act)
     row = must_hold(2, "a synchronous standby", lambda: ready_standbys(company)[service], 120)
     server = company.server_of(service)
     with act.outage(server):

@@ -24,14 +24,14 @@ FIXED = {
     "restart_and_scale_fail_no_request": "restart:4 scale:2 scale:4",
     "nginx_that_resolves_once_survives_a_migration_and_a_release": "release_plain_nginx migrate_while_stopped",
     "upgrade_goes_unnoticed_and_standbys_are_promoted_after_a_stop":
-        "release_standbys upgrade stop start promote_db promote_uploads",
+        "upgrade stop start promote_db promote_uploads",
     "standby_takes_over_after_a_power_cut": "release_persistent_worker power_loss_of_primary",
     "rolling_reboot_continues_after_a_kill": "reboot_servers!12",
     "update_of_the_servers_continues_after_a_kill": "update_servers:1!14",
     "upgrade_of_the_database_continues_after_a_kill": "upgrade_db!4",
 }
 # They change the shop for good or take minutes, so the seed leaves them out.
-LAST_STEPS = ["migrate_while_stopped", "release_standbys", "power_loss_of_primary", "reboot_servers", "update_servers",
+LAST_STEPS = ["migrate_while_stopped", "release_without_protect", "power_loss_of_primary", "reboot_servers", "update_servers",
               "stop_jaco_on_primary", "reboot_all_at_once", "upgrade_db", "restore_db_to_a_time",
               "restart_all_daemons"]
 SEED, SEED_STEPS = 55, 3

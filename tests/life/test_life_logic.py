@@ -28,6 +28,16 @@ def test_an_acknowledged_write_that_is_missing_is_a_fault():
     assert "old" in ledger_with(1).check({"w1"}, 5)
 
 
+def test_a_takeover_may_lose_only_the_writes_of_its_span():
+    ledger = Ledger()
+    for name, end in ("early", 1), ("late", 5):
+        ledger.record(Write(name, end - 0.1, end, True))
+    assert not ledger.check({"early", "late"}, 6)
+    ledger.allow_loss(4, 7)
+    assert "early" in ledger.check(set(), 8)
+    assert not ledger.check({"early"}, 8)
+
+
 def test_a_write_without_acknowledgement_may_be_missing():
     ledger = ledger_with()
     ledger.record(Write("maybe", 1, math.inf, False))
