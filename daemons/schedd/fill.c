@@ -108,8 +108,7 @@ static void fill_nodes(struct world *world, const struct jaco_view *view, const 
 		engine = jaco_view_getf(view, "/obs/node/%s/engine", node->name);
 		node->has_isolation = firewall && firewall->ready;
 		node->is_full = engine && strcmp(engine->state, "disk_full") == 0;
-		node->has_engine =
-			node->is_full || (engine && strcmp(engine->state, "ready") == 0);
+		node->has_engine = node->is_full || (engine && strcmp(engine->state, "ready") == 0);
 		node->no_engine_since_ms =
 			engine && !node->has_engine ? record_ms(engine->since) : 0;
 		daemons = jaco_view_getf(view, "/obs/node/%s/daemons", node->name);
@@ -120,40 +119,32 @@ static void fill_nodes(struct world *world, const struct jaco_view *view, const 
 	}
 }
 
-/* When the volumes of @service were switched, and where the last move took them.  A record with a
- * later revision is from an earlier deployment of that name. */
-static void find_data(const struct jaco_view *view, const char *deployment,
-		      struct world_service *service, struct jaco_arena *arena)
+/* The last revision that switched a volume of @service.  A record with a later revision is from an
+ * earlier deployment of that name. */
+static uint64_t fill_find_switch(const struct jaco_view *view, const struct world_service *service,
+				 struct jaco_arena *arena)
 {
-	const char *prefix = jaco_arena_printf(arena, "/volume/%s/", deployment);
+	const char *prefix = jaco_arena_printf(arena, "/volume/%s/", service->deployment);
+	uint64_t last = 0;
 
-	if (service->n_volumes == 0)
-		return;
-	JACO_VIEW_FOREACH_RECORD(view, prefix, wire_kept_volume, kept) {
-		uint64_t since = kept->revision <= service->revision ? kept->revision : 0;
-
-		for (size_t i = 0; i < service->n_volumes; i++) {
-			if (!jaco_str_eq(service->volumes[i], kept->engine_name) ||
-			    (kept->engine_name[0] == '/' && since == 0))
-				continue;
-			service->switched_in = JACO_MAX(service->switched_in, since);
-			if (!kept->node || (service->data_on && since <= service->data_since))
-				continue;
-			service->data_on = kept->node;
-			service->data_since = since;
-		}
-	}
+	JACO_VIEW_FOREACH_RECORD(view, prefix, wire_kept_volume, kept)
+		if (kept->revision <= service->revision &&
+		    jaco_str_is_in(kept->engine_name, service->volumes, service->n_volumes))
+			last = JACO_MAX(last, kept->revision);
+	return last;
 }
 
-/* A restore may put one of its volumes on a new node while the others are on a lost one. */
 static void fill_site(struct world_service *service, const struct jaco_copies *copies,
 		      const struct jaco_site *site)
 {
 	struct wire_strs holders = jaco_sites_list(copies, site->nodes);
+	struct wire_strs spare = jaco_sites_list(copies, site->spare);
 	struct wire_strs preferred = jaco_sites_list(copies, site->preferred);
 
 	service->holders = holders.v;
-	service->n_holders = site->conflict.place && service->data_on ? 0 : holders.n;
+	service->n_holders = holders.n;
+	service->spare = spare.v;
+	service->n_spare = spare.n;
 	service->preferred = preferred.v;
 	service->n_preferred = preferred.n;
 	service->is_tied = site->is_tied;
@@ -192,6 +183,9 @@ static void fill_sites(struct world_service *services, const struct jaco_view *v
 	const struct jaco_site *sites;
 	bool is_early;
 
+	for (size_t i = 0; i < deployment->services.n; i++) /* older versions stored no pieces */
+		if (services[i].is_stateful || services[i].n_volumes > 0)
+			jaco_copies_read_members(&copies);
 	jaco_copies_update(&copies);
 	sites = jaco_sites_decide(&copies, &is_early);
 	for (size_t i = 0; i < deployment->services.n; i++) {
@@ -303,7 +297,8 @@ static void fill_services(struct world *world, const struct jaco_view *view,
 			struct world_service *service = &world->services[world->n_services++];
 
 			*service = record_service(deployment, &deployment->services.v[i], arena);
-			find_data(view, deployment->name, service, arena);
+			if (service->n_volumes > 0)
+				service->switched_in = fill_find_switch(view, service, arena);
 			if (service->has_standby)
 				fill_standby(service, view, deployment);
 			service->lacks_data =
@@ -487,29 +482,28 @@ static void fill_books(struct world *world, const struct jaco_view *view, struct
 		struct world_counter *counter = &world->counters[world->n_counters];
 		const struct wire_counter *record = entry->msg;
 
-		*counter = (struct world_counter){
-			.next = record->next,
-			.migrated = record->migrated,
-			.home = record->home ? record->home : "",
-			.mod = entry->revision};
-		world->n_counters += split_key(entry->key, "/counter/", arena,
-					       &counter->deployment, &counter->service);
+		*counter = (struct world_counter){.next = record->next,
+						  .migrated = record->migrated,
+						  .home = record->home ? record->home : "",
+						  .mod = entry->revision};
+		world->n_counters += split_key(entry->key, "/counter/", arena, &counter->deployment,
+					       &counter->service);
 	}
 	JACO_VIEW_FOREACH(view, "/restart/", entry) {
 		const struct wire_restart *restart = entry->msg;
 
-		world->restarts[world->n_restarts++] = (struct world_restart){
-			.replica = entry->key + strlen("/restart/"),
-			.generation = restart->generation,
-			.count = restart->count,
-			.since_ms = record_ms(restart->since),
-			.reason = restart->reason ? restart->reason : "",
-			.mod = entry->revision};
+		world->restarts[world->n_restarts++] =
+			(struct world_restart){.replica = entry->key + strlen("/restart/"),
+					       .generation = restart->generation,
+					       .count = restart->count,
+					       .since_ms = record_ms(restart->since),
+					       .reason = restart->reason ? restart->reason : "",
+					       .mod = entry->revision};
 	}
 }
 
-void fill_world(struct world *world, const struct jaco_view *view, const char *self,
-		int64_t now_ms, int64_t reschedule_after_ms, struct jaco_arena *arena)
+void fill_world(struct world *world, const struct jaco_view *view, const char *self, int64_t now_ms,
+		int64_t reschedule_after_ms, struct jaco_arena *arena)
 {
 	*world = (struct world){.now_ms = now_ms, .reschedule_after_ms = reschedule_after_ms};
 	world->can_roam = !jaco_gate_find_old_node(view, JACO_FEATURE_ROAMING);

@@ -20,8 +20,7 @@ static bool shape_eq(const struct world_shape *a, const struct world_shape *b)
 		return false;
 	return a->generation == 0 ||
 	       (a->revision == b->revision && a->fence_ms == b->fence_ms &&
-		a->fence_before_ms == b->fence_before_ms &&
-		strcmp(a->host, b->host) == 0 &&
+		a->fence_before_ms == b->fence_before_ms && strcmp(a->host, b->host) == 0 &&
 		strcmp(a->spec_hash, b->spec_hash) == 0 && strcmp(a->image, b->image) == 0);
 }
 
@@ -177,7 +176,6 @@ static void plan_service(struct plan *plan, struct placement *placement, const s
 	begin_pass(&pass, replicas, n);
 	if (service && !service->is_retired && !pass.is_ending) {
 		placement_begin(placement, service, replicas, n);
-		placement->home = pass.home;
 		content_begin(&pass);
 		for (size_t i = 0; i < pass.n_work; i++)
 			replica_update_fence(&pass, i);

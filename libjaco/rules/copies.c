@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "libjaco/base/assert.h"
 #include "libjaco/base/path.h"
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/keys.h"
@@ -360,6 +361,29 @@ uint64_t jaco_copies_locate(const struct jaco_copies *copies, const char *servic
 			    : jaco_str_eq(copy->place, place))
 			nodes |= copies_list_holders(copies, copy);
 	return nodes;
+}
+
+bool jaco_copies_is_recorded(const struct jaco_copies *copies, const char *place, bool as_written)
+{
+	for (size_t i = 0; i < copies->n; i++)
+		if ((copies->v[i].written || !as_written) && jaco_str_eq(copies->v[i].place, place))
+			return true;
+	return false;
+}
+
+uint64_t jaco_copies_find(const struct jaco_copies *copies, const char *service, const char *place)
+{
+	if (*place == '/' || jaco_copies_is_recorded(copies, place, false))
+		return jaco_copies_locate(copies, service, place);
+	return jaco_copies_list_reporters(copies, place, JACO_CONTENT_FILLED, false);
+}
+
+const char *jaco_copies_name_first(const struct jaco_copies *copies, uint64_t nodes)
+{
+	size_t first = nodes ? (size_t)__builtin_ctzll(nodes) : 0;
+
+	JACO_ASSERT(!nodes || first < copies->n_members);
+	return nodes ? copies->members[first].node->host : NULL;
 }
 
 /* A new user of the data, or one more replica with its own copy, may start empty on a node that

@@ -56,6 +56,11 @@ struct jaco_copies jaco_copies_read(const struct jaco_view *view,
 				    const struct wire_deployment *deployment,
 				    struct jaco_arena *arena);
 
+/* The same with all members, and brought up to date. */
+struct jaco_copies jaco_copies_read_current(const struct jaco_view *view,
+					    const struct wire_deployment *deployment,
+					    struct jaco_arena *arena);
+
 /* Fill @copies->members, if that has not happened yet. */
 void jaco_copies_read_members(struct jaco_copies *copies);
 
@@ -93,6 +98,20 @@ const struct wire_service *jaco_copies_find_backup(const struct jaco_copies *cop
  * any copy.  @service may be NULL.  0: no member has one. */
 uint64_t jaco_copies_locate(const struct jaco_copies *copies, const char *service,
 			    const char *place);
+
+/* The same, but for a volume of which there is no record, the members that report it. */
+uint64_t jaco_copies_find(const struct jaco_copies *copies, const char *service, const char *place);
+
+/* One of those members, by preference the last node of @service.  If there is none, that node
+ * anyway, since it may be unable to report; or NULL (copies_update.c). */
+const char *jaco_copies_find_node(const struct jaco_copies *copies, const char *service,
+				  const char *place);
+
+/* The name of the first member in @nodes, or NULL. */
+const char *jaco_copies_name_first(const struct jaco_copies *copies, uint64_t nodes);
+
+/* Is there a record of a copy at @place?  With @as_written, of one that a service has written. */
+bool jaco_copies_is_recorded(const struct jaco_copies *copies, const char *place, bool as_written);
 
 /* The members whose reports have @content at @place.  With @must_be_given, only given data. */
 uint64_t jaco_copies_list_reporters(const struct jaco_copies *copies, const char *place,
@@ -133,6 +152,14 @@ struct wire_copy *jaco_copies_add(struct jaco_copies *copies, struct wire_copy c
 
 /* Bring @copies up to date with the containers and the reports (copies_update.c). */
 void jaco_copies_update(struct jaco_copies *copies);
+
+/* The last move, restore or import of the data at @place to a node; or NULL (copies_update.c). */
+const struct wire_kept_volume *jaco_copies_find_move(const struct jaco_copies *copies,
+						     const char *place);
+
+/* The node of the first replica of @service, or else of the last one that left data behind; NULL if
+ * it was never placed (copies_update.c). */
+const char *jaco_copies_find_last(const struct jaco_copies *copies, const char *service);
 
 /* The record that stores @copies. */
 struct wire_expected jaco_copies_record(const struct jaco_copies *copies);

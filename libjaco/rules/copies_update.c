@@ -196,9 +196,9 @@ static void update_anonymous(struct jaco_copies *copies, const struct user *user
 
 /* --- data that no container shows --- */
 
-/* The node that the records of moves, imports and deletions name for @place; or NULL. */
-static const char *update_find_kept(const struct jaco_copies *copies, const char *place,
-				    bool is_switched)
+/* The record of a move, import or deletion that names a node for @place; or NULL. */
+static const struct wire_kept_volume *update_find_kept(const struct jaco_copies *copies,
+						       const char *place, bool is_switched)
 {
 	const char *prefix =
 		jaco_arena_printf(copies->arena, "/volume/%s/", copies->deployment->name);
@@ -210,7 +210,39 @@ static const char *update_find_kept(const struct jaco_copies *copies, const char
 		    (!last || kept->revision > last->revision ||
 		     (!is_switched && kept->volume[0] == JACO_DIRECTORY_MARK[0])))
 			last = kept;
-	return last ? last->node : NULL;
+	return last;
+}
+
+/* A record with a later revision is from an earlier deployment of that name. */
+const struct wire_kept_volume *jaco_copies_find_move(const struct jaco_copies *copies,
+						     const char *place)
+{
+	const struct wire_kept_volume *kept = update_find_kept(copies, place, true);
+
+	return kept && kept->revision <= copies->deployment->revision ? kept : NULL;
+}
+
+const char *jaco_copies_find_last(const struct jaco_copies *copies, const char *service)
+{
+	const char *prefix = jaco_copies_replicas(copies, service);
+	const struct wire_counter *counter =
+		jaco_view_getf(copies->view, "/counter/%s/%s", copies->deployment->name, service);
+
+	JACO_VIEW_FOREACH_RECORD(copies->view, prefix, wire_replica, replica)
+		if (replica->generations.n > 0)
+			return replica->generations.v[replica->generations.n - 1].host;
+	return counter ? counter->home : NULL;
+}
+
+const char *jaco_copies_find_node(const struct jaco_copies *copies, const char *service,
+				  const char *place)
+{
+	uint64_t nodes = jaco_copies_find(copies, service, place);
+	const char *last = service ? jaco_copies_find_last(copies, service) : NULL;
+	const struct jaco_copies_member *member = jaco_copies_member(copies, last);
+	bool is_on_last = member && (nodes >> (member - copies->members) & 1);
+
+	return !nodes || is_on_last ? last : jaco_copies_name_first(copies, nodes);
 }
 
 /* Is the data of @piece on @host, as far as its reports tell?  Then record it for @writer. */
@@ -240,23 +272,27 @@ static bool update_seed(struct jaco_copies *copies, const struct wire_piece *pie
 static void update_search(struct jaco_copies *copies, const struct wire_piece *piece,
 			  const struct user *writer)
 {
+	const struct wire_kept_volume *moved = update_find_kept(copies, piece->place, true);
+	const struct wire_kept_volume *kept = update_find_kept(copies, piece->place, false);
 	const struct wire_counter *counter = jaco_view_getf(
 		copies->view, "/counter/%s/%s", copies->deployment->name, writer->service->name);
 	const struct placed *one = writer->n > 0 ? writer->v : NULL;
+	const char *hints[] = {moved ? moved->node : NULL, counter && !one ? counter->home : NULL,
+			       kept ? kept->node : NULL};
+	bool is_on_silent_node = one && one->is_current && (!one->member || one->member->is_lost);
 	struct wire_copy *copy;
 
-	if (one && one->is_current && (!one->member || one->member->is_lost)) {
-		copy = update_add(copies, piece->place, one->host);
-		if (copy)
-			copy->written = true;
-		if (copy && !one->member)
-			update_set_user(copies, copy, writer->service->name, true);
-	} else if (!update_seed(copies, piece, writer,
-				update_find_kept(copies, piece->place, true)) &&
-		   !update_seed(copies, piece, writer, counter && !one ? counter->home : NULL)) {
-		(void)update_seed(copies, piece, writer,
-				  update_find_kept(copies, piece->place, false));
+	if (!is_on_silent_node) {
+		for (size_t i = 0; i < JACO_ARRAY_SIZE(hints); i++)
+			if (update_seed(copies, piece, writer, hints[i]))
+				break;
+		return;
 	}
+	copy = update_add(copies, piece->place, one->host);
+	if (copy)
+		copy->written = true;
+	if (copy && !one->member)
+		update_set_user(copies, copy, writer->service->name, true);
 }
 
 /* --- copies that nobody needs --- */
@@ -346,4 +382,15 @@ void jaco_copies_update(struct jaco_copies *copies)
 		update_piece(copies, &deployment->pieces.v[i], users, true);
 	}
 	update_prune(copies);
+}
+
+struct jaco_copies jaco_copies_read_current(const struct jaco_view *view,
+					    const struct wire_deployment *deployment,
+					    struct jaco_arena *arena)
+{
+	struct jaco_copies copies = jaco_copies_read(view, deployment, arena);
+
+	jaco_copies_read_members(&copies);
+	jaco_copies_update(&copies);
+	return copies;
 }

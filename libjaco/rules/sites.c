@@ -68,14 +68,6 @@ static bool sites_follows(const struct wire_service *service, const struct wire_
 		!service->per_host);
 }
 
-static bool sites_is_recorded(const struct jaco_copies *copies, const char *place, bool as_written)
-{
-	for (size_t i = 0; i < copies->n; i++)
-		if ((copies->v[i].written || !as_written) && jaco_str_eq(copies->v[i].place, place))
-			return true;
-	return false;
-}
-
 /* The members whose version cannot look at a path.  Their replicas stay during an upgrade. */
 static uint64_t sites_list_blind(const struct jaco_copies *copies)
 {
@@ -95,7 +87,7 @@ static void sites_follow(const struct sites *sites, const struct wire_piece *pie
 	const struct jaco_copies *copies = sites->copies;
 	struct jaco_site *site = sites_of(sites, service);
 	uint64_t nodes =
-		sites_is_recorded(copies, piece->place, false)
+		jaco_copies_is_recorded(copies, piece->place, false)
 			? jaco_copies_locate(copies, service->name, piece->place)
 			: jaco_copies_list_reporters(copies, piece->place, JACO_CONTENT_FILLED,
 						     piece->writers.n == 0);
@@ -104,7 +96,7 @@ static void sites_follow(const struct sites *sites, const struct wire_piece *pie
 		nodes |= sites_list_blind(copies);
 	if (nodes && !piece->disposable && !service->disposable && sites_follows(service, piece)) {
 		sites_narrow(site, (struct jaco_sites_tie){piece->place, nodes});
-		site->is_drawn |= sites_is_recorded(copies, piece->place, true) &&
+		site->is_drawn |= jaco_copies_is_recorded(copies, piece->place, true) &&
 				  !jaco_copies_is_used(copies, service->name, piece->place);
 		site->is_tied |= !piece->name && piece->writers.n == 0 && !(nodes & (nodes - 1));
 	} else if (*piece->place == '/' && (nodes || !site->preferred)) {
@@ -114,7 +106,35 @@ static void sites_follow(const struct sites *sites, const struct wire_piece *pie
 	}
 }
 
-/* What a service has used counts first. */
+/* The volume or directory of @service that a person has moved or restored last; or NULL. */
+static const struct wire_kept_volume *sites_find_move(const struct sites *sites,
+						      const struct wire_service *service)
+{
+	const struct wire_strs lists[] = {service->volumes, service->directories};
+	const struct wire_kept_volume *last = NULL;
+
+	for (size_t i = 0; i < JACO_ARRAY_SIZE(lists); i++)
+		for (size_t k = 0; k < lists[i].n; k++) {
+			const struct wire_kept_volume *move =
+				jaco_copies_find_move(sites->copies, lists[i].v[k]);
+
+			if (move && (!last || move->revision > last->revision))
+				last = move;
+		}
+	return last;
+}
+
+/* A restore may put one volume on a new node while the others are on a lost one. */
+static void sites_follow_move(const struct sites *sites, const struct wire_service *service)
+{
+	const struct wire_kept_volume *move = sites_find_move(sites, service);
+	const struct wire_piece *piece =
+		move ? jaco_records_piece(sites->deployment, move->engine_name) : NULL;
+
+	if (jaco_records_is_user(piece, service->name))
+		sites_follow(sites, piece, service);
+}
+
 static void sites_follow_all(const struct sites *sites, bool is_used)
 {
 	const struct wire_service *service;
@@ -179,6 +199,39 @@ static void sites_recall_anonymous(const struct sites *sites, const struct wire_
 	}
 }
 
+/* --- data that binds no replica --- */
+
+static uint64_t sites_list_copies(const struct jaco_copies *copies,
+				  const struct wire_service *service)
+{
+	uint64_t nodes = 0;
+
+	for (size_t i = 0; i < service->volumes.n; i++)
+		nodes |= jaco_copies_list_reporters(copies, service->volumes.v[i],
+						    JACO_CONTENT_FILLED, false);
+	for (size_t i = 0; i < service->directories.n; i++)
+		nodes |= jaco_copies_locate(copies, service->name, service->directories.v[i]);
+	return nodes;
+}
+
+/* A node that is down may never have reported, so the node of the last replica counts too. */
+static uint64_t sites_list_spare(const struct sites *sites, const struct wire_service *service)
+{
+	const struct jaco_copies *copies = sites->copies;
+	const struct wire_kept_volume *move = sites_find_move(sites, service);
+	bool keeps_data = service->stateful || sites_of(sites, service)->is_bound;
+	uint64_t nodes = sites_list_copies(copies, service);
+	uint64_t moved = move ? sites_bit(copies, move->node) : 0;
+	uint64_t last =
+		keeps_data ? sites_bit(copies, jaco_copies_find_last(copies, service->name)) : 0;
+
+	if (jaco_records_has_copies(service))
+		return nodes | moved | last;
+	if (moved)
+		return moved;
+	return (nodes & last) || !nodes ? last : nodes;
+}
+
 /* --- services that need one node --- */
 
 static size_t sites_find_root(const struct sites *sites, const struct wire_service *service)
@@ -224,7 +277,7 @@ static bool sites_is_network_mount(const struct jaco_copies *copies, const char 
 static bool sites_is_unsettled(const struct sites *sites, const struct wire_piece *piece)
 {
 	return piece->writers.n > 0 && piece->writers.n + piece->readers.n > 1 &&
-	       !sites_is_recorded(sites->copies, piece->place, true) &&
+	       !jaco_copies_is_recorded(sites->copies, piece->place, true) &&
 	       (piece->name || !sites_is_network_mount(sites->copies, piece->place));
 }
 
@@ -322,7 +375,7 @@ static void sites_share(const struct sites *sites)
 static bool sites_is_early(const struct jaco_copies *copies, const struct wire_piece *piece)
 {
 	if (*piece->place != '/' || copies->n_members < 2 ||
-	    sites_is_recorded(copies, piece->place, false))
+	    jaco_copies_is_recorded(copies, piece->place, false))
 		return false;
 	for (size_t i = 0; i < copies->n_members; i++)
 		if (jaco_copies_look(copies, &copies->members[i], piece->place).is_pending)
@@ -351,6 +404,10 @@ struct jaco_site *jaco_sites_decide(const struct jaco_copies *copies, bool *out_
 		sites_follow_anonymous(&sites, &copies->v[i]);
 	for (size_t i = 0; i < n; i++)
 		sites_recall_anonymous(&sites, &deployment->services.v[i]);
+	for (size_t i = 0; i < n; i++) {
+		sites_follow_move(&sites, &deployment->services.v[i]);
+		sites.v[i].spare = sites_list_spare(&sites, &deployment->services.v[i]);
+	}
 	sites_follow_all(&sites, true);
 	sites_follow_all(&sites, false);
 	for (size_t i = 0; i < n; i++)

@@ -26,16 +26,11 @@ struct mount_plan {
 
 /* --- where data is --- */
 
-/* The first member in @nodes, or NULL. */
-static const char *mounts_name_node(const struct mount_plan *plan, uint64_t nodes)
-{
-	return nodes ? plan->copies->members[__builtin_ctzll(nodes)].node->host : NULL;
-}
-
 /* The node that the records have for the data at @place; NULL if they have none. */
 static const char *mounts_find_recorded(const struct mount_plan *plan, const char *place)
 {
-	const char *node = mounts_name_node(plan, jaco_copies_locate(plan->copies, NULL, place));
+	const char *node =
+		jaco_copies_name_first(plan->copies, jaco_copies_locate(plan->copies, NULL, place));
 	const char *prefix = jaco_keys_volume(
 		plan->arena,
 		jaco_arena_printf(plan->arena, "%s/" JACO_DIRECTORY_MARK, plan->now->deployment));
@@ -61,9 +56,7 @@ static bool mounts_is_nowhere(const struct mount_plan *plan, const char *place)
 /* Where @service, which may be NULL, runs or last ran; NULL if nowhere. */
 static const char *mounts_find_home(struct mount_plan *plan, const struct jaco_service *service)
 {
-	return service ? directory_find_node(plan->apply->facts, plan->now->deployment,
-					     service->name)
-		       : NULL;
+	return service ? jaco_copies_find_last(plan->copies, service->name) : NULL;
 }
 
 static const struct wire_mount_source *mounts_find_source(const struct mount_plan *plan,
@@ -84,7 +77,7 @@ static const char *mounts_find_place(struct mount_plan *plan, const char *place)
 	const char *node = mounts_find_recorded(plan, place);
 
 	if (!node && *place != '/')
-		node = mounts_name_node(plan, mounts_list_filled(plan, place));
+		node = jaco_copies_name_first(plan->copies, mounts_list_filled(plan, place));
 	return node ? node : mounts_find_home(plan, jaco_sources_find_user(plan->old, place));
 }
 
@@ -104,7 +97,8 @@ static const char *mounts_find_data(struct mount_plan *plan, const struct jaco_u
 	source = mounts_find_source(plan, use->service->name, use->mount->target);
 	if (!node && source)
 		node = source->node;
-	return node ? node : mounts_name_node(plan, mounts_list_filled(plan, use->place));
+	return node ? node
+		    : jaco_copies_name_first(plan->copies, mounts_list_filled(plan, use->place));
 }
 
 /* "n1", or words for it while the scheduler has not chosen. */

@@ -3,7 +3,6 @@
  * together.c - see together.h. */
 #include "daemons/raftd/admission/together.h"
 
-#include "daemons/raftd/data/volume.h"
 #include "daemons/raftd/admission/feature_gate.h"
 #include "daemons/raftd/request/deployment.h"
 #include "libjaco/base/str.h"
@@ -77,13 +76,12 @@ static const char *together_find_obstacle(const struct jaco_service *service,
 /* --- what the cluster has --- */
 
 /* The number of nodes with replicas of @service: 0, 1, or 2 for several. */
-static size_t together_count_placed(const struct api_facts *facts, const char *deployment,
-				    const char *service)
+static size_t together_count_placed(const struct jaco_copies *copies, const char *service)
 {
-	const char *prefix = deploy_replicas_prefix(facts->arena, deployment, service);
+	const char *prefix = jaco_copies_replicas(copies, service);
 	const char *first = NULL;
 
-	JACO_VIEW_FOREACH_RECORD(facts->view, prefix, wire_replica, replica) {
+	JACO_VIEW_FOREACH_RECORD(copies->view, prefix, wire_replica, replica) {
 		const char *host = replica->generations.n > 0
 					   ? replica->generations.v[replica->generations.n - 1].host
 					   : first;
@@ -95,41 +93,39 @@ static size_t together_count_placed(const struct api_facts *facts, const char *d
 	return first != NULL;
 }
 
-/* The number of nodes that report a volume of @service. */
-static size_t together_count_reported(const struct api_facts *facts,
-				      const struct wire_service *service)
+/* The number of nodes that have data of @service. */
+static size_t together_count_holders(const struct jaco_copies *copies,
+				     const struct wire_service *service)
 {
-	size_t n = 0;
+	uint64_t nodes = 0;
 
-	JACO_VIEW_FOREACH_RECORD(facts->view, "/node/", wire_node, node) {
-		bool has_any = false;
-
-		for (size_t i = 0; i < service->volumes.n && !has_any; i++)
-			has_any = volume_is_on_node(facts, node->host, service->volumes.v[i]);
-		n += has_any;
-	}
-	return n;
+	for (size_t i = 0; i < service->volumes.n; i++)
+		nodes |= jaco_copies_find(copies, service->name, service->volumes.v[i]);
+	for (size_t i = 0; i < service->directories.n; i++)
+		nodes |= jaco_copies_find(copies, service->name, service->directories.v[i]);
+	return (size_t)__builtin_popcountll(nodes);
 }
 
-/* Does @service have at most one copy of its data?  While it has replicas, only
- * their copies count, so scaling it down to one node leaves one copy.  While it is stopped or
- * asleep, the @replicas that it had may have left directories, which no node reports. */
-static bool together_has_one_copy(const struct api_facts *facts, const char *deployment,
-				  const struct wire_service *service, uint32_t replicas)
+/* Does @service have several copies of its data?  While it has replicas, only theirs count, so
+ * scaling it down to one node leaves one copy.  If the table knows of none, the @replicas that it
+ * had may have left directories on nodes that cannot report them. */
+static bool together_is_spread(const struct jaco_copies *copies, const struct wire_service *service,
+			       uint32_t replicas)
 {
-	size_t n = together_count_placed(facts, deployment, service->name);
+	size_t n = together_count_placed(copies, service->name);
 
 	if (n == 0)
-		n = together_count_reported(facts, service);
-	return n == 0 ? replicas <= 1 : n == 1;
+		n = together_count_holders(copies, service);
+	return (n == 0 ? replicas : n) > 1;
 }
 
 /* --- decisions --- */
 
 /* @old: the record so far, or NULL.  If it is together, replicas are on several nodes only while
  * they move.  An older scheduler would spread them. */
-static void together_set(const struct api_facts *facts, const struct jaco_manifest *manifest,
-			 struct wire_service *record, const struct wire_service *old)
+static void together_set(const struct api_facts *facts, const struct jaco_copies *copies,
+			 const struct jaco_manifest *manifest, struct wire_service *record,
+			 const struct wire_service *old)
 {
 	const struct jaco_service *service = jaco_manifest_service(manifest, record->name);
 	bool can_share = service && together_find_data(manifest, service) &&
@@ -139,17 +135,20 @@ static void together_set(const struct api_facts *facts, const struct jaco_manife
 		record->together = can_share;
 	else
 		record->together = feature_gate_is_open(facts, JACO_FEATURE_TOGETHER) &&
-				   together_has_one_copy(facts, manifest->deployment, record,
-							 old && old->stateful ? old->replicas : 0);
+				   !together_is_spread(copies, record,
+						       old && old->stateful ? old->replicas : 0);
 }
 
 void together_decide(const struct api_facts *facts, const struct jaco_manifest *manifest,
 		     const struct wire_deployment *before, struct wire_deployment *after)
 {
+	struct jaco_copies copies =
+		jaco_copies_read_current(facts->view, before ? before : after, facts->arena);
+
 	for (size_t i = 0; i < after->services.n; i++) {
 		struct wire_service *record = &after->services.v[i];
 
-		together_set(facts, manifest, record,
+		together_set(facts, &copies, manifest, record,
 			     before ? deploy_service(before, record->name) : NULL);
 	}
 }
@@ -160,12 +159,15 @@ int together_scale(const struct api_facts *facts, const struct jaco_manifest *ma
 	const struct jaco_service *service = jaco_manifest_service(manifest, record->name);
 	const char *data = service ? together_find_data(manifest, service) : NULL;
 	const char *obstacle = data ? together_find_obstacle(service, record) : NULL;
+	struct jaco_copies copies = jaco_copies_read_current(
+		facts->view, jaco_keys_find_deployment(facts->view, manifest->deployment),
+		facts->arena);
 
 	if (!obstacle || replicas <= 1 || record->replicas > 1 || service->replicas > 1) {
-		together_set(facts, manifest, record, record);
+		together_set(facts, &copies, manifest, record, record);
 		return 0;
 	}
-	if (!together_has_one_copy(facts, manifest->deployment, record, record->replicas))
+	if (together_is_spread(&copies, record, record->replicas))
 		return 0;
 	return jaco_err_set(
 		err, JACO_CONFLICT,

@@ -27,19 +27,6 @@ static const struct wire_service *directory_find_writer(const struct wire_deploy
 	return NULL;
 }
 
-const char *directory_find_node(const struct api_facts *facts, const char *deployment,
-				const char *service)
-{
-	const char *prefix = deploy_replicas_prefix(facts->arena, deployment, service);
-	const struct wire_counter *counter =
-		jaco_view_getf(facts->view, "/counter/%s/%s", deployment, service);
-
-	JACO_VIEW_FOREACH_RECORD(facts->view, prefix, wire_replica, replica)
-		if (replica->generations.n > 0)
-			return replica->generations.v[replica->generations.n - 1].host;
-	return counter ? counter->home : NULL;
-}
-
 /* The key derives from the path, since a later revision may give the directory another name. */
 static const char *directory_name_record(const char *path, struct jaco_arena *arena)
 {
@@ -88,14 +75,16 @@ static void directory_keep_all(struct draft *txn, const struct api_facts *facts,
 			       const struct wire_deployment *old,
 			       const struct jaco_manifest *deleted)
 {
+	struct jaco_copies copies = jaco_copies_read_current(facts->view, old, facts->arena);
+
 	for (size_t i = 0; !old->deleting && i < old->services.n; i++) {
 		const struct wire_service *service = &old->services.v[i];
-		const char *node = directory_find_node(facts, old->name, service->name);
 
-		for (size_t k = 0; node && k < service->directories.n; k++) {
+		for (size_t k = 0; k < service->directories.n; k++) {
 			const char *path = service->directories.v[k];
+			const char *node = jaco_copies_find_node(&copies, service->name, path);
 
-			if (directory_find_writer(old, path) == service)
+			if (node && directory_find_writer(old, path) == service)
 				directory_put(txn, old->name, path,
 					      directory_find_new_name(txn, deleted, path), node);
 		}

@@ -19,7 +19,3 @@ void directory_keep_deleted(struct draft *txn, const struct api_facts *facts,
 void directory_adopt(struct draft *txn, const struct api_facts *facts,
 		     const struct wire_deployment *old, const struct wire_deployment *now,
 		     const char *node);
-
-/* Where @service runs or last ran; NULL if it was never placed. */
-const char *directory_find_node(const struct api_facts *facts, const char *deployment,
-				const char *service);

@@ -331,8 +331,7 @@ int move_plan(const struct api_facts *facts, const struct wire_operation *move,
 	*out = (struct move_plan){.volumes.n = 0};
 	if (move_check_target(&work, err) < 0)
 		return jaco_err_pass(err);
-	work.copies = api_facts_get_copies(facts, deployment);
-	jaco_copies_update(&work.copies);
+	work.copies = jaco_copies_read_current(facts->view, deployment, facts->arena);
 	work.together = (struct jaco_strings){jaco_arena_append(arena, NULL, 0, sizeof(char *)), 1};
 	work.together.items[0] = move->part;
 	jaco_pieces_join(&work.together, manifest, SIZE_MAX, arena);

@@ -32,20 +32,23 @@ static bool choice_is_up(const struct choice *choice, const char *host)
 			 choice->world->now_ms - node->unreachable_since_ms < OPERATION_REBOOT_MS));
 }
 
-static bool choice_has_volume(const struct choice *choice, const struct world_node *node)
+/* A reachable node that has the data of @service; NULL if there is none. */
+static const char *choice_find_data(const struct choice *choice,
+				    const struct world_service *service)
 {
-	for (size_t i = 0; i < choice->operation->n_volumes; i++)
-		if (jaco_str_is_in(choice->operation->volumes[i], node->volumes, node->n_volumes))
-			return true;
-	return false;
+	const char *const *nodes = service->n_holders > 0 ? service->holders : service->spare;
+	size_t n = service->n_holders > 0 ? service->n_holders : service->n_spare;
+
+	for (size_t i = 0; i < n; i++)
+		if (choice_is_up(choice, nodes[i]))
+			return nodes[i];
+	return NULL;
 }
 
-/* The reachable node where @service runs, or last ran; NULL if there is none. */
+/* The reachable node where @service runs, or has its data if it is stopped; or NULL. */
 static const char *choice_find_replica(const struct choice *choice,
 				       const struct world_service *service)
 {
-	const struct world_counter *counter =
-		world_counter(choice->world, service->deployment, service->name);
 	const struct world_replica *found = NULL;
 	size_t n;
 	const struct world_replica *replicas =
@@ -63,28 +66,25 @@ static const char *choice_find_replica(const struct choice *choice,
 	}
 	if (n > 0)
 		return found ? found->now.host : NULL;
-	if (service->data_on)
-		return choice_is_up(choice, service->data_on) ? service->data_on : NULL;
-	return counter && choice_is_up(choice, counter->home) ? counter->home : NULL;
+	return choice_find_data(choice, service);
 }
 
-/* The reachable node whose data is in use; NULL if there is none. */
-static const char *choice_find_home(const struct choice *choice)
+/* The reachable node whose data is in use; NULL if there is none.  Jobs count last. */
+static const char *choice_find_user(const struct choice *choice)
 {
-	const struct world *world = choice->world;
+	const struct world_operation *operation = choice->operation;
+	const char *host = NULL, *of_job = NULL;
 
-	for (size_t i = 0; i < choice->operation->n_services; i++) {
-		const struct world_service *service = choice_service(choice, i);
-		const char *host = service ? choice_find_replica(choice, service) : NULL;
+	for (size_t i = 0; i < operation->n_services && !host; i++) {
+		const struct world_service *service =
+			world_service(choice->world, operation->deployment, operation->services[i]);
 
-		if (host)
-			return host;
+		if (choice_service(choice, i))
+			host = choice_find_replica(choice, service);
+		else if (service && !of_job)
+			of_job = choice_find_data(choice, service);
 	}
-	for (size_t i = 0; i < world->n_nodes; i++)
-		if (choice_is_up(choice, world->nodes[i].name) &&
-		    choice_has_volume(choice, &world->nodes[i]))
-			return world->nodes[i].name;
-	return NULL;
+	return host ? host : of_job;
 }
 
 static bool choice_is_filling(const struct world_operation *operation)
@@ -112,8 +112,8 @@ static const char *choice_find_companion(const struct choice *choice)
 	for (size_t i = 0; i < operation->n_services; i++) {
 		const struct world_service *service = choice_service(choice, i);
 
-		if (service && choice_is_up(choice, service->data_on))
-			return service->data_on;
+		if (service && choice_find_data(choice, service))
+			return choice_find_data(choice, service);
 	}
 	return NULL;
 }
@@ -246,7 +246,7 @@ const char *operation_node_choose(struct world_operation *operation, const struc
 	if (operation->source == JACO_SOURCE_SERVER)
 		return choice_stay(&choice);
 	if (operation->source != JACO_SOURCE_NODE) {
-		const char *home = operation->from_node = choice_find_home(&choice);
+		const char *home = operation->from_node = choice_find_user(&choice);
 
 		if (!operation->node)
 			operation->node = home ? home : choice_find_companion(&choice);

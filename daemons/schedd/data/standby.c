@@ -17,7 +17,7 @@
 #include "libjaco/wire/txn.h"
 
 #define DRAINED_MS  INT64_C(900000) /* until the standby leaves an old primary that is drained */
-#define CHANGES_MAX 32  /* in one transaction */
+#define CHANGES_MAX 32              /* in one transaction */
 
 struct keeper {
 	struct standby_plan *out;
@@ -104,24 +104,18 @@ static bool keeper_is_idle(const struct keeper *keeper)
 }
 
 /* The node from which a new standby can be filled now; or NULL.  Files can also be copied while the
- * service is stopped, from the node to which a promotion or a move has taken them. */
-static const struct world_node *keeper_find_source(const struct keeper *keeper)
+ * service is stopped, from the node that has them. */
+static const struct world_node *keeper_choose_source(const struct keeper *keeper)
 {
 	const struct wire_standby_policy *policy = keeper->owner->standby;
-	const char *prefix = jaco_keys_volume(
-		keeper->arena, jaco_arena_printf(keeper->arena, "%s/", keeper->deployment->name));
+	const struct world_service *service =
+		world_service(keeper->world, keeper->deployment->name, keeper->owner->name);
+	const struct world_node *holder;
 
 	if (policy->kind != JACO_STANDBY_COPY || !policy->data.n || !keeper_is_idle(keeper))
 		return keeper_find_home(keeper);
-	JACO_VIEW_FOREACH_RECORD(keeper->view, prefix, wire_kept_volume, kept) {
-		const struct world_node *node =
-			kept->node ? world_node(keeper->world, kept->node) : NULL;
-
-		if (node && node->is_reachable && kept->revision &&
-		    jaco_str_eq(kept->engine_name, policy->data.v[0].value))
-			return node;
-	}
-	return NULL;
+	holder = service->n_holders == 1 ? world_node(keeper->world, service->holders[0]) : NULL;
+	return holder && holder->is_reachable ? holder : NULL;
 }
 
 static bool keeper_allows(const struct keeper *keeper, const struct world_node *node)
@@ -315,7 +309,7 @@ static uint64_t keeper_choose_id(const struct keeper *keeper)
 static void keeper_create(const struct keeper *keeper)
 {
 	const struct wire_standby_policy *policy = keeper->owner->standby;
-	const struct world_node *home = keeper_find_source(keeper);
+	const struct world_node *home = keeper_choose_source(keeper);
 	const struct world_node *node = home ? keeper_choose_node(keeper, home) : NULL;
 	struct wire_standby record = {.deployment = keeper->deployment->name,
 				      .service = keeper->owner->name,
@@ -392,7 +386,7 @@ static bool keeper_has_better(const struct keeper *keeper, const struct jaco_sta
 
 	if (!node || !is_unfit)
 		return !node;
-	home = jaco_standby_is_last(seen) ? NULL : keeper_find_source(keeper);
+	home = jaco_standby_is_last(seen) ? NULL : keeper_choose_source(keeper);
 	return home && keeper_choose_node(keeper, home);
 }
 

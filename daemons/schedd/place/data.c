@@ -12,27 +12,13 @@ static bool data_may_move(const struct world_service *service)
 	return !service->is_stateful || service->is_rescheduled;
 }
 
-/* The move is committed with the revision, so it is known before any node reports the volumes. */
-static const struct world_node *data_move_target(const struct world *world,
-						 const struct world_service *service)
+/* The first of the @n @names that @service may use; or NULL. */
+static const struct world_node *data_find_allowed(const struct world *world,
+						  const struct world_service *service,
+						  const char *const *names, size_t n)
 {
-	const struct world_node *node =
-		service->data_on ? world_node(world, service->data_on) : NULL;
-
-	return node && constraint_allows(service, node) ? node : NULL;
-}
-
-static bool data_is_held_by(const struct world_service *service, const struct world_node *node)
-{
-	return jaco_str_is_in(node->name, service->holders, service->n_holders) &&
-	       constraint_allows(service, node);
-}
-
-static const struct world_node *data_find_holder(const struct world *world,
-						 const struct world_service *service)
-{
-	for (size_t i = 0; i < service->n_holders; i++) {
-		const struct world_node *node = world_node(world, service->holders[i]);
+	for (size_t i = 0; i < n; i++) {
+		const struct world_node *node = world_node(world, names[i]);
 
 		if (node && constraint_allows(service, node))
 			return node;
@@ -40,19 +26,26 @@ static const struct world_node *data_find_holder(const struct world *world,
 	return NULL;
 }
 
+static const struct world_node *data_find_holder(const struct world *world,
+						 const struct world_service *service)
+{
+	return data_find_allowed(world, service, service->holders, service->n_holders);
+}
+
+/* Disposable data binds nothing, but the replicas from before its move follow it once. */
 const struct world_node *data_find_new_node(const struct world *world,
 					    const struct world_service *service,
 					    const struct world_shape *shape)
 {
-	const struct world_node *node = data_find_holder(world, service);
+	const struct world_node *holder = data_find_holder(world, service);
 
-	if (node)
+	if (holder)
 		return jaco_str_is_in(shape->host, service->holders, service->n_holders) ? NULL
-											 : node;
-	node = data_move_target(world, service);
-	return node && strcmp(node->name, shape->host) != 0 && shape->revision < service->data_since
-		       ? node
-		       : NULL;
+											 : holder;
+	if (shape->revision >= service->switched_in ||
+	    jaco_str_is_in(shape->host, service->spare, service->n_spare))
+		return NULL;
+	return data_find_allowed(world, service, service->spare, service->n_spare);
 }
 
 /* Is a replica on @host from before its service's data was on another node? */
@@ -62,7 +55,7 @@ static bool data_is_stale_on(const struct world *world, const struct world_servi
 	const struct world_replica *replicas = NULL;
 	size_t n = 0;
 
-	if (service->n_holders > 0 || (service->data_on && strcmp(service->data_on, host) != 0))
+	if (service->n_holders > 0 || service->switched_in > 0)
 		replicas = world_replicas(world, service->deployment, service->name, &n);
 	for (size_t i = 0; i < n; i++)
 		if (strcmp(replicas[i].now.host, host) == 0 &&
@@ -92,6 +85,17 @@ void data_add(struct placement *p, const struct world_service *service, size_t n
 	}
 }
 
+/* The rules choose only among these nodes. */
+static bool data_is_candidate(const struct placement *p, size_t i)
+{
+	const struct world_service *service = p->service;
+	const struct world_node *node = &p->world->nodes[i];
+
+	return constraint_allows(service, node) &&
+	       (!p->has_holders ||
+		jaco_str_is_in(node->name, service->holders, service->n_holders));
+}
+
 static bool data_mark_shared(struct placement *p, const struct world_service *user, bool pinned)
 {
 	bool is_any = false;
@@ -101,7 +105,7 @@ static bool data_mark_shared(struct placement *p, const struct world_service *us
 
 		if (volume->is_pinned != pinned || (volume->is_done && p->service->is_stateful) ||
 		    !jaco_str_is_in(volume->name, user->volumes, user->n_volumes) ||
-		    !constraint_allows(p->service, &p->world->nodes[volume->node]))
+		    !data_is_candidate(p, volume->node))
 			continue;
 		p->has_data[volume->node] = is_any = true;
 	}
@@ -151,32 +155,10 @@ static bool data_is_in_use(const struct placement *p, size_t i)
 	return p->loads[i].n_of_service > 0 && !p->service->job;
 }
 
-static bool data_is_on_node(const struct placement *p, size_t i)
+/* A movable service does not wait for a node that cannot take it. */
+static bool data_is_worth_waiting(const struct placement *p, size_t i)
 {
-	const struct world_service *service = p->service;
-	const struct world_node *node = &p->world->nodes[i];
-
-	if (!constraint_allows(p->service, node) ||
-	    (data_may_move(service) && p->verdict[i] != PLACEMENT_N_RULES))
-		return false;
-	if (service->is_stateful && service->n_volumes == 0)
-		return p->home && strcmp(p->home, node->name) == 0;
-	for (size_t v = 0; v < node->n_volumes; v++)
-		if (jaco_str_is_in(node->volumes[v], service->volumes, service->n_volumes))
-			return true;
-	return false;
-}
-
-static bool data_mark_moved(struct placement *p)
-{
-	const struct world_node *node = data_move_target(p->world, p->service);
-	size_t i = node ? (size_t)(node - p->world->nodes) : 0;
-
-	if (!node || (p->service->is_stateful && data_is_in_use(p, i)) ||
-	    (data_may_move(p->service) && p->verdict[i] != PLACEMENT_N_RULES))
-		return false;
-	p->has_data[i] = true;
-	return true;
+	return !data_may_move(p->service) || p->verdict[i] == PLACEMENT_N_RULES;
 }
 
 bool data_is_gone_from(const struct placement *p, const struct world_shape *shape)
@@ -190,34 +172,19 @@ bool data_is_replaced(const struct world_service *service, const struct world_sh
 	       strcmp(shape->spec_hash, service->spec_hash) != 0;
 }
 
-/* Fall back to the last replica's node.  Volumes that users created are not reported, nor are those
- * of a node that has been down since the other nodes started. */
-static bool data_mark_home(struct placement *p, const char *home)
+static bool data_mark_spare(struct placement *p)
 {
-	const struct world_node *node = home ? world_node(p->world, home) : NULL;
-	size_t i = node ? (size_t)(node - p->world->nodes) : 0;
-
-	if (!node || data_is_in_use(p, i) || !constraint_allows(p->service, node) ||
-	    (data_may_move(p->service) && p->verdict[i] != PLACEMENT_N_RULES))
-		return false;
-	return p->has_data[i] = true;
-}
-
-static bool data_mark_unused(struct placement *p, const char *last)
-{
-	size_t home = PLACEMENT_NONE, n = 0;
+	const struct world_service *service = p->service;
+	bool is_any = false;
 
 	for (size_t i = 0; i < p->world->n_nodes; i++) {
-		p->has_data[i] = !data_is_in_use(p, i) && data_is_on_node(p, i);
-		n += p->has_data[i];
-		if (p->has_data[i] && last && strcmp(last, p->world->nodes[i].name) == 0)
-			home = i;
+		p->has_data[i] =
+			jaco_str_is_in(p->world->nodes[i].name, service->spare, service->n_spare) &&
+			!data_is_in_use(p, i) && data_is_candidate(p, i) &&
+			data_is_worth_waiting(p, i);
+		is_any |= p->has_data[i];
 	}
-	if (home != PLACEMENT_NONE) {
-		memset(p->has_data, 0, p->world->n_nodes * sizeof(*p->has_data));
-		p->has_data[home] = true;
-	}
-	return n > 0 || data_mark_home(p, last);
+	return is_any;
 }
 
 static bool data_mark_together(struct placement *p)
@@ -226,8 +193,9 @@ static bool data_mark_together(struct placement *p)
 
 	for (size_t i = 0; i < p->world->n_nodes; i++) {
 		p->has_data[i] = p->loads[i].n_of_service > 0 &&
+				 (!p->has_holders || data_is_candidate(p, i)) &&
 				 !data_is_stale_on(p->world, p->service, p->world->nodes[i].name) &&
-				 !(data_may_move(p->service) && p->verdict[i] != PLACEMENT_N_RULES);
+				 data_is_worth_waiting(p, i);
 		is_any |= p->has_data[i];
 	}
 	return is_any;
@@ -247,39 +215,23 @@ static bool data_is_stranded(const struct placement *p)
 static enum placement_data data_select_rule(struct placement *p)
 {
 	const struct world_service *service = p->service;
-	const char *home = service->is_stateful && p->home && p->home[0] ? p->home : NULL;
 	bool follows_others = service->shares_data && service->placement != JACO_PLACE_HOSTS;
+	bool starts_empty =
+		service->is_stateful && service->is_rescheduled && !service->switched_in;
 
-	if (!service->n_volumes && !service->is_together && !home)
+	if (!service->n_volumes && !service->is_together && !service->n_spare)
 		return DATA_ANYWHERE;
 	memset(p->has_data, 0, p->world->n_nodes * sizeof(*p->has_data));
 	if (service->is_together && data_mark_together(p))
 		return DATA_SHARED;
-	if (data_mark_moved(p))
-		return DATA_LEFT;
 	if (follows_others &&
 	    (data_mark_shared(p, service, false) || data_mark_shared(p, service, true)))
 		return DATA_SHARED;
-	if ((!(service->is_stateful && service->is_rescheduled) && data_mark_unused(p, home)) ||
-	    data_is_stranded(p))
+	if ((!starts_empty && data_mark_spare(p)) || (!p->has_holders && data_is_stranded(p)))
 		return DATA_LEFT;
 	return follows_others && (data_mark_joined(p, false) || data_mark_joined(p, true))
 		       ? DATA_JOINED
 		       : DATA_ANYWHERE;
-}
-
-/* The rule only chooses among the nodes that are known to have the data. */
-static void data_keep_holders(struct placement *p)
-{
-	const struct world_node *nodes = p->world->nodes;
-	bool agrees = false;
-
-	for (size_t i = 0; p->data != DATA_ANYWHERE && i < p->world->n_nodes; i++)
-		agrees |= p->has_data[i] && data_is_held_by(p->service, &nodes[i]);
-	for (size_t i = 0; i < p->world->n_nodes; i++)
-		p->has_data[i] =
-			(p->has_data[i] || !agrees) && data_is_held_by(p->service, &nodes[i]);
-	p->data = DATA_LEFT;
 }
 
 static bool data_mark_preferred(struct placement *p)
@@ -301,11 +253,16 @@ void data_select(struct placement *p)
 	p->data = DATA_ANYWHERE;
 	if (p->service->placement == JACO_PLACE_GLOBAL || p->service->per_host)
 		return;
+	p->has_holders = data_find_holder(p->world, p->service) != NULL;
 	p->data = data_select_rule(p);
-	if (data_find_holder(p->world, p->service))
-		data_keep_holders(p);
-	else if (p->data == DATA_ANYWHERE && data_mark_preferred(p))
-		p->data = DATA_JOINED;
+	if (!p->has_holders) {
+		if (p->data == DATA_ANYWHERE && data_mark_preferred(p))
+			p->data = DATA_JOINED;
+		return;
+	}
+	for (size_t i = 0; p->data == DATA_ANYWHERE && i < p->world->n_nodes; i++)
+		p->has_data[i] = data_is_candidate(p, i);
+	p->data = DATA_LEFT;
 }
 
 bool data_allows(const struct placement *p, size_t node)

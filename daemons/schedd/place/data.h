@@ -2,16 +2,15 @@
  *
  * data.h - restricts the next replica of a service to the nodes that have its data.
  *
- * Pure.  If the table of data names nodes (rules/sites.h), only those are eligible.  These rules
- * choose among them, and place services whose data is new.  The first that matches a node applies:
+ * Pure.  Only the table of data says where data is (rules/sites.h).  If it names holders, only
+ * those are eligible.  These rules choose among them, and place services whose data is new.  The
+ * first that matches a node applies:
  *
  *   DATA_SHARED    the node of the service's other replicas, if they share one copy of their data
- *   DATA_LEFT      the node that a user moved the data to, unless a replica writes there
  *   DATA_SHARED    nodes where a service of the deployment, this one included, uses the same
  *                  volume; services pinned to hosts count only if there are no others, and so
  *                  does, for a reader, a writer that has completed
- *   DATA_LEFT      nodes with the service's data but no replica; of several, the one that its last
- *                  replica wrote to
+ *   DATA_LEFT      nodes with a spare copy of the service's data, and no replica
  *   DATA_JOINED    nodes with a volume that is joined to its own by services that mount several,
  *                  else those with a path that it prefers
  *   DATA_ANYWHERE  there is no data, or each replica has its own and no copy is unused

@@ -95,7 +95,7 @@ struct placement {
 	size_t n_owners;              /* such nodes */
 	enum placement_data data;     /* the rule for the next replica */
 	bool *has_data;               /* the nodes that it names, unless ANYWHERE */
-	const char *home;             /* where the last replica with data was; "": unknown */
+	bool has_holders;             /* the table of data names a node that it may use */
 };
 
 /* How many nodes each rule rejected; each node counts once, for the first rule. */

@@ -190,10 +190,10 @@ static bool sleep_is_waking(const struct world *world, const struct world_servic
 		if (replicas[i].phase == WORLD_LEAVING)
 			continue;
 		if (replicas[i].phase == WORLD_PENDING ||
-		    (seen && (seen->state == JACO_REPLICA_RUNNING || seen->failures ||
-			      seen->state == JACO_REPLICA_DEGRADED ||
-			      seen->state == JACO_REPLICA_FAILED ||
-			      seen->state == JACO_REPLICA_COMPLETED)))
+		    (seen &&
+		     (seen->state == JACO_REPLICA_RUNNING || seen->failures ||
+		      seen->state == JACO_REPLICA_DEGRADED || seen->state == JACO_REPLICA_FAILED ||
+		      seen->state == JACO_REPLICA_COMPLETED)))
 			return false;
 	}
 	return true;
@@ -238,7 +238,7 @@ static bool sleep_can_resume(const struct plan_pass *pass, const struct world_sh
 	return last->generation && !pass_is_current(pass, last) &&
 	       (last->revision + 1 == service->revision ||
 		last->revision == service->previous_revision) &&
-	       last->revision >= JACO_MAX(service->born, service->data_since) &&
+	       last->revision >= JACO_MAX(service->born, service->switched_in) &&
 	       !data_is_replaced(service, last);
 }
 

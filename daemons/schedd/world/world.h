@@ -138,11 +138,10 @@ struct world_service {
 	size_t n_volumes;
 	bool is_together;     /* its replicas share one copy of them */
 	bool shares_data;     /* another service of the deployment mounts one of them */
-	const char *data_on;  /* the node that they were moved to, or NULL */
-	uint64_t data_since;  /* the revision that moved them */
 	const char *const *holders;   /* the nodes that have its data, rules/sites.h; none: any */
+	const char *const *spare;     /* nodes with a copy that a new replica may take up */
 	const char *const *preferred; /* nodes with a path that it can do without */
-	size_t n_holders, n_preferred;
+	size_t n_holders, n_spare, n_preferred;
 	bool is_tied;         /* only one node has a path that it reads */
 	bool is_drawn; /* a running replica moves to the holders too: rules/sites.h */
 	const char **unwritten; /* of its volumes: those that the deployment only reads */

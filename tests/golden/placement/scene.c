@@ -3,6 +3,8 @@
 
 #include <string.h>
 
+#include "libjaco/base/str.h"
+
 struct scene scene;
 
 void scene_begin(void)
@@ -190,4 +192,67 @@ void scene_write(const struct plan_op *op)
 		break;
 	}
 	world_sort(&scene.world, &scene.store);
+}
+
+/* --- the table of data --- */
+
+static const char *find_move(const struct world_service *service)
+{
+	for (size_t i = scene.n_moves; i-- > 0;)
+		if (strcmp(scene.moves[i].deployment, service->deployment) == 0 &&
+		    strcmp(scene.moves[i].service, service->name) == 0)
+			return world_node(&scene.world, scene.moves[i].node) ? scene.moves[i].node
+									     : NULL;
+	return NULL;
+}
+
+static const char *find_last_node(const struct world_service *service)
+{
+	const struct world_counter *counter =
+		world_counter(&scene.world, service->deployment, service->name);
+	size_t n;
+	const struct world_replica *replicas =
+		world_replicas(&scene.world, service->deployment, service->name, &n);
+
+	for (size_t i = 0; i < n; i++)
+		if (replicas[i].now.generation)
+			return replicas[i].now.host;
+	return counter ? counter->home : NULL;
+}
+
+static bool has_volume(const struct world_node *node, const struct world_service *service)
+{
+	for (size_t i = 0; i < node->n_volumes; i++)
+		if (jaco_str_is_in(node->volumes[i], service->volumes, service->n_volumes))
+			return true;
+	return false;
+}
+
+static void locate_data(struct world_service *service, struct jaco_arena *arena)
+{
+	const char **spare = jaco_arena_alloc_n(arena, scene.world.n_nodes + 1, sizeof(*spare));
+	const char *moved = find_move(service);
+	const char *last = service->is_stateful ? find_last_node(service) : NULL;
+	bool has_copies = service->replicas > 1 && !service->is_together;
+	size_t n = 0;
+
+	for (size_t i = 0; i < scene.world.n_nodes; i++) {
+		const char *name = scene.nodes[i].name;
+
+		if (has_volume(&scene.nodes[i], service) ||
+		    (has_copies && (jaco_str_eq(name, moved) || jaco_str_eq(name, last))))
+			spare[n++] = name;
+	}
+	if (!has_copies && (moved || (last && *last && (!n || jaco_str_is_in(last, spare, n))))) {
+		spare[0] = moved ? moved : last;
+		n = 1;
+	}
+	service->spare = spare;
+	service->n_spare = n;
+}
+
+void scene_locate_data(struct jaco_arena *arena)
+{
+	for (size_t i = 0; i < scene.world.n_services; i++)
+		locate_data(&scene.services[i], arena);
 }

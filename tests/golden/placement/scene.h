@@ -8,6 +8,11 @@
 
 #define SCENE_MAX 4096
 
+/* A person has moved the data of a service. */
+struct scene_move {
+	const char *deployment, *service, *node;
+};
+
 struct scene {
 	struct jaco_arena store; /* lives as long as the story */
 	struct world world;      /* of the arrays below */
@@ -21,6 +26,8 @@ struct scene {
 	struct world_cron crons[SCENE_MAX];
 	struct world_sleep sleeps[SCENE_MAX];
 	const char *deleted[SCENE_MAX];
+	struct scene_move moves[SCENE_MAX];
+	size_t n_moves;
 	uint64_t revision;
 };
 
@@ -40,5 +47,8 @@ struct world_replica *scene_replica(const char *id); /* or NULL */
 
 /* The ingress wakes a service by this, too. */
 void scene_sleep(const struct world_sleep *from);
+
+/* Set the spare copies of all services, as rules/sites.h would from the words of the story. */
+void scene_locate_data(struct jaco_arena *arena);
 
 void scene_write(const struct plan_op *op);

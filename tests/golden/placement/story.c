@@ -305,6 +305,7 @@ static void do_plan(void)
 	struct jaco_buf buf = JACO_BUF_INIT;
 	struct plan plan;
 
+	scene_locate_data(&arena);
 	plan_make(&plan, &scene.world, &arena);
 	plan_render(&plan, &buf);
 	printf("t=%" PRId64 "ms%s\n%s", scene.world.now_ms, plan.n ? "" : " nothing to do",

@@ -273,8 +273,9 @@ static void service_option(struct world_service *service, char *word)
 		service->volumes = list(value, &service->n_volumes);
 		service->shares_data = service->n_volumes && strstr(service->volumes[0], "shared");
 	} else if (strcmp(word, "data") == 0) {
-		service->data_on = jaco_arena_strdup(&scene.store, value);
-		service->data_since = service->revision;
+		scene.moves[scene.n_moves++] = (struct scene_move){
+			service->deployment, service->name, jaco_arena_strdup(&scene.store, value)};
+		service->switched_in = service->revision;
 	} else if (strcmp(word, "holders") == 0) {
 		service->holders = list(value, &service->n_holders);
 	} else if (strcmp(word, "preferred") == 0) {

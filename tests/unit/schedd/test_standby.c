@@ -487,13 +487,11 @@ JT_CASE(a_stopped_database_keeps_its_standby_until_it_starts)
 
 JT_CASE(stopped_files_get_a_new_standby)
 {
+	struct wire_obs_volume volume = {.name = "jaco_shop_data", .deployment = "shop"};
+
 	begin("app", "");
-	put("/volume/shop/data", &wire_kept_volume_desc,
-	    &(struct wire_kept_volume){.deployment = "shop",
-				       .volume = "data",
-				       .engine_name = "jaco_shop_data",
-				       .node = "n1",
-				       .revision = 1});
+	put("/obs/node/n1/volumes", &wire_obs_volumes_desc,
+	    &(struct wire_obs_volumes){.volumes = {&volume, 1}});
 	jaco_view_remove(&the.view, "/replica/shop/db/0");
 	jaco_view_remove(&the.view, jaco_standby_key("shop", the.id, &the.arena));
 	set_stopped(true);
