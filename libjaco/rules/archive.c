@@ -1,4 +1,9 @@
-/* SPDX-License-Identifier: Apache-2.0 */
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * archive.c - reads the nodes' reports on the WAL that they save.
+ *
+ * A WAL is being saved only if a reachable node reports so.  What is saved stays saved, so for that
+ * time the last report of a lost node counts too. */
 #include "libjaco/rules/archive.h"
 
 #include "libjaco/base/str.h"

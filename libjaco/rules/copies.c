@@ -1,4 +1,14 @@
-/* SPDX-License-Identifier: Apache-2.0 */
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * copies.c - compares the record of a deployment's copies with what the nodes report.
+ *
+ * A copy is the data at one place on one node.  A place is a volume's engine name, or a path.
+ *
+ * 1. A node holds a copy if it reports the same data, or if it is its node and cannot report.
+ * 2. Once a service has used a copy, only the copies that it has used count for it.
+ * 3. A service starts only on a node that holds its copy.  A new user of the data, or one more
+ *    replica with a copy of its own, may start empty on a node that never had one.
+ * 4. A copy that no member holds is missing, unless a report is still on its way. */
 #include "libjaco/rules/copies.h"
 
 #include <stdlib.h>
@@ -13,6 +23,8 @@
 #include "libjaco/wire/records.h"
 
 #define LISTED_MAX 1000 /* of each list in obs_volumes; a full one may lack a volume */
+
+_Static_assert(JACO_NODES_MAX <= 64, "a set of members is a mask");
 
 /* --- what the nodes report --- */
 
@@ -103,16 +115,15 @@ struct jaco_copies_found jaco_copies_look(const struct jaco_copies *copies,
 {
 	const struct wire_obs_place *seen =
 		*place == '/' ? jaco_copies_find_place(member, place) : NULL;
+	bool can_report = *place != '/' ||
+			  jaco_feature_is_supported(JACO_FEATURE_SURVEY, member->node->knows);
 
 	if (seen)
 		return (struct jaco_copies_found){seen->content, seen->id, .is_given = true,
 						  .is_shared = seen->shared};
 	if (*place != '/' && member->volumes)
 		return copies_find_volume(member->volumes, copies->deployment->name, place);
-	return (struct jaco_copies_found){
-		.is_pending = !member->is_lost &&
-			      (*place != '/' || jaco_feature_is_supported(JACO_FEATURE_SURVEY,
-									  member->node->knows))};
+	return (struct jaco_copies_found){.is_pending = can_report && !member->is_lost};
 }
 
 uint64_t jaco_copies_list_reporters(const struct jaco_copies *copies, const char *place,
@@ -152,6 +163,7 @@ const struct wire_replica_gen *jaco_copies_find_container(const struct jaco_view
 
 struct wire_copy *jaco_copies_add(struct jaco_copies *copies, struct wire_copy copy)
 {
+	JACO_ASSERT(copies->n <= JACO_PIECES_MAX);
 	if (copies->n == JACO_PIECES_MAX)
 		return NULL;
 	copies->v = jaco_arena_append(copies->arena, copies->v, copies->n, sizeof(copy));
@@ -295,30 +307,65 @@ bool jaco_copies_is_meant(const struct jaco_copies *copies, const struct wire_co
 
 /* --- the rule --- */
 
-/* Is @found on @member the data of @copy?  A volume is known by the time of its creation.  A
- * directory with files counts on the node of that name, since a person may have put them back.  An
- * empty one counts only if it is the same directory: its disk may not be mounted.  Clones of a
- * server have equal ids too, so another node has the same directory only on a network mount. */
+/* How a member relates to the node and the data that the record of a copy names. */
+struct likeness {
+	bool is_home;      /* it is that very server */
+	bool has_name;     /* it has that server's name, perhaps after a new installation */
+	bool is_home_gone; /* that server is no longer a member */
+	bool has_same_id;  /* its directory's identity, or its volume's time of creation */
+};
+
+/* An empty directory may be the mount point of a disk that is not mounted. */
+static bool copies_is_same_if_empty(const struct wire_copy *copy, struct likeness like)
+{
+	return copy->id ? like.has_name && like.has_same_id : like.is_home;
+}
+
+/* A person may have put the files back, so on the node of that name any files count.  Clones of a
+ * server have equal ids, so on another node the id counts only once the first one is gone. */
+static bool copies_is_same_directory(const struct wire_copy *copy, struct likeness like)
+{
+	bool is_any_good = !copy->node || !copy->written;
+
+	return like.has_name || is_any_good || (like.is_home_gone && like.has_same_id);
+}
+
+/* A volume of that name which was created later is an empty replacement. */
+static bool copies_is_same_volume(const struct wire_copy *copy, struct likeness like, uint64_t id)
+{
+	bool was_restored_with_state = !copy->node;
+
+	if (was_restored_with_state)
+		return id <= copy->id;
+	if (like.has_name)
+		return like.has_same_id || !copy->id;
+	return like.has_same_id && (like.is_home_gone || !copy->written);
+}
+
+/* Is @found on @member the data of @copy? */
 static bool copies_is_held(const struct jaco_copies *copies, const struct wire_copy *copy,
 			   const struct jaco_copies_member *member, struct jaco_copies_found found)
 {
 	const struct jaco_copies_member *home = jaco_copies_home(copies, copy);
-	bool has_name = jaco_str_eq(copy->node, member->node->host);
-	bool is_same = found.id == copy->id;
+	struct likeness like = {.is_home = member == home,
+				.has_name = jaco_str_eq(copy->node, member->node->host),
+				.is_home_gone = !home,
+				.has_same_id = found.id == copy->id};
+	bool is_same_network_mount = found.is_shared && like.has_same_id;
+	bool cannot_tell =
+		found.content == JACO_CONTENT_UNKNOWN || (like.is_home && member->is_lost);
 
-	if (found.is_shared && is_same)
+	JACO_ASSERT(!like.is_home || like.has_name);
+	if (is_same_network_mount)
 		return true;
-	if (found.content == JACO_CONTENT_UNKNOWN || (member == home && member->is_lost))
-		return member == home;
+	if (cannot_tell)
+		return like.is_home;
 	if (found.content == JACO_CONTENT_MISSING)
 		return false;
 	if (found.content == JACO_CONTENT_EMPTY)
-		return copy->id ? has_name && is_same : member == home;
-	if (*copy->place == '/')
-		return has_name || !copy->node || !copy->written || (!home && is_same);
-	if (!copy->node)
-		return found.id <= copy->id;
-	return has_name ? is_same || !copy->id : is_same && (!home || !copy->written);
+		return copies_is_same_if_empty(copy, like);
+	return *copy->place == '/' ? copies_is_same_directory(copy, like)
+				   : copies_is_same_volume(copy, like, found.id);
 }
 
 static uint64_t copies_list_holders(const struct jaco_copies *copies, const struct wire_copy *copy)
@@ -386,31 +433,39 @@ const char *jaco_copies_name_first(const struct jaco_copies *copies, uint64_t no
 	return nodes ? copies->members[first].node->host : NULL;
 }
 
-/* A new user of the data, or one more replica with its own copy, may start empty on a node that
- * never had a copy, as long as the data still exists. */
+/* A backup of nothing would push the good ones out. */
+static bool copies_may_start_empty(const struct wire_service *record, bool is_new_user)
+{
+	bool is_backup = record->job && record->job->backup;
+
+	return !is_backup && (is_new_user || jaco_records_has_copies(record));
+}
+
 bool jaco_copies_admits(const struct jaco_copies *copies, const char *service, const char *place,
 			const char *host, struct jaco_copies_found found)
 {
 	const struct wire_service *record = jaco_records_service(copies->deployment, service);
 	const struct jaco_copies_member *member = jaco_copies_member(copies, host);
 	const char *user = jaco_copies_is_used(copies, service, place) ? service : NULL;
+	bool has_data_to_miss =
+		record && !record->disposable && jaco_copies_is_used(copies, NULL, place);
 	bool was_here = false, exists = false;
 
-	if (!record || record->disposable || !member || !jaco_copies_is_used(copies, NULL, place))
+	if (!has_data_to_miss || !member)
 		return true;
 	for (size_t i = 0; i < copies->n; i++) {
 		const struct wire_copy *copy = &copies->v[i];
+		bool is_of_host = jaco_str_eq(copy->node, host);
+		bool counts = is_of_host || copies_is_used_by(copy, user, place);
 
 		if (!copies_is_used_by(copy, NULL, place))
 			continue;
-		if ((copies_is_used_by(copy, user, place) || jaco_str_eq(copy->node, host)) &&
-		    copies_is_held(copies, copy, member, found))
+		if (counts && copies_is_held(copies, copy, member, found))
 			return true;
-		was_here |= jaco_str_eq(copy->node, host);
+		was_here |= is_of_host;
 		exists |= copies_list_holders(copies, copy) != 0;
 	}
-	return exists && !was_here && (!user || jaco_records_has_copies(record)) &&
-	       !(record->job && record->job->backup);
+	return exists && !was_here && copies_may_start_empty(record, !user);
 }
 
 /* The node on which a user of @copy waits for its data, or NULL.  That of @copy comes first. */
@@ -428,11 +483,12 @@ static const char *copies_find_refusal(const struct jaco_copies *copies,
 		const struct wire_obs_gen *seen = NULL;
 		const struct wire_replica_gen *gen =
 			user ? jaco_copies_find_container(copies->view, replica, &seen) : NULL;
+		bool waits_for_it = seen && jaco_str_eq(seen->code, JACO_REPLICA_DATA_MISSING) &&
+				    jaco_str_eq(seen->waits_for, copy->place);
 
-		if (seen && jaco_str_eq(seen->code, JACO_REPLICA_DATA_MISSING) &&
-		    jaco_str_eq(seen->waits_for, copy->place) &&
-		    (jaco_str_eq(gen->host, copy->node) ||
-		     (!host && !jaco_records_has_copies(user))))
+		if (!waits_for_it)
+			continue;
+		if (jaco_str_eq(gen->host, copy->node) || (!host && !jaco_records_has_copies(user)))
 			host = gen->host;
 	}
 	return host;

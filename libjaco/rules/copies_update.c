@@ -1,9 +1,16 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * copies_update.c - learns from containers and reports which copies exist, and who has used them.
- * A container of the current spec proves it.  Older records only help to find data without one. */
+ *
+ * 1. A container of the current spec proves that its service uses the copy on its node.  The
+ *    service then no longer needs the copies on the nodes that it has left.
+ * 2. Jobs and completed one-shots follow the data.  They never establish a second copy.
+ * 3. If no container shows where data is, the older records are asked: the last move, the last
+ *    replica, then the last import or deletion.  No other file reads them to find data.
+ * 4. A copy that the files no longer name is remembered for a rollback, while it exists. */
 #include <string.h>
 
+#include "libjaco/base/assert.h"
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/keys.h"
 #include "libjaco/rules/copies.h"
@@ -104,6 +111,7 @@ static void update_set_user(const struct jaco_copies *copies, struct wire_copy *
 static void update_identify(struct wire_copy *copy, const struct jaco_copies_member *member,
 			    struct jaco_copies_found found)
 {
+	JACO_ASSERT(jaco_str_eq(copy->node, member->node->host));
 	copy->node_id = member->node->raft_id;
 	if (found.content == JACO_CONTENT_FILLED)
 		copy->id = found.id;
@@ -145,11 +153,14 @@ static void update_witness(struct jaco_copies *copies, const struct wire_piece *
 	struct jaco_copies_found found = jaco_copies_look(copies, member, piece->place);
 	struct wire_copy *copy = update_find(copies, piece->place, member->node->host);
 	bool writes = wire_strs_has(&piece->writers, user->service->name);
+	bool reads_given_files = found.is_given && found.content == JACO_CONTENT_FILLED;
+	bool is_elsewhere = !copy && update_find(copies, piece->place, NULL);
 
-	if (found.is_pending || found.content == JACO_CONTENT_MISSING ||
-	    (update_follows_others(user) && !copy && update_find(copies, piece->place, NULL)))
+	if (found.is_pending || found.content == JACO_CONTENT_MISSING)
 		return;
-	if (!copy && (writes || (found.is_given && found.content == JACO_CONTENT_FILLED)))
+	if (is_elsewhere && update_follows_others(user))
+		return;
+	if (!copy && (writes || reads_given_files))
 		copy = update_add(copies, piece->place, member->node->host);
 	if (!copy)
 		return;
@@ -167,23 +178,25 @@ static void update_anonymous(struct jaco_copies *copies, const struct user *user
 {
 	const struct wire_service *service = user->service;
 	const struct placed *one = user->n == 1 && user->v->seen ? user->v : NULL;
-	bool is_data = !service->disposable && !service->job && !user->is_done &&
-		       service->replicas <= 1 && !jaco_records_has_copies(service) &&
-		       !copies->deployment->preview_of;
+	bool is_single = service->replicas <= 1 && !jaco_records_has_copies(service);
+	bool is_lasting = !service->disposable && !copies->deployment->preview_of;
+	bool is_data = is_single && is_lasting && !update_follows_others(user);
 
-	for (size_t i = 0; i < copies->n; i++)
-		if (jaco_copies_is_anonymous(copies, &copies->v[i]) &&
-		    (!is_data || (one && !wire_strs_has(&one->seen->volumes, copies->v[i].place))))
+	for (size_t i = 0; i < copies->n; i++) {
+		bool is_unmounted = one && !wire_strs_has(&one->seen->volumes, copies->v[i].place);
+
+		if ((!is_data || is_unmounted) && jaco_copies_is_anonymous(copies, &copies->v[i]))
 			update_set_user(copies, &copies->v[i], service->name, false);
+	}
 	for (size_t i = 0; is_data && one && one->member && i < one->seen->volumes.n; i++) {
 		const char *place = one->seen->volumes.v[i];
 		const struct wire_obs_place *files = jaco_copies_find_place(one->member, place);
 		struct jaco_copies_found found = jaco_copies_look(copies, one->member, place);
 		struct wire_copy *copy = update_find(copies, place, one->host);
+		bool has_had_files = copy || (files && files->content != JACO_CONTENT_EMPTY);
 
 		if (jaco_records_piece(copies->deployment, place) ||
-		    found.content != JACO_CONTENT_FILLED ||
-		    (!copy && (!files || files->content == JACO_CONTENT_EMPTY)))
+		    found.content != JACO_CONTENT_FILLED || !has_had_files)
 			continue;
 		copy = copy ? copy : update_add(copies, place, one->host);
 		if (!copy)
@@ -204,12 +217,14 @@ static const struct wire_kept_volume *update_find_kept(const struct jaco_copies 
 		jaco_arena_printf(copies->arena, "/volume/%s/", copies->deployment->name);
 	const struct wire_kept_volume *last = NULL;
 
-	JACO_VIEW_FOREACH_RECORD(copies->view, prefix, wire_kept_volume, kept)
-		if (kept->node && jaco_str_eq(kept->engine_name, place) &&
-		    (kept->revision > 0) == is_switched &&
-		    (!last || kept->revision > last->revision ||
-		     (!is_switched && kept->volume[0] == JACO_DIRECTORY_MARK[0])))
+	JACO_VIEW_FOREACH_RECORD(copies->view, prefix, wire_kept_volume, kept) {
+		bool is_match = kept->node && jaco_str_eq(kept->engine_name, place) &&
+				(kept->revision > 0) == is_switched;
+		bool is_of_directory = !is_switched && kept->volume[0] == JACO_DIRECTORY_MARK[0];
+
+		if (is_match && (!last || kept->revision > last->revision || is_of_directory))
 			last = kept;
+	}
 	return last;
 }
 
@@ -297,15 +312,23 @@ static void update_search(struct jaco_copies *copies, const struct wire_piece *p
 
 /* --- copies that nobody needs --- */
 
+static bool update_is_gone(const struct jaco_copies *copies, const struct wire_copy *copy)
+{
+	const struct jaco_copies_member *home = jaco_copies_home(copies, copy);
+
+	return !home || (!home->is_lost && jaco_copies_look(copies, home, copy->place).content ==
+						   JACO_CONTENT_MISSING);
+}
+
 /* Those that the files no longer name stay for a rollback, or for the next deployment. */
 static bool update_keeps(const struct jaco_copies *copies, struct wire_copy *copy, size_t *n_unused)
 {
 	const struct wire_deployment *deployment = copies->deployment;
 	const struct wire_piece *piece = jaco_records_piece(deployment, copy->place);
-	const struct jaco_copies_member *home = jaco_copies_home(copies, copy);
-	bool is_mounted = piece || jaco_copies_find_backup(copies, copy->place) ||
-			  (jaco_copies_is_anonymous(copies, copy) && copy->users.n > 0 &&
-			   jaco_records_service(deployment, copy->users.v[0]));
+	bool has_owner = jaco_copies_is_anonymous(copies, copy) && copy->users.n > 0 &&
+			 jaco_records_service(deployment, copy->users.v[0]);
+	bool is_mounted = piece || has_owner || jaco_copies_find_backup(copies, copy->place);
+	bool is_superseded;
 
 	if (piece && piece->disposable)
 		return false;
@@ -317,9 +340,8 @@ static bool update_keeps(const struct jaco_copies *copies, struct wire_copy *cop
 	}
 	if (copy->users.n > 0)
 		return true;
-	if (!home || !copy->written || (piece && jaco_copies_is_used(copies, NULL, copy->place)) ||
-	    (!home->is_lost &&
-	     jaco_copies_look(copies, home, copy->place).content == JACO_CONTENT_MISSING))
+	is_superseded = piece && jaco_copies_is_used(copies, NULL, copy->place);
+	if (!copy->written || is_superseded || update_is_gone(copies, copy))
 		return false;
 	return is_mounted || ++*n_unused <= UNUSED_MAX;
 }

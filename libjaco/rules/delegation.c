@@ -1,4 +1,9 @@
-/* SPDX-License-Identifier: Apache-2.0 */
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * delegation.c - judges the parent zone by the newest check that a reachable member reports.
+ *
+ * The delegation is missing without any NS record, and stale if a record is lacking or surplus.
+ * Whatever records a silent member has count as correct, since it may only be down. */
 #include "libjaco/rules/delegation.h"
 
 #include <string.h>
@@ -36,6 +41,14 @@ static struct jaco_delegation_records delegation_subtract(struct jaco_delegation
 }
 
 /* The check of the newest serial, and of those a successful one. */
+static bool delegation_is_better(const struct wire_obs_delegation *check,
+				 const struct wire_obs_delegation *best)
+{
+	if (check->serial != best->serial)
+		return check->serial > best->serial;
+	return !check->unknown && (best->unknown || best->unresolved);
+}
+
 static const struct wire_obs_delegation *
 delegation_find_check(const struct jaco_view *view, const struct jaco_edge *edge, const char *zone)
 {
@@ -46,9 +59,7 @@ delegation_find_check(const struct jaco_view *view, const struct jaco_edge *edge
 			jaco_liveness_topic(view, edge->v[i].node->host, "delegation");
 
 		if (check && jaco_str_eq(check->name, zone) &&
-		    (!best || check->serial > best->serial ||
-		     (check->serial == best->serial && !check->unknown &&
-		      (best->unknown || best->unresolved))))
+		    (!best || delegation_is_better(check, best)))
 			best = check;
 	}
 	return best;

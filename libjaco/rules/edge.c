@@ -1,4 +1,10 @@
-/* SPDX-License-Identifier: Apache-2.0 */
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * edge.c - ranks the public addresses of the members, and keeps the best ones.
+ *
+ * From worst to least bad: the node is cut off from the majority, its ingress does not serve, its
+ * HTTPS port fails, its HTTP port fails, it is leaving.  A failed probe counts only if that port
+ * responds on some node, and if the witness reaches some address of that IP version. */
 #include "libjaco/rules/edge.h"
 
 #include <limits.h>

@@ -1,4 +1,9 @@
-/* SPDX-License-Identifier: Apache-2.0 */
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * expected.c - keeps what is known about each part that has a backup.
+ *
+ * A part is saved up to its last complete backup, or up to the end of its saved WAL if that is
+ * later.  Its state is the worst among the copies that a service has used. */
 #include "libjaco/rules/expected.h"
 
 #include <string.h>
@@ -109,10 +114,11 @@ bool jaco_expected_update(const struct jaco_expected *one, const struct jaco_cop
 	out->directory = one->job->job->data.n > 0 && *one->job->job->data.v[0] == '/';
 	for (size_t i = 0; i < copies->n; i++) {
 		const struct wire_copy *copy = &copies->v[i];
+		bool is_known_volume = *copy->place != '/' && copy->node && copy->id;
+		bool has_survived_deletion = is_known_volume && copy->id < out->deleted;
 
-		if (*copy->place != '/' && copy->node && copy->id && copy->id < out->deleted &&
-		    jaco_expected_has(one, copy->place))
-			out->deleted = 0; /* the volume has survived its deletion */
+		if (has_survived_deletion && jaco_expected_has(one, copy->place))
+			out->deleted = 0;
 	}
 	return one->record || (out->saved && one->job->job->data.n > 0);
 }

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * gate.h - decides from a view whether every member supports a feature.  raftd, which also has the
- * members' hellos, uses its feature_gate.h. */
+ * gate.h - decides from a view whether every member supports a feature.  A feature is used only
+ * then, so that any member can become the leader. */
 #pragma once
 
 #include "libjaco/daemon/view.h"

@@ -1,4 +1,7 @@
-/* SPDX-License-Identifier: Apache-2.0 */
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * liveness.c - a node is lost once gossip calls it unreachable.  A node that is only suspected, or
+ * of which nothing is known yet, is not lost. */
 #include "libjaco/rules/liveness.h"
 
 bool jaco_liveness_is_lost(const struct jaco_view *view, const char *host)

@@ -1,4 +1,11 @@
-/* SPDX-License-Identifier: Apache-2.0 */
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * loss.c - goes through the consequences of a lost node in this order:
+ *
+ * 1. A service on another node keeps running, unless it is fenced and the majority is gone.
+ * 2. Without a majority, nothing replaces a service of the lost node.
+ * 3. A standby that may take over does so, automatically or when the user promotes it.
+ * 4. Otherwise placement decides. */
 #include "libjaco/rules/loss.h"
 
 static struct jaco_loss loss_of_primary(struct jaco_takeover_facts standby)

@@ -7,7 +7,7 @@
 
 #include "libjaco/rules/takeover.h"
 
-#define JACO_LOSS_STANDBYS_MAX 256 /* whose original or copy is on one node, as in obs_standbys */
+#define JACO_LOSS_STANDBYS_MAX 256 /* whose primary or copy is on one node, as in obs_standbys */
 
 struct jaco_loss_facts {
 	size_t n_voters, n_voters_gone; /* gone: the node, and those that are unreachable already */

@@ -1,4 +1,10 @@
-/* SPDX-License-Identifier: Apache-2.0 */
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * neighbours.c - looks up the names of services in shared networks.
+ *
+ * A service has its own name and its aliases in each network that it joins; a job has none.  If
+ * several deployments claim a short name, the lowest rank wins (model/short_name.h), and of equal
+ * ranks the first in the alphabet. */
 #include "libjaco/rules/neighbours.h"
 
 #include <string.h>

@@ -1,8 +1,14 @@
-/* SPDX-License-Identifier: Apache-2.0 */
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * operation.c - every operation fills new data beside the data in use, and then switches to it.
+ *
+ * Nothing is overwritten: a new volume has a new name, and a directory that is replaced is kept
+ * under another one.  Writers stop only for the last copy, or while directories are exchanged. */
 #include "libjaco/rules/operation.h"
 
 #include <inttypes.h>
 
+#include "libjaco/base/assert.h"
 #include "libjaco/base/str.h"
 
 const char *jaco_operation_key(const char *deployment, uint64_t id, struct jaco_arena *arena)
@@ -33,6 +39,7 @@ const struct jaco_operation_type *jaco_operation_type(const struct wire_operatio
 		[JACO_OPERATION_UPGRADE] = {"apply", "upgraded", .has_hold = true},
 	};
 
+	JACO_ASSERT((size_t)operation->kind < JACO_ARRAY_SIZE(types));
 	return &types[operation->kind];
 }
 

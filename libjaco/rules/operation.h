@@ -2,8 +2,8 @@
  *
  * operation.h - interprets the record of a restore or a move.  Pure.
  *
- * raftd writes the record (api/operation.c), schedd advances its phase (operation.h), and the
- * runtimed of its node fills the volumes (volume/operation.h). */
+ * raftd writes the record (operation/operation.c), schedd advances its phase (data/operation.h),
+ * and the runtimed of its node fills the volumes (operation/operation.h). */
 #pragma once
 
 #include "libjaco/base/arena.h"

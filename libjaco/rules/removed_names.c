@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * removed_names.c - see removed_names.h. */
+ * removed_names.c - a name counts as removed from the release that drops it until one brings it
+ * back.  If the list is full, the oldest names are forgotten. */
 #include "libjaco/rules/removed_names.h"
 
 #include <string.h>

@@ -1,4 +1,7 @@
-/* SPDX-License-Identifier: Apache-2.0 */
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * shortage.c - a node is overloaded if it reports a shortage, or another node on its kernel does.
+ * New replicas avoid it only while some other node can take them. */
 #include "libjaco/rules/shortage.h"
 
 #include "libjaco/base/str.h"

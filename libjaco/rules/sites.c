@@ -1,8 +1,22 @@
-/* SPDX-License-Identifier: Apache-2.0 */
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * sites.c - narrows the nodes of each service, rule by rule.  An earlier rule wins.  The first
+ * later one that no remaining node satisfies is reported as the conflict.
+ *
+ * 1. A service stays with the anonymous volumes that it has used.
+ * 2. It follows the volume or directory that a person has moved or restored last.
+ * 3. It stays with the other data that it has used.
+ * 4. It goes to existing data that it has not used yet.
+ * 5. Services that share new data, or a network namespace, get the nodes that suit all of them.
+ * 6. They gather at a writer of that data which is already placed.
+ *
+ * Disposable data binds nothing, nor do the copies of replicas that each have their own.  Their
+ * nodes are spare: a new replica takes up such a copy before it starts empty elsewhere. */
 #include "libjaco/rules/sites.h"
 
 #include <string.h>
 
+#include "libjaco/base/assert.h"
 #include "libjaco/base/str.h"
 #include "libjaco/model/feature.h"
 #include "libjaco/wire/records.h"
@@ -43,7 +57,10 @@ bool jaco_sites_has(const struct jaco_copies *copies, uint64_t nodes, const char
 
 static struct jaco_site *sites_of(const struct sites *sites, const struct wire_service *service)
 {
-	return &sites->v[service - sites->deployment->services.v];
+	size_t i = (size_t)(service - sites->deployment->services.v);
+
+	JACO_ASSERT(i < sites->deployment->services.n);
+	return &sites->v[i];
 }
 
 static void sites_narrow(struct jaco_site *site, struct jaco_sites_tie tie)
@@ -56,6 +73,7 @@ static void sites_narrow(struct jaco_site *site, struct jaco_sites_tie tie)
 	} else if (!site->conflict.place) {
 		site->conflict = tie;
 	}
+	JACO_ASSERT(site->nodes != 0);
 }
 
 /* --- data that exists --- */
@@ -91,15 +109,18 @@ static void sites_follow(const struct sites *sites, const struct wire_piece *pie
 			? jaco_copies_locate(copies, service->name, piece->place)
 			: jaco_copies_list_reporters(copies, piece->place, JACO_CONTENT_FILLED,
 						     piece->writers.n == 0);
+	bool binds = !piece->disposable && !service->disposable && sites_follows(service, piece);
+	bool is_given = !piece->name && piece->writers.n == 0; /* no command moves it */
+	bool is_path = *piece->place == '/';
 
-	if (nodes && *piece->place == '/' && piece->writers.n == 0 && !piece->name)
+	if (nodes && is_path && is_given)
 		nodes |= sites_list_blind(copies);
-	if (nodes && !piece->disposable && !service->disposable && sites_follows(service, piece)) {
+	if (nodes && binds) {
 		sites_narrow(site, (struct jaco_sites_tie){piece->place, nodes});
 		site->is_drawn |= jaco_copies_is_recorded(copies, piece->place, true) &&
 				  !jaco_copies_is_used(copies, service->name, piece->place);
-		site->is_tied |= !piece->name && piece->writers.n == 0 && !(nodes & (nodes - 1));
-	} else if (*piece->place == '/' && (nodes || !site->preferred)) {
+		site->is_tied |= is_given && __builtin_popcountll(nodes) == 1;
+	} else if (is_path && (nodes || !site->preferred)) {
 		site->preferred = nodes ? nodes
 					: jaco_copies_list_reporters(copies, piece->place,
 								     JACO_CONTENT_EMPTY, true);
@@ -320,9 +341,11 @@ static uint64_t sites_find_anchor(const struct sites *sites, const struct wire_s
 			jaco_copies_find_container(copies->view, replica, &seen);
 		const struct jaco_copies_member *member =
 			gen && !replica->done ? jaco_copies_member(copies, gen->host) : NULL;
+		bool stays =
+			member && !member->is_lost &&
+			(!writer->reschedule || member->node->intent == JACO_NODE_INTENT_ACTIVE);
 
-		if (member && (nodes & sites_bit(copies, gen->host)) && !member->is_lost &&
-		    (!writer->reschedule || member->node->intent == JACO_NODE_INTENT_ACTIVE))
+		if (stays && (nodes & sites_bit(copies, gen->host)))
 			return sites_bit(copies, gen->host);
 	}
 	return 0;
@@ -337,22 +360,24 @@ static void sites_gather(const struct sites *sites, const struct wire_piece *pie
 	for (size_t i = 0; i < piece->writers.n; i++) {
 		const struct wire_service *writer =
 			jaco_records_get_user(sites->deployment, piece, i);
-		uint64_t node = sites_may_join(writer) &&
-						!sites->is_gathered[sites_find_root(sites, writer)]
-					? sites_find_anchor(sites, writer,
-							    sites_of(sites, writer)->nodes & among)
-					: 0;
+		size_t root = sites_may_join(writer) ? sites_find_root(sites, writer) : SIZE_MAX;
+		uint64_t node;
 
-		for (size_t k = 0; node && k < deployment->services.n; k++)
-			if (&deployment->services.v[k] != writer && (sites->v[k].nodes & node) &&
-			    sites_find_root(sites, &deployment->services.v[k]) ==
-				    sites_find_root(sites, writer))
+		if (root == SIZE_MAX || sites->is_gathered[root])
+			continue;
+		node = sites_find_anchor(sites, writer, sites_of(sites, writer)->nodes & among);
+		if (!node)
+			continue;
+		for (size_t k = 0; k < deployment->services.n; k++) {
+			const struct wire_service *other = &deployment->services.v[k];
+			bool is_in_group = other != writer && sites_find_root(sites, other) == root;
+
+			if (is_in_group && (sites->v[k].nodes & node))
 				sites_narrow(&sites->v[k],
 					     (struct jaco_sites_tie){piece->place, node});
-		if (node) {
-			sites->is_gathered[sites_find_root(sites, writer)] = true;
-			return;
 		}
+		sites->is_gathered[root] = true;
+		return;
 	}
 }
 

@@ -1,4 +1,10 @@
-/* SPDX-License-Identifier: Apache-2.0 */
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * standby.c - turns the records and reports about a standby into the facts of takeover.h.
+ *
+ * A standby belongs to one life of a deployment, and to the very volumes that it was made of.  Its
+ * primary counts as failing only if a release that has worked keeps exiting by itself, outside a
+ * rollout: another node would not cure a bad release. */
 #include "libjaco/rules/standby.h"
 
 #include <inttypes.h>
@@ -172,13 +178,15 @@ static struct jaco_standby_node standby_see_node(const struct jaco_view *view, c
  * check, may be working.  On a full disk, the engine may also refuse the next start. */
 static bool standby_keeps_exiting(const struct wire_obs_gen *seen, bool is_full)
 {
-	if (seen->state != JACO_REPLICA_DEGRADED && seen->state != JACO_REPLICA_FAILED)
+	bool is_refused = jaco_str_eq(seen->code, jaco_code_name(JACO_DOCKER_ERROR)) ||
+			  jaco_str_eq(seen->code, jaco_code_name(JACO_CONTAINER_EXITED));
+	bool is_down = seen->state == JACO_REPLICA_DEGRADED || seen->state == JACO_REPLICA_FAILED;
+
+	if (!is_down || seen->started)
 		return false;
-	if (is_full && seen->failures && !seen->started && !seen->fault &&
-	    (jaco_str_eq(seen->code, jaco_code_name(JACO_DOCKER_ERROR)) ||
-	     jaco_str_eq(seen->code, jaco_code_name(JACO_CONTAINER_EXITED))))
-		return true;
-	return seen->failures >= FAILURES_MIN && !seen->started && seen->fault &&
+	if (!seen->fault)
+		return is_full && is_refused && seen->failures > 0;
+	return seen->failures >= FAILURES_MIN &&
 	       jaco_str_eq(seen->fault->code, jaco_faults_rows[JACO_FAULTS_EXITED].code);
 }
 
@@ -191,16 +199,17 @@ static bool standby_replica_fails(const struct jaco_view *view, const struct wir
 		view, jaco_arena_printf(&arena, "%s@%s", replica->id, record->from_node));
 	const struct wire_replica_gen *wanted = replica->generations.v;
 	const struct wire_obs_gen *last;
-	bool is_full;
+	bool is_settled = replica->generations.n == 1 &&
+			  (!replica->phase || jaco_str_eq(replica->phase, "settled"));
+	bool is_full, has_worked;
 
-	if (!seen || !seen->generations.n || replica->generations.n != 1 ||
-	    (replica->phase && !jaco_str_eq(replica->phase, "settled")))
+	if (!is_settled || !seen || !seen->generations.n)
 		return false;
 	last = &seen->generations.v[seen->generations.n - 1];
 	is_full = standby_is_full(standby_see_node(view, record->from_node));
+	has_worked = wanted->placed <= record->started || wanted->placed + PROVEN_MS <= last->since;
 	return last->generation == wanted->generation && standby_keeps_exiting(last, is_full) &&
-	       (is_full || wanted->placed <= record->started ||
-		wanted->placed + PROVEN_MS <= last->since);
+	       (is_full || has_worked);
 }
 
 static bool standby_is_failing(const struct jaco_view *view, const struct wire_standby *record)

@@ -1,17 +1,27 @@
-/* SPDX-License-Identifier: Apache-2.0 */
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * takeover.c - decides in three steps.
+ *
+ * 1. A standby may take over if its node works and its copy is complete.  A broken copy is accepted
+ *    only if the primary cannot do its part either.
+ * 2. The takeover loses changes if the primary cannot send them and the copy is not synchronous.
+ * 3. It is automatic for a drain, and after a fault of the primary's node.  If it loses changes,
+ *    that needs failover: reschedule, and a primary that is gone and cannot acknowledge more. */
 #include "libjaco/rules/takeover.h"
+
+#include "libjaco/base/assert.h"
 
 static int64_t takeover_wait_ms(const struct jaco_takeover_facts *facts,
 				const struct jaco_takeover *verdict)
 {
 	/* With only its engine dead, the service may still run and acknowledge changes. */
 	bool is_gone = facts->primary && facts->primary != JACO_TAKEOVER_NO_ENGINE;
+	bool is_loss_accepted = !verdict->loses || (is_gone && facts->may_lose);
 	int64_t after_ms = facts->reschedule_after_ms;
 
 	if (facts->is_primary_draining && verdict->serves_drain && !is_gone)
 		return 0;
-	if (verdict->refusal || !facts->primary || after_ms < 0 ||
-	    (verdict->loses && !(is_gone && facts->may_lose)))
+	if (verdict->refusal || !facts->primary || after_ms < 0 || !is_loss_accepted)
 		return JACO_TAKEOVER_NEVER;
 	if (facts->primary == JACO_TAKEOVER_REMOVED)
 		return 0;
@@ -26,9 +36,11 @@ static int64_t takeover_wait_ms(const struct jaco_takeover_facts *facts,
 static bool takeover_escapes(const struct jaco_takeover_facts *facts,
 			     const struct jaco_takeover *verdict)
 {
-	return facts->is_failing && !verdict->refusal && !verdict->cause &&
-	       verdict->is_synchronous && facts->is_standby_active && !facts->is_standby_full &&
-	       !facts->has_taken_over && facts->reschedule_after_ms >= 0;
+	bool is_lossless = !verdict->refusal && !verdict->cause && verdict->is_synchronous;
+	bool has_better_node = facts->is_standby_active && !facts->is_standby_full;
+	bool is_allowed = !facts->has_taken_over && facts->reschedule_after_ms >= 0;
+
+	return facts->is_failing && is_lossless && has_better_node && is_allowed;
 }
 
 struct jaco_takeover jaco_takeover_decide(const struct jaco_takeover_facts *facts)
@@ -52,5 +64,7 @@ struct jaco_takeover jaco_takeover_decide(const struct jaco_takeover_facts *fact
 	verdict.wait_ms = verdict.escapes ? 0 : takeover_wait_ms(facts, &verdict);
 	if (facts->primary == JACO_TAKEOVER_UNREACHABLE && verdict.wait_ms == JACO_TAKEOVER_NEVER)
 		verdict.serves_drain = false;
+	JACO_ASSERT(verdict.wait_ms == JACO_TAKEOVER_NEVER || !verdict.refusal);
+	JACO_ASSERT(verdict.wait_ms == JACO_TAKEOVER_NEVER || !verdict.loses || facts->may_lose);
 	return verdict;
 }

@@ -2,8 +2,7 @@
  *
  * takeover.h - decides whether a standby may take over, what that loses, and when it is automatic.
  *
- * Pure.  standby.h makes the facts from records, which raftd reads from its store and all others
- * from their view. */
+ * Pure.  standby.h makes the facts from records. */
 #pragma once
 
 #include <stdbool.h>
