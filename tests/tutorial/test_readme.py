@@ -105,6 +105,17 @@ def test_the_example_is_served_over_https_by_three_servers(desk):
     check_no_fault(desk.servers[0])
 
 
+def test_the_example_is_released_with_the_token_of_a_pipeline(desk):
+    """The token is that of jaco-deploy(7), and the pipeline has no other access to the servers."""
+    window = desk.log_in(desk.machine, APP)
+    follow(window, "token=$(jaco token issue --name ci --deployment my-app --context)")
+    desk.save("Dockerfile", FILES["Dockerfile"] + "# two\n")
+    follow(window, "HOME=$(mktemp -d) JACO_TOKEN=$token jaco apply --build --wait",
+           ["...; the node had the other layers"])
+    assert "# two" in follow(window, "jaco exec my-app/web -- cat /Dockerfile")
+    check_every_server(desk.servers, desk.machine, "https://app.example.com/", "Miniflux")
+
+
 def test_two_servers_are_installed_by_hand(desk):
     """As jaco-servers(7) describes it, with the package that the README has built."""
     *installation, create, invite = (step.subject for step in tutorial_page.read_tasks(TOP)["INSTALL BY HAND"])
