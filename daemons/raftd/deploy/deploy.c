@@ -12,7 +12,8 @@ static const struct api_facts *deploy_read_facts(struct raftd *raftd, const stru
 	struct api_facts *facts =
 		api_facts_read(raftd, request->files.deployment, call->arena, err);
 
-	if (!facts)
+	/* any other deployment may have what the files ask for */
+	if (!facts || census_check(&raftd->node.store.census, NULL, err) < 0)
 		return NULL;
 	api_facts_add_looks(facts, request->options);
 	if (call->role & ROLE_ADMIN)

@@ -9,7 +9,7 @@
 static inline int feature_require(struct raftd *raftd, struct jaco_arena *arena,
 				  enum jaco_feature feature, struct jaco_err *err)
 {
-	const struct api_facts *facts = api_facts_read(raftd, NULL, arena, err);
+	const struct api_facts *facts = api_facts_read(raftd, "", arena, err);
 
 	return facts ? feature_gate_require(facts, feature, err) : jaco_err_pass(err);
 }

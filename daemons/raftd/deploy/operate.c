@@ -50,7 +50,7 @@ int raftd_on_deploy_delete(struct raftd *raftd, struct jaco_call *call,
 			   const struct wire_delete *req, struct jaco_err *err)
 {
 	struct draft txn = api_begin(raftd, call);
-	const struct api_facts *facts = api_facts_read(raftd, req->deployment, call->arena, err);
+	const struct api_facts *facts = api_facts_salvage(raftd, req->deployment, call->arena, err);
 	const char *key = deploy_key(call->arena, req->deployment);
 	const struct jaco_view_entry *entry = facts ? jaco_view_entry(facts->view, key) : NULL;
 	struct wire_deployment deployment;
@@ -158,7 +158,7 @@ int raftd_on_deploy_scale(struct raftd *raftd, struct jaco_call *call, const str
 int raftd_on_deploy_restart(struct raftd *raftd, struct jaco_call *call,
 			    const struct wire_deployment_ref *req, struct jaco_err *err)
 {
-	const struct api_facts *facts = api_facts_read(raftd, NULL, call->arena, err);
+	const struct api_facts *facts = api_facts_read(raftd, req->deployment, call->arena, err);
 	struct draft txn = api_begin(raftd, call);
 	struct wire_deployment deployment;
 	const bool *is_restarted;
@@ -192,7 +192,7 @@ int raftd_on_deploy_restart(struct raftd *raftd, struct jaco_call *call,
 static int set_stopped(struct raftd *raftd, struct jaco_call *call,
 		       const struct wire_deployment_ref *req, bool is_stopped, struct jaco_err *err)
 {
-	const struct api_facts *facts = api_facts_read(raftd, NULL, call->arena, err);
+	const struct api_facts *facts = api_facts_read(raftd, req->deployment, call->arena, err);
 	struct draft txn = api_begin(raftd, call);
 	struct wire_deployment deployment;
 	uint64_t revision;
@@ -236,7 +236,7 @@ int raftd_on_deploy_start(struct raftd *raftd, struct jaco_call *call,
 int raftd_on_deploy_start_empty(struct raftd *raftd, struct jaco_call *call,
 				const struct wire_part_ref *req, struct jaco_err *err)
 {
-	const struct api_facts *facts = api_facts_read(raftd, NULL, call->arena, err);
+	const struct api_facts *facts = api_facts_read(raftd, req->deployment, call->arena, err);
 	struct draft txn = api_begin(raftd, call);
 	struct wire_deployment deployment;
 	uint64_t revision;
@@ -254,7 +254,7 @@ int raftd_on_deploy_start_empty(struct raftd *raftd, struct jaco_call *call,
 int raftd_on_job_run(struct raftd *raftd, struct jaco_call *call,
 		     const struct wire_deployment_ref *req, struct jaco_err *err)
 {
-	const struct api_facts *facts = api_facts_read(raftd, NULL, call->arena, err);
+	const struct api_facts *facts = api_facts_read(raftd, req->deployment, call->arena, err);
 	struct draft txn = api_begin(raftd, call);
 	struct wire_deployment deployment;
 	struct wire_service *service;

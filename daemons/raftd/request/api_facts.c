@@ -93,11 +93,11 @@ static uint64_t api_facts_count_descriptors(void)
 	return getrlimit(RLIMIT_NOFILE, &limit) < 0 ? UINT64_MAX : limit.rlim_max;
 }
 
-struct api_facts *api_facts_read(struct raftd *raftd, const char *deployment,
-				 struct jaco_arena *arena, struct jaco_err *err)
+static struct api_facts *api_facts_take_view(struct raftd *raftd, struct jaco_arena *arena,
+					     struct jaco_err *err)
 {
 	struct store *store = &raftd->node.store;
-	const struct jaco_view *census = store_census(store, err);
+	const struct jaco_view *census = census_view(&store->census, &store->machine, err);
 	struct api_facts *facts = jaco_arena_alloc(arena, sizeof(*facts));
 
 	if (!census)
@@ -111,8 +111,31 @@ struct api_facts *api_facts_read(struct raftd *raftd, const char *deployment,
 				    .now_ms = (uint64_t)jaco_time_wall_ms(),
 				    .descriptors = api_facts_count_descriptors()};
 	api_facts_add_levels(facts, raftd);
-	return deployment && api_facts_add_revisions(facts, store, deployment, err) < 0 ? NULL
-											: facts;
+	return facts;
+}
+
+struct api_facts *api_facts_read(struct raftd *raftd, const char *deployment,
+				 struct jaco_arena *arena, struct jaco_err *err)
+{
+	struct store *store = &raftd->node.store;
+	struct api_facts *facts = api_facts_take_view(raftd, arena, err);
+
+	if (!facts || census_check(&store->census, deployment, err) < 0)
+		return NULL;
+	if (deployment && api_facts_add_revisions(facts, store, deployment, err) < 0)
+		return NULL;
+	return facts;
+}
+
+struct api_facts *api_facts_salvage(struct raftd *raftd, const char *deployment,
+				    struct jaco_arena *arena, struct jaco_err *err)
+{
+	struct api_facts *facts = api_facts_take_view(raftd, arena, err);
+
+	if (facts)
+		(void)api_facts_add_revisions(facts, &raftd->node.store, deployment,
+					      &JACO_ERR_INIT);
+	return facts;
 }
 
 static void api_facts_add_look(struct api_facts *facts, const struct wire_places_seen *seen)

@@ -30,10 +30,14 @@ struct api_facts {
 	bool exposes_storage_password;
 };
 
-/* @deployment  whose revisions are needed; NULL: none
- * Returns NULL if a record cannot be read; @err names it. */
+/* For a call about @deployment, with its revisions.  NULL: about the whole cluster; "": only about
+ * its members.  Returns NULL if a record of these cannot be read; @err names it. */
 struct api_facts *api_facts_read(struct raftd *raftd, const char *deployment,
 				 struct jaco_arena *arena, struct jaco_err *err);
+
+/* The same without the records that cannot be read.  Only for a deletion, which removes them. */
+struct api_facts *api_facts_salvage(struct raftd *raftd, const char *deployment,
+				    struct jaco_arena *arena, struct jaco_err *err);
 
 /* Put the nodes' fresh looks at paths, which @req has, in the place of their last reports. */
 void api_facts_add_looks(struct api_facts *facts, const struct wire_apply *req);

@@ -43,7 +43,9 @@ int store_next(struct store *store, const char *prefix, char *key, const struct 
 
 const struct jaco_view *store_census(struct store *store, struct jaco_err *err)
 {
-	return census_view(&store->census, &store->machine, err);
+	const struct jaco_view *view = census_view(&store->census, &store->machine, err);
+
+	return view && census_check(&store->census, NULL, err) == 0 ? view : NULL;
 }
 
 bool read_observed(const struct records *records, const char *host, const char *topic,

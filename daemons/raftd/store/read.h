@@ -18,7 +18,7 @@ int store_next(struct store *store, const char *prefix, char *key, const struct 
 	       struct jaco_arena *arena, void *out_msg, uint64_t *out_revision,
 	       struct jaco_err *err);
 
-/* census_view() of this store. */
+/* census_view() of this store; NULL also if any of its records cannot be read. */
 const struct jaco_view *store_census(struct store *store, struct jaco_err *err);
 
 /* Decode the observed record /obs/node/<host>/<topic> into @out_msg.  Returns false if it is

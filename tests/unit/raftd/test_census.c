@@ -114,9 +114,28 @@ JT_CASE(an_unreadable_record_is_an_error_until_it_is_replaced)
 	world_begin();
 	expect_filled_anew(0);
 	apply((struct txn_op){.kind = TXN_PUT, .key = KV_TEXT("/route/a/"), .value = KV_TEXT("x")});
-	JT_TRUE(census_view(&world.census, &world.machine, &err) == NULL);
+	JT_FAILS_WITH(census_check(&world.census, NULL, &err), VALIDATION_FAILED, "/route/a/",
+		      &err);
 	put_route("/route/a/", "shop");
 	expect_filled_anew(1);
+	JT_OK(census_check(&world.census, NULL, &err), &err);
+	world_end();
+}
+
+JT_CASE(an_unreadable_record_of_one_deployment_blocks_no_other)
+{
+	struct txn_op junk = {
+		.kind = TXN_PUT, .key = KV_TEXT("/cron/shop/x"), .value = KV_TEXT("x")};
+	struct jaco_err err = JACO_ERR_INIT;
+
+	world_begin();
+	apply(junk);
+	expect_filled_anew(0);
+	JT_FAILS_WITH(census_check(&world.census, "shop", &err), VALIDATION_FAILED, "/cron/", &err);
+	JT_OK(census_check(&world.census, "sho", &err), &err);
+	JT_OK(census_check(&world.census, "", &err), &err);
+	apply((struct txn_op){.kind = TXN_DELETE_PREFIX, .key = KV_TEXT("/cron/shop/")});
+	JT_OK(census_check(&world.census, "shop", &err), &err);
 	world_end();
 }
 
@@ -178,7 +197,8 @@ JT_CASE(reports_come_change_and_go)
 	world_end();
 }
 
-JT_MAIN(JT_RUN(reports_come_change_and_go),
+JT_MAIN(JT_RUN(an_unreadable_record_of_one_deployment_blocks_no_other),
+	JT_RUN(reports_come_change_and_go),
 	JT_RUN(a_census_that_followed_the_changes_equals_a_new_one),
 	JT_RUN(an_unreadable_record_is_an_error_until_it_is_replaced),
 	JT_RUN(replicas_count_for_the_node_of_their_newest_generation))
