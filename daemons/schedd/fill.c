@@ -143,6 +143,7 @@ static void fill_site(struct world_service *service, const struct jaco_copies *c
 
 	service->holders = holders.v;
 	service->n_holders = holders.n;
+	service->moved_to = jaco_copies_name_first(copies, site->moved);
 	service->spare = spare.v;
 	service->n_spare = spare.n;
 	service->preferred = preferred.v;

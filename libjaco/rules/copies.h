@@ -157,6 +157,10 @@ void jaco_copies_update(struct jaco_copies *copies);
 const struct wire_kept_volume *jaco_copies_find_move(const struct jaco_copies *copies,
 						     const char *place);
 
+/* The node that the records have for the data at @place, also for a directory of a deployment that
+ * was deleted; NULL if they have none (copies_update.c). */
+const char *jaco_copies_recall(const struct jaco_copies *copies, const char *place);
+
 /* The node of the first replica of @service, or else of the last one that left data behind; NULL if
  * it was never placed (copies_update.c). */
 const char *jaco_copies_find_last(const struct jaco_copies *copies, const char *service);

@@ -237,6 +237,19 @@ const struct wire_kept_volume *jaco_copies_find_move(const struct jaco_copies *c
 	return kept && kept->revision <= copies->deployment->revision ? kept : NULL;
 }
 
+const char *jaco_copies_recall(const struct jaco_copies *copies, const char *place)
+{
+	const char *node = jaco_copies_name_first(copies, jaco_copies_locate(copies, NULL, place));
+	const char *prefix = jaco_keys_volume(
+		copies->arena, jaco_arena_printf(copies->arena, "%s/" JACO_DIRECTORY_MARK,
+						 copies->deployment->name));
+
+	JACO_VIEW_FOREACH_RECORD(copies->view, prefix, wire_kept_volume, kept)
+		if (!node && jaco_str_eq(kept->engine_name, place))
+			node = kept->node;
+	return node;
+}
+
 const char *jaco_copies_find_last(const struct jaco_copies *copies, const char *service)
 {
 	const char *prefix = jaco_copies_replicas(copies, service);

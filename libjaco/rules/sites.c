@@ -152,6 +152,7 @@ static void sites_follow_move(const struct sites *sites, const struct wire_servi
 	const struct wire_piece *piece =
 		move ? jaco_records_piece(sites->deployment, move->engine_name) : NULL;
 
+	sites_of(sites, service)->moved = move ? sites_bit(sites->copies, move->node) : 0;
 	if (jaco_records_is_user(piece, service->name))
 		sites_follow(sites, piece, service);
 }
@@ -239,10 +240,9 @@ static uint64_t sites_list_copies(const struct jaco_copies *copies,
 static uint64_t sites_list_spare(const struct sites *sites, const struct wire_service *service)
 {
 	const struct jaco_copies *copies = sites->copies;
-	const struct wire_kept_volume *move = sites_find_move(sites, service);
 	bool keeps_data = service->stateful || sites_of(sites, service)->is_bound;
 	uint64_t nodes = sites_list_copies(copies, service);
-	uint64_t moved = move ? sites_bit(copies, move->node) : 0;
+	uint64_t moved = sites_of(sites, service)->moved;
 	uint64_t last =
 		keeps_data ? sites_bit(copies, jaco_copies_find_last(copies, service->name)) : 0;
 

@@ -19,6 +19,7 @@ struct jaco_sites_tie {
 
 struct jaco_site {
 	uint64_t nodes;     /* never 0 */
+	uint64_t moved;     /* the member to which a person has last taken some of its data */
 	uint64_t spare;     /* have a copy that a new replica takes up if no other one uses it */
 	uint64_t preferred; /* have a path or volume that it can do without; 0: none do */
 	bool is_bound;      /* by data in an anonymous volume */

@@ -26,21 +26,6 @@ struct mount_plan {
 
 /* --- where data is --- */
 
-/* The node that the records have for the data at @place; NULL if they have none. */
-static const char *mounts_find_recorded(const struct mount_plan *plan, const char *place)
-{
-	const char *node =
-		jaco_copies_name_first(plan->copies, jaco_copies_locate(plan->copies, NULL, place));
-	const char *prefix = jaco_keys_volume(
-		plan->arena,
-		jaco_arena_printf(plan->arena, "%s/" JACO_DIRECTORY_MARK, plan->now->deployment));
-
-	JACO_VIEW_FOREACH_RECORD(plan->copies->view, prefix, wire_kept_volume, kept)
-		if (!node && jaco_str_eq(kept->engine_name, place))
-			node = kept->node;
-	return node;
-}
-
 static uint64_t mounts_list_filled(const struct mount_plan *plan, const char *place)
 {
 	return jaco_copies_list_reporters(plan->copies, place, JACO_CONTENT_FILLED, false);
@@ -74,7 +59,7 @@ static const struct wire_mount_source *mounts_find_source(const struct mount_pla
 /* A node that is down reports nothing, so the last user of the data counts too. */
 static const char *mounts_find_place(struct mount_plan *plan, const char *place)
 {
-	const char *node = mounts_find_recorded(plan, place);
+	const char *node = jaco_copies_recall(plan->copies, place);
 
 	if (!node && *place != '/')
 		node = jaco_copies_name_first(plan->copies, mounts_list_filled(plan, place));
@@ -181,7 +166,7 @@ static bool mounts_is_unseen_part(const struct mount_plan *plan, const struct ja
 	       jaco_sources_find_user(plan->old, use->place) &&
 	       !jaco_sources_is_known(plan->old, use) &&
 	       !jaco_manifest_directory(plan->old, use->name) &&
-	       !mounts_find_recorded(plan, use->place);
+	       !jaco_copies_recall(plan->copies, use->place);
 }
 
 static const char *mounts_describe_data(struct mount_plan *plan, const struct jaco_use *use)
@@ -377,7 +362,7 @@ static bool mounts_starts_empty(struct mount_plan *plan, const struct jaco_use *
 		       !mounts_find_data(plan, use);
 	return mounts_get_use(plan, plan->now, use->service->name, use->mount->target).kind ==
 		       JACO_USE_DATA &&
-	       !mounts_find_recorded(plan, use->mount->source) &&
+	       !jaco_copies_recall(plan->copies, use->mount->source) &&
 	       !jaco_sites_has(plan->copies, mounts_list_filled(plan, use->mount->source),
 			       old_node) &&
 	       !(source && jaco_str_eq(source->node, old_node));

@@ -42,10 +42,10 @@ const struct world_node *data_find_new_node(const struct world *world,
 	if (holder)
 		return jaco_str_is_in(shape->host, service->holders, service->n_holders) ? NULL
 											 : holder;
-	if (shape->revision >= service->switched_in ||
-	    jaco_str_is_in(shape->host, service->spare, service->n_spare))
+	if (!service->moved_to || jaco_str_eq(shape->host, service->moved_to) ||
+	    shape->revision >= service->switched_in)
 		return NULL;
-	return data_find_allowed(world, service, service->spare, service->n_spare);
+	return data_find_allowed(world, service, &service->moved_to, 1);
 }
 
 /* Is a replica on @host from before its service's data was on another node? */
@@ -55,7 +55,7 @@ static bool data_is_stale_on(const struct world *world, const struct world_servi
 	const struct world_replica *replicas = NULL;
 	size_t n = 0;
 
-	if (service->n_holders > 0 || service->switched_in > 0)
+	if (service->n_holders > 0 || service->moved_to)
 		replicas = world_replicas(world, service->deployment, service->name, &n);
 	for (size_t i = 0; i < n; i++)
 		if (strcmp(replicas[i].now.host, host) == 0 &&
@@ -216,8 +216,7 @@ static enum placement_data data_select_rule(struct placement *p)
 {
 	const struct world_service *service = p->service;
 	bool follows_others = service->shares_data && service->placement != JACO_PLACE_HOSTS;
-	bool starts_empty =
-		service->is_stateful && service->is_rescheduled && !service->switched_in;
+	bool starts_empty = service->is_stateful && service->is_rescheduled && !service->moved_to;
 
 	if (!service->n_volumes && !service->is_together && !service->n_spare)
 		return DATA_ANYWHERE;

@@ -138,6 +138,7 @@ struct world_service {
 	size_t n_volumes;
 	bool is_together;     /* its replicas share one copy of them */
 	bool shares_data;     /* another service of the deployment mounts one of them */
+	const char *moved_to; /* the node to which a person has last taken its data, or NULL */
 	const char *const *holders;   /* the nodes that have its data, rules/sites.h; none: any */
 	const char *const *spare;     /* nodes with a copy that a new replica may take up */
 	const char *const *preferred; /* nodes with a path that it can do without */

@@ -98,7 +98,7 @@ foreach t : ['01-spread', '02-scale-down-and-up', '03-why-pending', '04-pack', '
              '200-planned-absence',
              '201-absence-is-overdue',
              '202-requests-reported-after-the-start',
-             '144-completed-replica-is-restarted']
+             '144-completed-replica-is-restarted', '218-switch-without-a-node']
     test('placement ' + t, find_program('../compare'), suite: 'golden',
          args: [story, files(t + '.in'), files(t + '.ok')])
 endforeach

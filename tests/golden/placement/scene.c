@@ -247,6 +247,7 @@ static void locate_data(struct world_service *service, struct jaco_arena *arena)
 		spare[0] = moved ? moved : last;
 		n = 1;
 	}
+	service->moved_to = moved;
 	service->spare = spare;
 	service->n_spare = n;
 }
