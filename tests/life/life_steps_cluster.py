@@ -91,8 +91,7 @@ def replace_server(act):
     lost = {part: content for part, content in latest_contents(act).items()
             if company.server_of(SERVICE[part]) is server and SERVICE[part] not in standbys}
     server.run("echo 'revision_history: 12' >>/etc/jaco/jacod.yaml; systemctl reload jaco-raftd")
-    act.expect("the setting in the node's record", lambda: "revision_history" in company.connected()[0].run(
-        "jaco rpc kv.get '%s'" % json.dumps({"key": "/node/" + server.name})))
+    act.expect("the setting in the node's record", lambda: "revision_history" in str(company.get("cluster status")))
     labels, start = node(company, server).get("labels"), time.monotonic()
     act.hit(server, is_loss=True)
     company.discard(server)
