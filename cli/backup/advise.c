@@ -3,9 +3,9 @@
 
 #include "cli/terminal/out.h"
 #include "cli/volume/protection.h"
-#include "libjaco/model/manifest/mounts.h"
-#include "libjaco/model/manifest/pieces.h"
-#include "libjaco/model/manifest/protect.h"
+#include "libjaco/model/manifest/data/mounts.h"
+#include "libjaco/model/manifest/data/pieces.h"
+#include "libjaco/model/manifest/data/protect.h"
 #include "libjaco/model/manifest/yaml/read.h"
 #include "libjaco/wire/records.h"
 

@@ -20,7 +20,7 @@
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"
 #include "libjaco/io/sock.h"
-#include "libjaco/model/manifest/mounts.h"
+#include "libjaco/model/manifest/data/mounts.h"
 #include "libjaco/rules/operation.h"
 
 #define AHEAD_MS 5000 /* that the clock of a server may be ahead of this one */

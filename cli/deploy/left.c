@@ -12,8 +12,8 @@
 #include "cli/volume/inventory.h"
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/keys.h"
-#include "libjaco/model/manifest/pieces.h"
-#include "libjaco/model/manifest/sources.h"
+#include "libjaco/model/manifest/data/pieces.h"
+#include "libjaco/model/manifest/data/sources.h"
 #include "libjaco/model/manifest/yaml/read.h"
 #include "libjaco/rules/copies.h"
 

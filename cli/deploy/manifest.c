@@ -24,7 +24,7 @@
 #include "libjaco/base/path.h"
 #include "libjaco/base/str.h"
 #include "libjaco/io/fs.h"
-#include "libjaco/model/manifest/differences.h"
+#include "libjaco/model/manifest/compose/differences.h"
 #include "libjaco/model/manifest/client/interpolate.h"
 #include "libjaco/model/manifest/yaml/read.h"
 #include "libjaco/model/manifest/yaml/yaml.h"

@@ -13,8 +13,8 @@
 #include "libjaco/base/str.h"
 #include "libjaco/io/proc.h"
 #include "libjaco/io/sock.h"
-#include "libjaco/model/manifest/pieces.h"
-#include "libjaco/model/manifest/sources.h"
+#include "libjaco/model/manifest/data/pieces.h"
+#include "libjaco/model/manifest/data/sources.h"
 #include "libjaco/rules/gate.h"
 #include "libjaco/wire/records.h"
 

@@ -6,8 +6,8 @@
 #include <string.h>
 
 #include "libjaco/base/str.h"
-#include "libjaco/model/manifest/mounts.h"
-#include "libjaco/model/manifest/pieces.h"
+#include "libjaco/model/manifest/data/mounts.h"
+#include "libjaco/model/manifest/data/pieces.h"
 
 #define NANO_PER_MILLI 1000000
 #define FILES_MAX      256

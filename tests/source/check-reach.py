@@ -6,7 +6,7 @@ import re
 import source
 
 DIRECTORY = "libjaco/model/manifest/"
-TABLE = DIRECTORY + "reach.def"
+TABLE = DIRECTORY + "admit/reach.def"
 NAMES = {"address", "deployment", "device", "domain", "driver", "image", "namespace", "network", "node", "option",
          "path", "port", "right", "volume"}
 

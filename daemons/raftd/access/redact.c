@@ -25,7 +25,7 @@ static const struct redact_row {
 #define UNUSED(name, allows)                     INSIDE(name, allows)
 #define GATE(name, allows, names, rule, allowed) INSIDE(name, allows)
 #define CHECK                                    GATE
-#include "libjaco/model/manifest/reach.def"
+#include "libjaco/model/manifest/admit/reach.def"
 	{.key = NULL},
 };
 

@@ -5,7 +5,7 @@
 
 #include "daemons/raftd/data/move.h"
 #include "libjaco/base/str.h"
-#include "libjaco/model/manifest/pieces.h"
+#include "libjaco/model/manifest/data/pieces.h"
 #include "libjaco/rules/sites.h"
 #include "libjaco/wire/records.h"
 

@@ -3,7 +3,7 @@
 
 #include "daemons/raftd/data/volume.h"
 #include "libjaco/base/str.h"
-#include "libjaco/model/manifest/load.h"
+#include "libjaco/model/manifest/load/load.h"
 
 #define COMPOSE "compose.yaml"
 

@@ -3,7 +3,7 @@
 
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/holder.h"
-#include "libjaco/model/manifest/pieces.h"
+#include "libjaco/model/manifest/data/pieces.h"
 #include "libjaco/wire/wire.h"
 
 static int held_refuse(const char *service, const char *data, struct jaco_holder holder,

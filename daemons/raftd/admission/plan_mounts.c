@@ -8,9 +8,9 @@
 #include "daemons/raftd/admission/colocate.h"
 #include "daemons/raftd/admission/plan_rows.h"
 #include "libjaco/daemon/keys.h"
-#include "libjaco/model/manifest/mounts.h"
-#include "libjaco/model/manifest/pieces.h"
-#include "libjaco/model/manifest/sources.h"
+#include "libjaco/model/manifest/data/mounts.h"
+#include "libjaco/model/manifest/data/pieces.h"
+#include "libjaco/model/manifest/data/sources.h"
 #include "libjaco/rules/sites.h"
 #include "libjaco/wire/records.h"
 

@@ -6,7 +6,7 @@
 #include "daemons/raftd/request/deployment.h"
 #include "libjaco/base/digest.h"
 #include "libjaco/base/str.h"
-#include "libjaco/model/manifest/rerun.h"
+#include "libjaco/model/manifest/compare/rerun.h"
 
 void rerun_list_hash(const struct jaco_manifest *manifest, const struct wire_service *service,
 		     struct wire_dict *specs, struct jaco_arena *arena)

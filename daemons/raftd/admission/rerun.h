@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * rerun.h - gives a new spec_hash to each service that a release starts again without a change of
- * its definition (libjaco/model/manifest/rerun.h).  The order of a rollout, its checks and its
- * rollback then apply as for any other change.  Pure. */
+ * its definition (libjaco/model/manifest/compare/rerun.h).  The order of a rollout, its checks
+ * and its rollback then apply as for any other change.  Pure. */
 #pragma once
 
 #include "libjaco/model/manifest/manifest.h"

@@ -6,7 +6,7 @@
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/keys.h"
 #include "libjaco/model/constraint.h"
-#include "libjaco/model/manifest/pieces.h"
+#include "libjaco/model/manifest/data/pieces.h"
 #include "libjaco/rules/sites.h"
 #include "libjaco/wire/records.h"
 

@@ -6,7 +6,7 @@
 #include "daemons/raftd/data/expected.h"
 #include "libjaco/base/str.h"
 #include "libjaco/model/ids.h"
-#include "libjaco/model/manifest/pieces.h"
+#include "libjaco/model/manifest/data/pieces.h"
 #include "libjaco/model/name.h"
 #include "libjaco/rules/copies.h"
 

@@ -11,7 +11,7 @@
 
 #include "daemons/raftd/request/api_facts.h"
 #include "daemons/raftd/store/draft.h"
-#include "libjaco/model/manifest/appended.h"
+#include "libjaco/model/manifest/load/appended.h"
 #include "libjaco/model/manifest/manifest.h"
 #include "libjaco/wire/rpc.h"
 

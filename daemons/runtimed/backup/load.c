@@ -10,7 +10,7 @@
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
 #include "libjaco/io/sock.h"
-#include "libjaco/model/manifest/mounts.h"
+#include "libjaco/model/manifest/data/mounts.h"
 #include "libjaco/model/manifest/yaml/read.h"
 #include "libjaco/model/recipe/major.h"
 #include "libjaco/model/recipe/recipe.h"

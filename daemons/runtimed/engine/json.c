@@ -10,7 +10,7 @@
 #include "daemons/runtimed/engine/json_cursor.h"
 #include "libjaco/base/str.h"
 #include "libjaco/model/cidr.h"
-#include "libjaco/model/manifest/mounts.h"
+#include "libjaco/model/manifest/data/mounts.h"
 
 /* A decimal label; absent is 0. */
 static uint64_t parse_number_label(const struct json_cursor *labels, const char *label)

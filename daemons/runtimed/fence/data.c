@@ -6,7 +6,7 @@
 #include "daemons/runtimed/slot/slot.h"
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/keys.h"
-#include "libjaco/model/manifest/pieces.h"
+#include "libjaco/model/manifest/data/pieces.h"
 
 static bool data_is_same_repository(const char *a, const char *b)
 {

@@ -8,7 +8,7 @@
 #pragma once
 
 #include "daemons/runtimed/engine/attach.h"
-#include "libjaco/model/manifest/mounts.h"
+#include "libjaco/model/manifest/data/mounts.h"
 
 struct runtimed;
 struct slot;

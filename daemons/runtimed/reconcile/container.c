@@ -21,7 +21,7 @@
 #include "daemons/runtimed/volume/volumes.h"
 #include "libjaco/base/str.h"
 #include "libjaco/model/manifest/yaml/read.h"
-#include "libjaco/model/manifest/pieces.h"
+#include "libjaco/model/manifest/data/pieces.h"
 #include "libjaco/model/recipe/major.h"
 #include "libjaco/model/recipe/recipe.h"
 

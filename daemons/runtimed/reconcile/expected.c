@@ -11,7 +11,7 @@
 #include "daemons/runtimed/volume/volumes.h"
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/keys.h"
-#include "libjaco/model/manifest/pieces.h"
+#include "libjaco/model/manifest/data/pieces.h"
 #include "libjaco/rules/expected.h"
 #include "libjaco/rules/operation.h"
 #include "libjaco/wire/records.h"

@@ -6,7 +6,7 @@
 
 #include "daemons/runtimed/decide/ending.h"
 #include "libjaco/base/str.h"
-#include "libjaco/model/manifest/pieces.h"
+#include "libjaco/model/manifest/data/pieces.h"
 
 void slot_wake(struct slot *slot)
 {

@@ -8,7 +8,7 @@
 #include "daemons/runtimed/standby/pg_script.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
-#include "libjaco/model/manifest/mounts.h"
+#include "libjaco/model/manifest/data/mounts.h"
 #include "libjaco/model/recipe/recipe.h"
 
 #define PAUSE_MAX_MS 60000

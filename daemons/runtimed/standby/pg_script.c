@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "libjaco/base/str.h"
-#include "libjaco/model/manifest/mounts.h"
+#include "libjaco/model/manifest/data/mounts.h"
 #include "libjaco/model/recipe/recipe.h"
 
 #define LINE_BYTES (256 << 10) /* a longer line is dropped */

@@ -15,7 +15,7 @@
 #include "libjaco/base/hash.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
-#include "libjaco/model/manifest/pieces.h"
+#include "libjaco/model/manifest/data/pieces.h"
 
 #define BARE_MAX 32 /* directories */
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * Which mounts of a database a restore replaces. */
-#include "libjaco/model/manifest/mounts.h"
+#include "libjaco/model/manifest/data/mounts.h"
 
 #include "tests/lib/test.h"
 

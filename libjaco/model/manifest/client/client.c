@@ -7,7 +7,7 @@
 
 #include "libjaco/base/str.h"
 #include "libjaco/model/manifest/client/merge.h"
-#include "libjaco/model/manifest/load.h"
+#include "libjaco/model/manifest/load/load.h"
 #include "libjaco/model/manifest/yaml/read.h"
 #include "libjaco/model/manifest/yaml/textfile.h"
 

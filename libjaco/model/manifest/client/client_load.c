@@ -5,10 +5,10 @@
 
 #include "libjaco/base/limits.h"
 #include "libjaco/base/str.h"
-#include "libjaco/model/manifest/appended.h"
 #include "libjaco/model/manifest/client/client.h"
 #include "libjaco/model/manifest/client/interpolate.h"
 #include "libjaco/model/manifest/client/merge.h"
+#include "libjaco/model/manifest/load/appended.h"
 
 #define INCLUDE_DEPTH_MAX 16
 #define INCLUDES_MAX      500

@@ -13,7 +13,7 @@
 #include "libjaco/base/str.h"
 #include "libjaco/model/manifest/client/client.h"
 #include "libjaco/model/manifest/compose/compose.h"
-#include "libjaco/model/manifest/mounts.h"
+#include "libjaco/model/manifest/data/mounts.h"
 #include "libjaco/model/manifest/yaml/read.h"
 
 #define SHIPPED_BYTES_MAX (128 * 1024)

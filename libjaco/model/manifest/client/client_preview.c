@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "libjaco/base/str.h"
-#include "libjaco/model/manifest/load.h"
+#include "libjaco/model/manifest/load/load.h"
 #include "libjaco/model/name.h"
 
 static const char *preview_get(const struct jaco_yaml_node *map, const char *key)

@@ -10,10 +10,10 @@
 #include "libjaco/base/str.h"
 #include "libjaco/model/manifest/client/client.h"
 #include "libjaco/model/manifest/compose/compose.h"
-#include "libjaco/model/manifest/load.h"
-#include "libjaco/model/manifest/mounts.h"
-#include "libjaco/model/manifest/pieces.h"
-#include "libjaco/model/manifest/protect.h"
+#include "libjaco/model/manifest/data/mounts.h"
+#include "libjaco/model/manifest/data/pieces.h"
+#include "libjaco/model/manifest/data/protect.h"
+#include "libjaco/model/manifest/load/load.h"
 #include "libjaco/model/recipe/recipe.h"
 
 #define SERVERS_MIN 3 /* on two, the fence of a standby can stop a service whose node works */

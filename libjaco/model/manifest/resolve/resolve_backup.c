@@ -9,7 +9,7 @@
 
 #include "libjaco/base/path.h"
 #include "libjaco/base/str.h"
-#include "libjaco/model/manifest/mounts.h"
+#include "libjaco/model/manifest/data/mounts.h"
 #include "libjaco/model/manifest/resolve/resolve.h"
 
 struct backups {

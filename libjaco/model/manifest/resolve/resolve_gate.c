@@ -649,5 +649,5 @@ void jaco_resolve_gates(struct resolve *resolve, struct compose_service *compose
 #define UNUSED(key, reader)
 #define CHECK(key, reader, names, rule, allowed)
 #define GATE(key, reader, names, rule, allowed) rule(resolve, compose);
-#include "libjaco/model/manifest/reach.def"
+#include "libjaco/model/manifest/admit/reach.def"
 }

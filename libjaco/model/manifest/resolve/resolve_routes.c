@@ -5,8 +5,8 @@
 #include <string.h>
 
 #include "libjaco/base/str.h"
+#include "libjaco/model/manifest/compare/spec_hash.h"
 #include "libjaco/model/manifest/resolve/resolve.h"
-#include "libjaco/model/manifest/spec_hash.h"
 
 static const char *route_path(struct resolve *resolve, size_t index, const char *key)
 {

@@ -3,8 +3,8 @@
  * resolve_standby.c - applies standby: finds the data that a standby covers, its kind, and the
  * services that move with it. */
 #include "libjaco/base/str.h"
-#include "libjaco/model/manifest/mounts.h"
-#include "libjaco/model/manifest/pieces.h"
+#include "libjaco/model/manifest/data/mounts.h"
+#include "libjaco/model/manifest/data/pieces.h"
 #include "libjaco/model/manifest/resolve/resolve.h"
 #include "libjaco/model/recipe/recipe.h"
 

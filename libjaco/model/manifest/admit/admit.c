@@ -9,7 +9,7 @@
 #include "libjaco/model/domain.h"
 #include "libjaco/model/engine_api.h"
 #include "libjaco/model/ids.h"
-#include "libjaco/model/manifest/admit_confined.h"
+#include "libjaco/model/manifest/admit/admit_confined.h"
 #include "libjaco/model/manifest/manifest.h"
 
 #define CLUSTER_SERVICES_MAX 5000

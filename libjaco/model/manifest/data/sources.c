@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "libjaco/model/manifest/sources.h"
+#include "libjaco/model/manifest/data/sources.h"
 
 #include <string.h>
 
 #include "libjaco/base/path.h"
 #include "libjaco/base/str.h"
 #include "libjaco/model/imageref.h"
-#include "libjaco/model/manifest/mounts.h"
-#include "libjaco/model/manifest/pieces.h"
+#include "libjaco/model/manifest/data/mounts.h"
+#include "libjaco/model/manifest/data/pieces.h"
 
 #define MOUNTS_MAX 2000
 

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "libjaco/model/manifest/mounts.h"
+#include "libjaco/model/manifest/data/mounts.h"
 
 #include <string.h>
 
 #include "libjaco/base/path.h"
 #include "libjaco/base/str.h"
-#include "libjaco/model/manifest/pieces.h"
+#include "libjaco/model/manifest/data/pieces.h"
 #include "libjaco/model/manifest/yaml/read.h"
 #include "libjaco/model/recipe/recipe.h"
 

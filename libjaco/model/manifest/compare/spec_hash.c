@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * spec_hash.c - hashes over canonical forms: of one service, of a manifest, of a plan. */
-#include "libjaco/model/manifest/spec_hash.h"
+#include "libjaco/model/manifest/compare/spec_hash.h"
 
 #include <inttypes.h>
 #include <string.h>

@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * load.c - the server's way: two documents, as they were sent, to a manifest. */
-#include "libjaco/model/manifest/load.h"
+#include "libjaco/model/manifest/load/load.h"
 
 #include <stdlib.h>
 #include <string.h>
 
+#include "libjaco/model/manifest/compare/spec_hash.h"
 #include "libjaco/model/manifest/resolve/resolve.h"
-#include "libjaco/model/manifest/spec_hash.h"
 #include "libjaco/model/name.h"
 
 const char *jaco_load_deployment(const struct jaco_yaml_node *jaco)

@@ -2,7 +2,7 @@
  *
  * load_protect.c - adds the keys that the client wrote for protect: true to those of jaco.yaml. */
 #include "libjaco/base/str.h"
-#include "libjaco/model/manifest/load.h"
+#include "libjaco/model/manifest/load/load.h"
 #include "libjaco/model/manifest/yaml/read.h"
 
 static const char *load_name_item(const struct jaco_yaml_node *item)

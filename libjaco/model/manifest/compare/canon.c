@@ -15,8 +15,8 @@
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"
 #include "libjaco/model/imageref.h"
+#include "libjaco/model/manifest/compare/spec_hash.h"
 #include "libjaco/model/manifest/manifest.h"
-#include "libjaco/model/manifest/spec_hash.h"
 #include "libjaco/model/manifest/yaml/read.h"
 
 struct canon {

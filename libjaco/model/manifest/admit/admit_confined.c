@@ -2,7 +2,7 @@
  *
  * admit_confined.c - keeps a token for some deployments away from the domains, ports, networks and
  * images of the others. */
-#include "libjaco/model/manifest/admit_confined.h"
+#include "libjaco/model/manifest/admit/admit_confined.h"
 
 #include <string.h>
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "libjaco/model/manifest/rerun.h"
+#include "libjaco/model/manifest/compare/rerun.h"
 
 #include "libjaco/base/str.h"
 

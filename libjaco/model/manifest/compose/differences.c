@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "libjaco/model/manifest/differences.h"
+#include "libjaco/model/manifest/compose/differences.h"
 
 #include "libjaco/base/str.h"
 

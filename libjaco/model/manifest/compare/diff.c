@@ -7,8 +7,8 @@
 
 #include "libjaco/base/str.h"
 #include "libjaco/model/imageref.h"
+#include "libjaco/model/manifest/compare/spec_hash.h"
 #include "libjaco/model/manifest/manifest.h"
-#include "libjaco/model/manifest/spec_hash.h"
 
 struct differ {
 	struct jaco_arena *arena;
