@@ -16,7 +16,7 @@ man_generated = [custom_target('jaco-wire.7', output: 'jaco-wire.7', capture: tr
 foreach page, tables : {
     'jaco-codes.7': files('../libjaco/base/err.h', '../libjaco/status/conditions.def'),
     'jaco-metrics.7': files('../libjaco/daemon/common.c', '../libjaco/daemon/metrics_server.c',
-        '../daemons/certd/certd.c', '../daemons/dnsd/live.c', '../daemons/dnsd/stats.c',
+        '../daemons/certd/certd.c', '../daemons/dnsd/cluster/live.c', '../daemons/dnsd/stats/stats.c',
         '../daemons/fwd-nft/answer.c', '../daemons/hookd/hookd.c', '../daemons/hookd/otlp/traces.c',
         '../daemons/ipamd/ipamd.c', '../daemons/meshd/metrics.c', '../daemons/proxyd/control/live.c',
         '../daemons/proxyd/control/proxy.c', '../daemons/proxyd/pass/stats.c', '../daemons/raftd/raftd.c',

@@ -6,10 +6,10 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "daemons/dnsd/forward.h"
-#include "daemons/dnsd/listen.h"
-#include "daemons/dnsd/stats.h"
-#include "daemons/dnsd/zone.h"
+#include "daemons/dnsd/listen/listen.h"
+#include "daemons/dnsd/stats/stats.h"
+#include "daemons/dnsd/upstream/forward.h"
+#include "daemons/dnsd/zone/zone.h"
 #include "libjaco/base/err.h"
 #include "libjaco/io/loop.h"
 

@@ -9,8 +9,8 @@
  *   keeps    nothing; works from its saved view without raftd; systemd keeps its sockets
  *   trusts   no byte of any query or reply
  *   decides  in answer.c and zone.c             start reading there */
-#include "daemons/dnsd/alone.h"
-#include "daemons/dnsd/live.h"
+#include "daemons/dnsd/cluster/live.h"
+#include "daemons/dnsd/standalone/alone.h"
 #include "libjaco/daemon/daemon.h"
 #include "libjaco/daemon/trim.h"
 

@@ -4,7 +4,7 @@
  * file format that only one program reads is defined in that program's directory:
  *
  *   #include "libjaco/wire/pass_types.h"        then pass_numbers.h, then pass_tables.h
- *   #include "daemons/dnsd/standalone.def"
+ *   #include "daemons/dnsd/standalone/standalone.def"
  *   #include "libjaco/wire/pass_end.h" */
 #undef REQ
 #undef OPT

@@ -6,9 +6,9 @@
 #include <stdint.h>
 #include <string.h>
 
-#include "daemons/dnsd/answer.h"
-#include "daemons/dnsd/ask.h"
-#include "daemons/dnsd/cache.h"
+#include "daemons/dnsd/upstream/ask.h"
+#include "daemons/dnsd/upstream/cache.h"
+#include "daemons/dnsd/zone/answer.h"
 #include "libjaco/base/assert.h"
 #include "libjaco/base/auto.h"
 

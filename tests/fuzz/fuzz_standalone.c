@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * fuzz_standalone.c - any bytes as the file of jaco-dnsd --standalone. */
-#include "daemons/dnsd/standalone.h"
+#include "daemons/dnsd/standalone/standalone.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

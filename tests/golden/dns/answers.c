@@ -10,8 +10,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "daemons/dnsd/answer.h"
-#include "daemons/dnsd/standalone.h"
+#include "daemons/dnsd/standalone/standalone.h"
+#include "daemons/dnsd/zone/answer.h"
 #include "libjaco/base/str.h"
 #include "libjaco/model/cidr.h"
 #include "tests/unit/dnsd/dns_text.h"

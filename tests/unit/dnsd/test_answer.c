@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * Replies as bytes where the text of the golden suite cannot show it: sizes, rotation, bounds. */
-#include "daemons/dnsd/answer.h"
+#include "daemons/dnsd/zone/answer.h"
 
 #include <stdio.h>
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * The question that goes upstream: its EDNS is ours, and can be left out. */
-#include "daemons/dnsd/ask.h"
+#include "daemons/dnsd/upstream/ask.h"
 
 #include "tests/lib/test.h"
 #include "tests/unit/dnsd/dns_text.h"

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * What is kept, how long, and what goes first. */
-#include "daemons/dnsd/cache.h"
+#include "daemons/dnsd/upstream/cache.h"
 
 #include <stdio.h>
 

@@ -2,7 +2,7 @@
  *
  * The parts of the forwarder that need no socket: which upstreams there are, which would be a
  * loop. */
-#include "daemons/dnsd/forward.h"
+#include "daemons/dnsd/upstream/forward.h"
 
 #include "tests/lib/test.h"
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * Which names the members of a shared network have for each other. */
-#include "daemons/dnsd/zone.h"
+#include "daemons/dnsd/zone/zone.h"
 
 #include "tests/lib/test.h"
 

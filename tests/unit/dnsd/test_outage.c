@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "daemons/dnsd/outage.h"
+#include "daemons/dnsd/upstream/outage.h"
 
 #include "tests/lib/test.h"
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * Tables that are updated by deployment must answer like one that is built from everything. */
-#include "daemons/dnsd/parts.h"
+#include "daemons/dnsd/cluster/parts.h"
 
 #include <string.h>
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "daemons/dnsd/resolvers.h"
+#include "daemons/dnsd/zone/resolvers.h"
 
 #include "tests/lib/test.h"
 

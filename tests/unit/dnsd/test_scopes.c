@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * From records to names: who is named, who is held, what is acknowledged. */
-#include "daemons/dnsd/scopes.h"
+#include "daemons/dnsd/cluster/scopes.h"
 
 #include <stdio.h>
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "daemons/dnsd/share.h"
+#include "daemons/dnsd/upstream/share.h"
 
 #include "tests/lib/test.h"
 

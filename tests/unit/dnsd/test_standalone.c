@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * The JSON file: what it may say, and where an error is found. */
-#include "daemons/dnsd/standalone.h"
+#include "daemons/dnsd/standalone/standalone.h"
 
 #include "tests/lib/test.h"
 

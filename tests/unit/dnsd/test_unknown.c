@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "daemons/dnsd/unknown.h"
+#include "daemons/dnsd/stats/unknown.h"
 
 #include "tests/lib/test.h"
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * Which names exist in a scope, and which replicas stand behind them. */
-#include "daemons/dnsd/zone.h"
+#include "daemons/dnsd/zone/zone.h"
 
 #include <stdio.h>
 
