@@ -141,7 +141,7 @@ void jaco_client_write_backend(struct jaco_client *client, const struct jaco_man
 /* The merged document: profiles, external networks, env_file, configs and secrets. */
 void jaco_client_fold(struct jaco_client *client, struct jaco_yaml_node *root);
 
-/* The files that error_pages: names (error_pages.c). */
+/* The files that error_pages: names (client_pages.c). */
 void jaco_client_fold_pages(struct jaco_client *client, struct jaco_yaml_node *root);
 
 /* pre_start: of the services as services of their own (client_hooks.c). */

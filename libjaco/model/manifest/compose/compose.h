@@ -116,6 +116,7 @@ jaco_fill_fn jaco_compose_fill_volumes_from;
 jaco_fill_fn jaco_compose_fill_tmpfs;
 jaco_fill_fn jaco_compose_fill_devices;
 jaco_fill_fn jaco_compose_fill_pages;
+bool jaco_compose_is_page_name(const char *name); /* "404.html" */
 
 #define COMPOSE_DIRECTORIES_MAX    64
 #define COMPOSE_DIRECTORY_PATH_MAX 255

@@ -97,7 +97,7 @@ void jaco_resolve_publish(struct resolve *resolve, struct jaco_service *s);
 void jaco_resolve_warn_published(struct resolve *resolve, const struct jaco_service *s,
 				 const struct jaco_port *port);
 
-/* error_pages:, once the routes are known (error_pages.c). */
+/* error_pages:, once the routes are known (resolve_pages.c). */
 void jaco_resolve_pages(struct resolve *resolve);
 
 /* jobs: among the manifest's services, which are all there by now (resolve_job.c). */

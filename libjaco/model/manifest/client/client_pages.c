@@ -1,26 +1,16 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * error_pages.c - implements error_pages: of jaco.yaml.  The client embeds the directory's files in
- * the compose document as x-jaco-pages, which makes them part of the revision. */
+ * client_pages.c - embeds the files that error_pages: of jaco.yaml names in the compose document.
+ * As x-jaco-pages, they are part of the revision. */
 #include <string.h>
 
 #include "libjaco/base/str.h"
 #include "libjaco/model/manifest/client/client.h"
-#include "libjaco/model/manifest/resolve/resolve.h"
+#include "libjaco/model/manifest/compose/compose.h"
 #include "libjaco/model/manifest/yaml/textfile.h"
 
 #define KEY   "error_pages"
 #define NAMES "404.html, 502.html, 503.html, 5xx.html or maintenance.html"
-
-static bool pages_is_valid_name(const char *name)
-{
-	static const char *const names[] = {"404.html", "502.html", "503.html", "5xx.html",
-					    "maintenance.html"};
-
-	return jaco_str_is_in(name, names, JACO_ARRAY_SIZE(names));
-}
-
-/* -- client --------------------------------------------------------------------------------- */
 
 static void pages_error(struct jaco_client *client, struct jaco_pos pos, const char *path,
 			const char *problem, const char *remedy)
@@ -35,7 +25,7 @@ static void pages_add_file(struct jaco_client *client, struct jaco_yaml_node *pa
 	const char *path = jaco_client_join(client->arena, dir, name);
 	struct jaco_document document;
 
-	if (!pages_is_valid_name(name)) {
+	if (!jaco_compose_is_page_name(name)) {
 		pages_error(client, pages->pos, path, "is not an error page",
 			    "rename it to " NAMES ", or move it elsewhere");
 		return;
@@ -85,49 +75,4 @@ void jaco_client_fold_pages(struct jaco_client *client, struct jaco_yaml_node *r
 	if (pages->n == 0 && client->findings->n_errors == n_errors)
 		pages_error(client, node->pos, dir, "contains no error pages",
 			    "create " NAMES " in it");
-}
-
-/* -- both sides ----------------------------------------------------------------------------- */
-
-void jaco_compose_fill_pages(struct jaco_read *read, const struct jaco_yaml_node *node, void *out)
-{
-	struct jaco_pairs *pages = out;
-	size_t bytes = 0;
-
-	if (!jaco_read_is_map(read, node))
-		return;
-	pages->items = jaco_arena_alloc_n(read->arena, node->n + 1, sizeof(*pages->items));
-	for (size_t i = 0; i < node->n; i++) {
-		const struct jaco_yaml_entry *entry = &node->entries[i];
-		size_t n = entry->value->kind == JACO_YAML_SCALAR ? strlen(entry->value->text)
-								  : SIZE_MAX;
-
-		if (!pages_is_valid_name(entry->key) || n > JACO_PAGE_BYTES) {
-			jaco_read_error(read, entry->pos,
-					"apply with the jaco command, which writes this key",
-					"\"%.80s\" is not an error page", entry->key);
-			return;
-		}
-		pages->items[pages->n++] = (struct jaco_pair){entry->key, entry->value->text};
-		bytes += n;
-	}
-	jaco_pairs_sort(pages);
-	if (bytes > JACO_PAGES_BYTES)
-		jaco_findings_error(read->findings, JACO_VALIDATION_FAILED, node->pos, KEY,
-				    "load images and styles from another server",
-				    "the error pages have %zu bytes, at most %d fit", bytes,
-				    JACO_PAGES_BYTES);
-}
-
-void jaco_resolve_pages(struct resolve *resolve)
-{
-	const struct jaco_pos pos = resolve->overlay->error_pages_pos;
-
-	if (!resolve->overlay->error_pages)
-		return;
-	resolve->manifest->error_pages = resolve->compose->error_pages;
-	if (resolve->manifest->n_routes == 0)
-		jaco_findings_warn(resolve->read->findings, pos, KEY,
-				   "add routes:, or remove this key",
-				   "error pages have no effect without routes");
 }
