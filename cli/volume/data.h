@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * data.h - finds, fills and replaces the volumes of deployments. */
+ * data.h - finds (lookup.c) and replaces (replace.c) the volumes of deployments. */
 #pragma once
 
 #include "cli/command/cli.h"
@@ -38,6 +38,10 @@ struct data_change {
 	const char *node; /* move the services that use them to this node; NULL: do not move */
 	const char *why;
 };
+
+/* Try @change in a dry run.  Errors: those of an apply. */
+int data_check_change(struct cli *cli, const struct data_volume *volume,
+		      const struct data_change *change, struct jaco_err *err);
 
 /* Apply @change to the latest revision.  Errors: CONFLICT - the deployment keeps changing. */
 int data_apply_change(struct cli *cli, const struct data_volume *volume,

@@ -1,0 +1,207 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * lookup.c - finds the volume or directory that a user names, and the node that has it. */
+#include "cli/volume/data.h"
+
+#include <string.h>
+
+#include "cli/command/deployment_view.h"
+#include "cli/commands.h"
+#include "cli/follow/revision.h"
+#include "libjaco/base/str.h"
+#include "libjaco/daemon/keys.h"
+#include "libjaco/model/manifest/manifest.h"
+#include "libjaco/rules/copies.h"
+#include "libjaco/status/report/report.h"
+#include "libjaco/wire/records.h"
+
+/* Returns "; there is shop/data, shop/more", with the names that users type, not the engine's. */
+static const char *volume_list_names(struct cli *cli, const struct data_volume *asked)
+{
+	const struct jaco_manifest *manifest = asked->manifest;
+	const char *text = "";
+
+	for (size_t i = 0; i < manifest->n_volumes; i++)
+		text = jaco_arena_printf(&cli->arena, "%s%s%s/%s", text,
+					 *text ? ", " : "; available: ", asked->deployment,
+					 manifest->volumes[i].name);
+	for (size_t i = 0; i < manifest->n_directories; i++)
+		text = jaco_arena_printf(&cli->arena, "%s%s%s/%s", text,
+					 *text ? ", " : "; available: ", asked->deployment,
+					 manifest->directories[i].name);
+	return text;
+}
+
+/* A hint if the name is that of a host directory, as "data" is for /srv/data; else "". */
+static const char *volume_hint_directory(struct cli *cli, const struct data_volume *asked)
+{
+	const char *ending = jaco_arena_printf(&cli->arena, "/%s", asked->name);
+
+	for (size_t i = 0; i < asked->manifest->n_services; i++) {
+		const struct jaco_service *service = &asked->manifest->services[i];
+
+		for (size_t k = 0; k < service->n_mounts; k++)
+			if (service->mounts[k].type == JACO_MOUNT_BIND &&
+			    jaco_str_ends(service->mounts[k].source, ending))
+				return jaco_arena_printf(
+					&cli->arena,
+					". %.200s is a host directory. To move it, stop %s, copy "
+					"it "
+					"to the same path on the other node, set hosts: for %s in "
+					"jaco.yaml, apply, and start",
+					service->mounts[k].source, asked->deployment,
+					service->name);
+	}
+	return "";
+}
+
+/* Look up the engine's name for the volume in the current manifest. */
+static int volume_find_engine_name(struct cli *cli, const struct jaco_view *view,
+				   struct data_volume *out, struct jaco_err *err)
+{
+	const struct wire_deployment *record = jaco_keys_find_deployment(view, out->deployment);
+	const struct jaco_volume *volume;
+
+	if (!record || record->deleting)
+		return jaco_err_set(err, JACO_DEPLOYMENT_NOT_FOUND, "there is no deployment %s",
+				    out->deployment);
+	if (revision_read(cli, out->deployment, record->revision, &out->revision, &out->manifest,
+			  err) < 0)
+		return -(int)err->code;
+	volume = jaco_manifest_volume(out->manifest, out->name);
+	out->directory = jaco_manifest_directory(out->manifest, out->name);
+	if (out->directory) {
+		out->name = out->directory->name;
+		return 0;
+	}
+	if (!volume)
+		return jaco_err_set(err, JACO_PATH_NOT_FOUND, "%s has no volume %s%s%s",
+				    out->deployment, out->name, volume_list_names(cli, out),
+				    volume_hint_directory(cli, out));
+	out->engine_name = volume->engine_name;
+	return 0;
+}
+
+/* The node of a replica that mounts the volume, or NULL.  Sets has_copies of @volume. */
+static const char *volume_find_user_node(struct cli *cli, const struct jaco_view *view,
+					 struct data_volume *volume)
+{
+	const struct wire_deployment *record = jaco_keys_find_deployment(view, volume->deployment);
+	const char *first = NULL, *serving = NULL;
+	struct wire_replica_row *rows;
+	size_t n;
+
+	for (size_t i = 0; record && i < record->services.n; i++) {
+		const struct wire_service *service = &record->services.v[i];
+
+		if (!wire_strs_has(&service->volumes, volume->engine_name))
+			continue;
+		rows = jaco_report_replicas(view, record->name, service->name, &cli->arena, &n);
+		while (n > 0 && jaco_str_eq(rows[n - 1].node, "-")) /* not scheduled yet */
+			n--;
+		if (n > 0 && !first)
+			first = jaco_arena_strdup(&cli->arena, rows[n - 1].node);
+		if (service->job)
+			continue;
+		if (n > 0 && !serving)
+			serving = rows[n - 1].node;
+		volume->has_copies |= jaco_records_has_copies(service) ||
+				      (n > 0 && !jaco_str_eq(serving, rows[n - 1].node));
+	}
+	return first;
+}
+
+/* A volume that a user created may be in no listing; only a replica that mounts it reveals it. */
+static bool volume_has_custom_name(const struct data_volume *volume)
+{
+	return !jaco_str_starts(volume->engine_name, "jaco_");
+}
+
+/* If several nodes have the volume, choose --node or the node whose replica uses it. */
+static int volume_find_node(struct cli *cli, const struct jaco_view *view, struct data_volume *out,
+			    struct jaco_err *err)
+{
+	const char *wanted = cli_opt(cli, "node"), *writer = volume_find_user_node(cli, view, out);
+	const struct jaco_view_entry *entry;
+	size_t n = 0;
+
+	JACO_VIEW_FOREACH(view, "/obs/node/", entry) {
+		const char *at = entry->key + strlen("/obs/node/");
+		const char *node = jaco_arena_strndup(&cli->arena, at, strcspn(at, "/"));
+
+		if (entry->desc != &wire_obs_volumes_desc ||
+		    !jaco_copies_is_listed(entry->msg, out->engine_name))
+			continue;
+		out->n_nodes++;
+		if (wanted && !jaco_str_eq(node, wanted))
+			continue;
+		n++;
+		if (!out->node || jaco_str_eq(node, writer))
+			out->node = node;
+	}
+	if (writer && volume_has_custom_name(out) && (!wanted || jaco_str_eq(wanted, writer)) &&
+	    !jaco_str_eq(out->node, writer)) {
+		out->node = writer;
+		out->n_nodes++;
+		n = 1;
+	}
+	if (n > 1 && !jaco_str_eq(out->node, writer))
+		return jaco_err_set(err, JACO_CONFLICT,
+				    "%zu nodes have a volume %s/%s. Choose one with --node HOST", n,
+				    out->deployment, out->name);
+	out->exists = n > 0;
+	if (!out->node)
+		out->node = wanted ? wanted : writer;
+	return out->node ? 0
+			 : jaco_err_set(err, JACO_UNAVAILABLE,
+					"no node has a volume %s/%s, and no replica uses it",
+					out->deployment, out->name);
+}
+
+static int volume_find_directory(struct cli *cli, const struct jaco_view *view,
+				 struct data_volume *out, struct jaco_err *err)
+{
+	size_t n;
+	const struct wire_volume_row *rows =
+		jaco_report_directories(view, out->deployment, &cli->arena, &n);
+
+	for (size_t i = 0; i < n; i++) {
+		if (!jaco_str_eq(rows[i].volume, out->directory->path))
+			continue;
+		if (!out->node || rows[i].used_by)
+			out->node = jaco_arena_strdup(&cli->arena, rows[i].node);
+		out->n_nodes++;
+	}
+	out->exists = out->node != NULL;
+	return out->exists ? 0
+			   : jaco_err_set(err, JACO_PATH_NOT_FOUND, "no node has data of %s/%s yet",
+					  out->deployment, out->name);
+}
+
+int data_find_movable(struct cli *cli, const char *ref, struct data_volume *out,
+		      struct jaco_err *err)
+{
+	jaco_auto(jaco_view) struct jaco_view view = {.n = 0};
+
+	*out = (struct data_volume){.node = NULL};
+	if (cli_split_ref(cli, ref, &out->deployment, &out->name, err) < 0)
+		return -(int)err->code;
+	if (!out->name)
+		return jaco_err_set(err, JACO_VALIDATION_FAILED, "%s is not DEPLOYMENT/VOLUME",
+				    ref);
+	if (deployment_view_load(cli, &view, jaco_report_data_prefixes, out->deployment, err) < 0 ||
+	    volume_find_engine_name(cli, &view, out, err) < 0)
+		return -(int)err->code;
+	return (out->directory ? volume_find_directory : volume_find_node)(cli, &view, out, err);
+}
+
+int data_find(struct cli *cli, const char *ref, struct data_volume *out, struct jaco_err *err)
+{
+	if (data_find_movable(cli, ref, out, err) < 0)
+		return -(int)err->code;
+	if (!out->directory)
+		return 0;
+	return jaco_err_set(err, JACO_VALIDATION_FAILED,
+			    "%s is the directory %s on %s. Copy its files with jaco cp", ref,
+			    out->directory->path, out->node);
+}
