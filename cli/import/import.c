@@ -5,29 +5,25 @@
  *
  * The containers' labels name the project's directory and files.  jaco apply does the rest,
  * including the data; this file only stops the running containers, which hold the ports. */
-#include <dirent.h>
-#include <stdio.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "cli/command/cli.h"
 #include "cli/command/program.h"
 #include "cli/commands.h"
-#include "cli/deploy/adopt.h"
 #include "cli/deploy/manifest.h"
 #include "cli/deploy/routes.h"
 #include "cli/image/ship.h"
 #include "cli/import/import.h"
+#include "cli/import/anonymous.h"
 #include "cli/import/import_compare.h"
+#include "cli/import/networks.h"
 #include "cli/import/stack.h"
 #include "cli/terminal/out.h"
 #include "cli/volume/inventory.h"
 #include "libjaco/base/auto.h"
-#include "libjaco/base/digest.h"
 #include "libjaco/base/str.h"
-#include "libjaco/model/ids.h"
 #include "libjaco/model/manifest/yaml/read.h"
-#include "libjaco/model/name.h"
 
 #define LABEL "label=com.docker.compose.project"
 
@@ -95,213 +91,6 @@ static int project_check_data(struct cli *cli, const struct project *project, st
 	if (import_read(argv, &text, err) < 0)
 		return jaco_err_pass(err);
 	return import_check_data(cli, jaco_arena_strdup(&cli->arena, jaco_buf_str(&text)), err);
-}
-
-/* --- anonymous volumes --- */
-
-/* An empty volume would tie its service to this node for nothing.  False if it cannot be read. */
-static bool anonymous_is_empty(const char *path)
-{
-	DIR *dir = opendir(path);
-	const struct dirent *entry;
-
-	if (!dir)
-		return false;
-	do
-		entry = readdir(dir);
-	while (entry && (jaco_str_eq(entry->d_name, ".") || jaco_str_eq(entry->d_name, "..")));
-	(void)closedir(dir);
-	return !entry;
-}
-
-/* "db-data-1a2b3c" for "db:/var/lib/postgresql/data": the same at every import. */
-static const char *anonymous_name(struct jaco_arena *arena, const char *service, const char *mount)
-{
-	char digest[JACO_SHA256_TEXT_BYTES], *name;
-	const char *slash = strrchr(mount, '/');
-
-	jaco_sha256_text(mount, strlen(mount), digest);
-	name = jaco_arena_printf(arena, "%.30s-%.24s-%.6s", service, slash ? slash + 1 : "",
-				 digest);
-	for (char *at = name; *at; at++)
-		if (!jaco_ascii_is_alnum(*at))
-			*at = '-';
-	return name;
-}
-
-static void anonymous_add(struct cli *cli, const struct import_project *project,
-			  const json_t *container, const json_t *mount, bool is_verbose,
-			  struct adopt_anonymous *out)
-{
-	const char *service = import_label(container, "service");
-	const char *path = import_text(mount, "Destination");
-	const char *name = import_container_name(container);
-	struct adopt_volume *volume;
-
-	if (import_count_replicas(project, service) > 1) {
-		if (is_verbose)
-			out_say(cli,
-				"%s of %s is not imported, because each replica has its own "
-				"anonymous volume. To copy its data here, run: %s cp %s:%s .",
-				path, name, project->engine, name, path);
-		return;
-	}
-	volume = JACO_ARENA_APPEND(&cli->arena, out->v, out->n);
-	volume->mount = jaco_arena_printf(&cli->arena, "%s:%s", service, path);
-	volume->name = anonymous_name(&cli->arena, service, volume->mount);
-	volume->engine_name = jaco_arena_strdup(&cli->arena, import_text(mount, "Name"));
-	if (is_verbose)
-		out_say(cli, "the anonymous volume at %s of %s becomes the volume %s", path,
-			service, volume->name);
-}
-
-/* Nodes do not list anonymous volumes, so query each one. */
-static int anonymous_find_node(struct cli *cli, struct adopt_anonymous *out, struct jaco_err *err)
-{
-	jaco_auto(jaco_view) struct jaco_view view = {.n = 0};
-
-	if (cli_view_report(cli, &view, err) < 0)
-		return jaco_err_pass(err);
-	JACO_VIEW_FOREACH_RECORD(&view, "/node/", wire_node, record) {
-		const char *node = record->host;
-		struct inventory_users users;
-
-		/* an error is no reason to stop: another node may be down */
-		if (inventory_users(cli, node, out->v[0].engine_name, false, &users, NULL) < 0 ||
-		    !users.exists)
-			continue;
-		out->node = jaco_arena_strdup(&cli->arena, node);
-		return 0;
-	}
-	return jaco_err_set(err, JACO_PATH_NOT_FOUND,
-			    "no node has the anonymous volume at %.200s. Check that this machine "
-			    "is a node of the cluster, with this version of JACO",
-			    out->v[0].mount);
-}
-
-/* List in @out the anonymous volumes of @project that may have data.  With @is_verbose, print each
- * one, and those that cannot be imported.
- *
- * Errors: PATH_NOT_FOUND - no node has them. */
-static int anonymous_find(struct cli *cli, const struct import_project *project, bool is_verbose,
-			  struct adopt_anonymous *out, struct jaco_err *err)
-{
-	const json_t *container, *mount;
-	size_t i, k;
-
-	*out = (struct adopt_anonymous){.node = out->node};
-	json_array_foreach(project->containers, i, container)
-	{
-		json_array_foreach(json_object_get(container, "Mounts"), k, mount)
-		{
-			if (!import_is_one_off(container) &&
-			    jaco_volume_is_anonymous(import_text(mount, "Name")) &&
-			    !anonymous_is_empty(import_text(mount, "Source")))
-				anonymous_add(cli, project, container, mount, is_verbose, out);
-		}
-	}
-	return out->n > 0 && !out->node ? anonymous_find_node(cli, out, err) : 0;
-}
-
-/* --- networks shared with other containers --- */
-
-/* Names of networks may contain a slash, so they are no part of a path for import_get(). */
-static bool networks_is_attached(const json_t *container, const char *network)
-{
-	return json_object_get(import_get(container, "NetworkSettings/Networks"), network) != NULL;
-}
-
-static bool networks_is_used(const struct import_project *project, const char *network)
-{
-	const json_t *item;
-	size_t i;
-
-	json_array_foreach(project->containers, i, item)
-	{
-		if (networks_is_attached(item, network))
-			return true;
-	}
-	return false;
-}
-
-static void networks_warn(struct cli *cli, const char *kind, const char *other,
-			  const struct import_project *project, const char *network,
-			  const char *remedy)
-{
-	const char *text = jaco_arena_printf(
-		&cli->arena, "%s %s shares the network %s with %s, and they lose each other. %s",
-		kind, other, network, project->name, remedy);
-
-	fprintf(stderr, "warning: %s\n", out_printable(&cli->arena, text));
-}
-
-/* Returns true if @network has a container of another project, running or not. */
-static bool networks_warn_others(struct cli *cli, const struct import_project *project,
-				 const json_t *containers, const char *network)
-{
-	struct wire_strs told = {.n = 0};
-	bool has_others = false;
-	const json_t *item;
-	size_t i;
-
-	json_array_foreach(containers, i, item)
-	{
-		const char *other = import_label(item, "project");
-
-		if (jaco_str_eq(other, project->name) || !networks_is_attached(item, network))
-			continue;
-		has_others = true;
-		if (!import_is_up(item) || wire_strs_has(&told, other))
-			continue;
-		if (!*other) {
-			networks_warn(cli, "container", import_container_name(item), project,
-				      network,
-				      "Containers outside JACO can only use published ports");
-			continue;
-		}
-		wire_strs_add(&told, other, &cli->arena);
-		networks_warn(cli, "project", other, project, network,
-			      jaco_arena_printf(&cli->arena,
-						"To connect them again, run next: jaco import %s",
-						other));
-	}
-	return has_others;
-}
-
-/* An external network is shared even without other containers: their projects may be down. */
-static void networks_add(struct cli *cli, const struct import_project *project,
-			 const json_t *containers, const json_t *network, struct wire_strs *out)
-{
-	const char *name = import_text(network, "Name");
-	const json_t *labels = json_object_get(network, "Labels");
-	const char *owner = json_string_value(
-		json_object_get(labels ? labels : json_object_get(network, "labels"),
-				"com.docker.compose.project"));
-
-	if (!*name) /* Podman's own format */
-		name = import_text(network, "name");
-	if (!networks_is_used(project, name) || jaco_name_check_shared_network(name, NULL) < 0)
-		return;
-	if ((networks_warn_others(cli, project, containers, name) ||
-	     !jaco_str_eq(owner, project->name)) &&
-	    out->n < JACO_NETWORKS_PER_DEPLOYMENT)
-		wire_strs_add(out, name, &cli->arena);
-}
-
-/* List in @out the networks that become shared networks of the cluster, and warn of the running
- * containers in them, which the import disconnects from @project.  Errors: UNAVAILABLE. */
-static int networks_find_shared(struct cli *cli, const struct import_project *project,
-				struct wire_strs *out, struct jaco_err *err)
-{
-	json_auto_t *networks = import_inspect(cli, project->engine, "network", NULL, err);
-	json_auto_t *containers =
-		networks ? import_inspect(cli, project->engine, "container", NULL, err) : NULL;
-
-	if (!containers)
-		return jaco_err_pass(err);
-	for (size_t i = 0; i < json_array_size(networks); i++)
-		networks_add(cli, project, containers, json_array_get(networks, i), out);
-	return 0;
 }
 
 /* --- project files --- */

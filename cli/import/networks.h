@@ -1,0 +1,12 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * networks.h - finds the networks that an imported project shares with other containers. */
+#pragma once
+
+#include "cli/command/cli.h"
+#include "cli/import/import_compare.h"
+
+/* List in @out the networks that become shared networks of the cluster, and warn of the running
+ * containers in them, which the import disconnects from @project.  Errors: UNAVAILABLE. */
+int networks_find_shared(struct cli *cli, const struct import_project *project,
+			 struct wire_strs *out, struct jaco_err *err);
