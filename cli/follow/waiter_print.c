@@ -1,0 +1,202 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * waiter_print.c - prints the progress of a wait, and each piece of news once. */
+#include "cli/follow/waiter.h"
+
+#include <stdio.h>
+
+#include "cli/follow/wait.h"
+#include "cli/terminal/out.h"
+#include "cli/terminal/progress.h"
+#include "libjaco/base/str.h"
+#include "libjaco/daemon/keys.h"
+#include "libjaco/model/ids.h"
+#include "libjaco/status/conditions/conditions.h"
+#include "libjaco/status/report/report.h"
+#include "libjaco/wire/records.h"
+
+#define SHOWN_LINES  20
+#define PULL_GAP_S   5     /* between two lines about one image on its way */
+#define SLOW_STEP_MS 10000 /* a step that takes longer is shown without --verbose */
+
+/* Which of two that go by the same name: " (old)" has another spec than its service has now, "
+ * (new)" replaces one. */
+static const char *print_age(const struct jaco_view *view, const struct wire_replica_row *row)
+{
+	const struct wire_service *service = jaco_records_service(
+		jaco_keys_find_deployment(view, row->deployment), row->service);
+
+	if (service && !jaco_str_eq(service->spec_hash, row->spec_hash))
+		return row->spec_hash ? " (old)" : "";
+	return row->generation > 1 ? " (new)" : "";
+}
+
+/* How far an image is changes many times a second. */
+static bool print_is_too_soon(const struct cli *cli, struct jaco_shown **shown,
+			      const struct wire_replica_row *row, struct jaco_arena *arena)
+{
+	int64_t now_s = jaco_loop_now(&cli->loop).ns / 1000000000;
+
+	return row->state == JACO_REPLICA_PULLING &&
+	       !jaco_shown_is_news(
+		       shown, jaco_arena_printf(arena, "%s.%u pull", row->id, row->generation),
+		       jaco_arena_printf(arena, "%lld", (long long)(now_s / PULL_GAP_S)));
+}
+
+/* What fails again and again goes from one state to another and back, with the same words. */
+static bool print_is_repeated(struct jaco_shown **shown, const struct wire_replica_row *row,
+			      struct jaco_arena *arena)
+{
+	const char *reason = row->message;
+
+	return reason && !jaco_shown_is_news(shown,
+					     jaco_arena_printf(arena, "%s.%u %s", row->id,
+							       row->generation, reason),
+					     "said");
+}
+
+/* Is @row in a state that every start or stop passes through, and not for unusually long? */
+static bool print_is_routine(const struct wire_replica_row *row)
+{
+	static const char *const steps[] = {"", "depends_on_unmet", "isolation_pending",
+					    JACO_REPLICA_DATA_IN_USE};
+
+	if (jaco_str_eq(row->code, JACO_REPLICA_PREPARED)) /* it waits for the other replicas */
+		return true;
+	if (row->code && !jaco_str_is_in(row->code, steps, JACO_ARRAY_SIZE(steps)))
+		return false;
+	return jaco_report_is_ready(row) ||
+	       jaco_time_wall_ms() - (int64_t)row->since < SLOW_STEP_MS;
+}
+
+void wait_tell_replica(const struct cli *cli, struct jaco_shown **shown,
+		       const struct jaco_view *view, const struct wire_replica_row *row,
+		       struct jaco_arena *arena)
+{
+	const char *key = jaco_arena_printf(arena, "%s.%u", row->id, row->generation);
+	const char *text = jaco_arena_printf(arena, "%s@%s%s %s", row->id, row->node,
+					     print_age(view, row), jaco_report_state(row, arena));
+
+	if (print_is_routine(row) && !cli_opt(cli, "verbose"))
+		return;
+	if (!print_is_too_soon(cli, shown, row, arena) && jaco_shown_is_news(shown, key, text) &&
+	    !print_is_repeated(shown, row, arena))
+		out_say(cli, "%s", text);
+}
+
+const char *waiter_describe_stuck(const char *service, const struct jaco_report_progress *p,
+				  struct jaco_arena *arena)
+{
+	if (p->ready < p->wanted && p->worst)
+		return jaco_arena_printf(arena, "%s@%s is %s", p->worst->id, p->worst->node,
+					 jaco_report_state(p->worst, arena));
+	if (p->ready < p->wanted)
+		return jaco_arena_printf(arena, "%s: %zu of %zu replicas ready", service, p->ready,
+					 p->wanted);
+	if (p->old)
+		return jaco_arena_printf(arena, "%s: waiting for %zu old replica%s to stop",
+					 service, p->old, OUT_S(p->old));
+	return jaco_arena_printf(arena, "the rollout of %s is in progress", service);
+}
+
+/* A log gets a line when the number of ready replicas changes, unless nothing was awaited. */
+static void print_log_service(struct waiter *waiter, const char *name,
+			      const struct jaco_report_progress *p, bool is_done,
+			      struct jaco_arena *arena)
+{
+	const char *count =
+		jaco_arena_printf(arena, "%zu of %zu", JACO_MIN(p->ready, p->wanted), p->wanted);
+
+	if ((!is_done || jaco_shown_has(waiter->shown, name)) &&
+	    jaco_shown_is_news(&waiter->shown, name, count))
+		out_say(waiter->cli, "%s: %s %sreplica%s ready", name, count,
+			p->old && p->ready < p->wanted ? "new " : "", OUT_S(p->wanted));
+}
+
+void waiter_print_service(struct waiter *waiter, const struct wire_service *service,
+			  const struct jaco_report_progress *p, bool is_done,
+			  struct jaco_arena *arena)
+{
+	const char *name = jaco_arena_printf(arena, "%s/%s", waiter->deployment, service->name);
+	const char *text = "no replicas";
+
+	if (service->job)
+		return;
+	if (!waiter->progress.cli)
+		print_log_service(waiter, name, p, is_done, arena);
+	if (!is_done)
+		text = jaco_arena_printf(arena, "%zu of %zu ready  %s", p->ready, p->wanted,
+					 waiter_describe_stuck(service->name, p, arena));
+	else if (p->wanted)
+		text = jaco_arena_printf(arena, "%zu ready", p->ready);
+	progress_set(&waiter->progress, name, is_done, text);
+}
+
+void waiter_print_delays(struct waiter *waiter, const struct jaco_view *view,
+			 struct jaco_arena *arena)
+{
+	struct jaco_conditions list = {.view = view, .arena = arena};
+	size_t n_delays;
+
+	jaco_conditions_certificate_add(&list, waiter->deployment);
+	jaco_conditions_slow_add(&list, waiter->deployment);
+	n_delays = list.n;
+	jaco_conditions_replica_add(&list, waiter->deployment);
+	for (size_t i = 0; i < list.n; i++) {
+		const char *text = jaco_conditions_item_text(&list.v[i], arena);
+
+		if ((i < n_delays || list.v[i].id == JACO_CONDITIONS_FILE_KEPT) &&
+		    jaco_shown_is_news(&waiter->shown, list.v[i].key, text))
+			out_say(waiter->cli, "%s", text);
+	}
+}
+
+void waiter_print_tags(struct waiter *waiter, const struct jaco_view *view,
+		       struct jaco_arena *arena)
+{
+	JACO_VIEW_FOREACH_RECORD(view, "/obs/replica/", wire_obs_replica, seen) {
+		size_t n = seen->generations.n;
+		const struct wire_obs_gen *gen = n ? &seen->generations.v[n - 1] : NULL;
+
+		if (!gen || !gen->tag_moved || !gen->image ||
+		    !jaco_str_eq(seen->deployment, waiter->deployment) ||
+		    !waiter_is_for(waiter, seen->service) ||
+		    !jaco_shown_is_news(&waiter->shown,
+					jaco_arena_printf(arena, "tag %s", seen->service), "moved"))
+			continue;
+		out_say(waiter->cli,
+			"%s: %s has changed in the registry, but the image on the node is used. "
+			"To pull it again, set pull_policy: always and run jaco apply",
+			seen->service, gen->image);
+	}
+}
+
+void waiter_print_lasting(struct waiter *waiter)
+{
+	int64_t left = jaco_time_diff_ms(waiter->lasts_at, jaco_loop_now(&waiter->cli->loop));
+
+	if (!waiter->is_done || waiter->is_lasting_told || left <= 0)
+		return;
+	waiter->is_lasting_told = true;
+	progress_clear(&waiter->progress);
+	out_say(waiter->cli,
+		"%s: waiting %lld s to see that replicas without a health check keep running",
+		waiter->deployment, (long long)(left + 999) / 1000);
+}
+
+static void print_log_line(void *ctx, const void *msg)
+{
+	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
+	const struct wire_log_line *line = msg;
+
+	fprintf(stderr, "  [%s@%s] %s\n", line->replica, line->host,
+		text_log_line(&arena, line->text, false));
+}
+
+void waiter_print_last_lines(struct waiter *waiter)
+{
+	struct wire_logs_query req = {.replica = waiter->replica, .tail = SHOWN_LINES};
+
+	(void)cli_stream(waiter->cli, &wire_runtimed_logs_stream, &req, print_log_line, waiter,
+			 NULL);
+}
