@@ -1,0 +1,30 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * history.c - jaco history: lists the revisions of a deployment. */
+#include "cli/commands.h"
+#include "cli/follow/traffic.h"
+#include "cli/terminal/out.h"
+
+static const struct out_column history_columns[] = {
+	{"REVISION", "number"}, {"AGE", "time"},      {"AUTHOR", "author"},
+	{"MESSAGE", "message"}, {"ROLLOUT", "skips"}, {NULL, NULL},
+};
+
+int deploy_history(struct cli *cli, struct jaco_err *err)
+{
+	struct wire_deployment_ref req = {.deployment = cli_arg(cli, 0)};
+	struct wire_history got;
+
+	if (cli_call(cli, &wire_raftd_deploy_history, &req, &got, err) < 0)
+		return -(int)err->code;
+	for (size_t i = got.revisions.n; i-- > 0 && cli->format == CLI_TABLE;) {
+		struct wire_revision *revision = &got.revisions.v[i];
+
+		/* the next revision has the reason why this one failed */
+		revision->skips = i ? got.revisions.v[i - 1].skips : NULL;
+		if (!revision->skips && revision->traffic)
+			revision->skips = traffic_text(revision->traffic, &cli->arena);
+	}
+	out_rows(cli, &wire_revision_desc, got.revisions.v, got.revisions.n, history_columns);
+	return 0;
+}

@@ -1,0 +1,40 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * release.c - requests a revision and waits for its rollout, for the commands that create one. */
+#include "cli/deploy/release.h"
+
+#include "cli/deploy/plan.h"
+#include "cli/deploy/warnings.h"
+#include "cli/follow/traffic.h"
+#include "cli/follow/wait.h"
+#include "cli/terminal/out.h"
+
+int release_request(struct cli *cli, const struct jaco_method *method, const void *req,
+		    const char *deployment, struct wire_applied *got, struct traffic *traffic,
+		    struct jaco_err *err)
+{
+	if (traffic)
+		traffic_begin(cli, traffic, deployment);
+	if (cli_call(cli, method, req, got, err) < 0) {
+		if (traffic)
+			traffic_fini(traffic);
+		return -(int)err->code;
+	}
+	(void)warnings_print_databases(cli, got);
+	plan_print(cli, got);
+	return 0;
+}
+
+/* Programs get one document: the answer, or the error of the wait. */
+int release_finish(struct cli *cli, const struct wire_applied *got, int64_t wait_ms,
+		   struct traffic *traffic, struct jaco_err *err)
+{
+	int rc = wait_applied(cli, got, wait_ms, err);
+
+	if (rc >= 0) {
+		traffic_report(cli, traffic, got);
+		(void)out_message(cli, &wire_applied_desc, got);
+	}
+	traffic_fini(traffic);
+	return rc;
+}

@@ -1,0 +1,16 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * release.h - requests a revision and waits for its rollout, for the commands that create one. */
+#pragma once
+
+#include "cli/command/cli.h"
+#include "cli/follow/traffic.h"
+
+/* A new revision from stored files.  @traffic: measured from now on; NULL: not at all. */
+int release_request(struct cli *cli, const struct jaco_method *method, const void *req,
+		    const char *deployment, struct wire_applied *got, struct traffic *traffic,
+		    struct jaco_err *err);
+
+/* Wait up to @wait_ms for the rollout of @got, print the result, and release @traffic. */
+int release_finish(struct cli *cli, const struct wire_applied *got, int64_t wait_ms,
+		   struct traffic *traffic, struct jaco_err *err);

@@ -1,0 +1,84 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * rollback.c - jaco rollback: returns a deployment to an earlier revision. */
+#include <stdio.h>
+
+#include "cli/commands.h"
+#include "cli/deploy/release.h"
+#include "cli/deploy/upgrade.h"
+#include "cli/follow/revision.h"
+#include "cli/follow/traffic.h"
+#include "cli/follow/wait.h"
+#include "cli/terminal/out.h"
+#include "libjaco/base/str.h"
+
+/* The cluster chose the revision; one of an older version does not tell which. */
+static const char *rollback_print_choice(struct cli *cli, const struct wire_applied *got)
+{
+	const struct wire_rolled_back *to = got->rolled_back;
+
+	for (size_t i = 0; to && i < to->skipped.n; i++)
+		out_say(cli, "skipped revision %llu: %s",
+			(unsigned long long)to->skipped.v[i].revision, to->skipped.v[i].reason);
+	return to && got->changed ? jaco_arena_printf(&cli->arena, ": rollback to revision %llu",
+						      (unsigned long long)to->revision)
+				  : "";
+}
+
+/* Also with --quiet: the rollback may succeed, and the old code still fail on the data. */
+static void rollback_warn_crossed(const struct wire_applied *got)
+{
+	const struct wire_rolled_back *to = got->rolled_back;
+	char before[JACO_RFC3339_BYTES];
+
+	if (!to || !got->changed)
+		return;
+	for (size_t i = 0; i < to->migrated.n; i++)
+		fprintf(stderr,
+			"warning: %s/%s may have migrated the data since revision %llu. The "
+			"rollback does not undo that.\n",
+			got->deployment, to->migrated.v[i], (unsigned long long)to->revision);
+	for (size_t i = 0; i < to->downgraded.n; i++)
+		fprintf(stderr,
+			"warning: %s/%s returns to an older version of its database, which may be "
+			"unable to read the data.\n",
+			got->deployment, to->downgraded.v[i]);
+	if (!to->before)
+		return;
+	jaco_rfc3339_render(before, (int64_t)to->before);
+	fprintf(stderr,
+		"To restore the last backup from before the newer release, run: jaco backup "
+		"restore %s --at %s\n"
+		"If the newer release has returned meanwhile, then run: jaco rollback %s --to "
+		"%llu\n",
+		got->deployment, before, got->deployment, (unsigned long long)to->revision);
+}
+
+int deploy_rollback(struct cli *cli, struct jaco_err *err)
+{
+	struct wire_rollback req = {.deployment = cli_arg(cli, 0)};
+	const char *to = cli_opt(cli, "to"), *choice;
+	struct traffic traffic = {.is_wanted = true};
+	struct wire_applied got;
+	int64_t ms;
+
+	if (wait_asked(cli, &ms, err) < 0)
+		return -(int)err->code;
+	if (to && !jaco_str_to_u64(to, INT64_MAX, &req.to))
+		return jaco_err_set(err, JACO_VALIDATION_FAILED, "--to %s is not a revision", to);
+	req.failing = revision_is_failing(cli, req.deployment);
+	while (release_request(cli, &wire_raftd_deploy_rollback, &req, req.deployment, &got,
+			       ms >= 0 ? &traffic : NULL, err) < 0) {
+		if (req.discard || !upgrade_is_question(err) ||
+		    upgrade_confirm_return(cli, err) < 0)
+			return jaco_err_pass(err);
+		traffic = (struct traffic){.is_wanted = true};
+		req.discard = true;
+	}
+	upgrade_say_unused(cli, &got);
+	rollback_warn_crossed(&got);
+	choice = rollback_print_choice(cli, &got);
+	out_say(cli, "%s: revision %llu applied%s", got.deployment,
+		(unsigned long long)got.revision, choice);
+	return release_finish(cli, &got, ms, &traffic, err);
+}

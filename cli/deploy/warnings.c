@@ -1,0 +1,133 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * warnings.c - compares the warnings of the command, of the cluster and of the previous apply. */
+#include "cli/deploy/warnings.h"
+
+#include <stdio.h>
+
+#include "cli/commands.h"
+#include "cli/deploy/manifest.h"
+#include "cli/deploy/plan.h"
+#include "cli/follow/revision.h"
+#include "cli/terminal/out.h"
+#include "libjaco/base/str.h"
+#include "libjaco/model/recipe/initial.h"
+#include "libjaco/wire/finding.h"
+#include "libjaco/wire/records.h"
+
+static bool warnings_has(const struct jaco_findings *told, const char *path, const char *message)
+{
+	for (size_t i = 0; i < told->n; i++)
+		if (jaco_str_eq(told->items[i].message, message) &&
+		    jaco_str_eq(told->items[i].path, path))
+			return true;
+	return false;
+}
+
+struct jaco_findings warnings_read_deployed(struct cli *cli, const char *deployment)
+{
+	struct jaco_findings known = JACO_FINDINGS_INIT(&cli->arena);
+	const struct jaco_manifest *manifest;
+	struct wire_revision revision;
+
+	if (revision_read_current(cli, deployment, false, &revision, &manifest, NULL) >= 0)
+		(void)jaco_records_manifest(&revision, &known, &manifest, NULL);
+	return known;
+}
+
+void warnings_print_new(struct cli *cli, const struct jaco_findings *findings,
+			const struct jaco_findings *known)
+{
+	struct jaco_findings fresh = JACO_FINDINGS_INIT(&cli->arena);
+	size_t n_old;
+
+	for (size_t i = 0; i < findings->n; i++)
+		if (cli_opt(cli, "verbose") ||
+		    !warnings_has(known, findings->items[i].path, findings->items[i].message))
+			jaco_findings_add(&fresh, &findings->items[i]);
+	manifest_print(cli, &fresh);
+	n_old = findings->n - fresh.n;
+	if (n_old && !cli->is_quiet && cli->format == CLI_TABLE)
+		fprintf(stderr,
+			"%zu warning%s unchanged since the last apply; to see %s, run: jaco "
+			"validate -v\n",
+			n_old, OUT_S(n_old), n_old == 1 ? "it" : "them");
+}
+
+void warnings_relocate(const struct jaco_resolved *resolved, struct wire_applied *got)
+{
+	for (size_t i = 0; i < got->findings.n; i++) {
+		struct wire_finding *finding = &got->findings.v[i];
+		struct jaco_pos pos;
+
+		if (!jaco_str_eq(finding->file, resolved->compose.name))
+			continue;
+		pos = jaco_resolved_place(resolved, finding->line, finding->column);
+		if (!pos.file)
+			continue;
+		finding->file = pos.file;
+		JACO_SET(finding, finding, line, pos.line);
+		JACO_SET(finding, finding, column, pos.column);
+	}
+}
+
+size_t warnings_print_databases(struct cli *cli, const struct wire_applied *got)
+{
+	size_t n = 0;
+
+	for (size_t i = 0; i < got->findings.n && !cli->is_quiet && cli->format == CLI_TABLE; i++) {
+		const struct wire_finding *one = &got->findings.v[i];
+		const char *service = wire_dict_get(&one->details, JACO_DETAIL_DATABASE), *text;
+
+		if (!service || !one->remedy)
+			continue;
+		text = jaco_arena_printf(&cli->arena, "%s/%s: %s; %s", got->deployment, service,
+					 one->message, one->remedy);
+		fprintf(stderr, "warning: %s\n", out_printable(&cli->arena, text));
+		n++;
+	}
+	return n;
+}
+
+/* What only the cluster knows of the files, told as the library told the rest. */
+size_t warnings_print_cluster(const struct cli *cli, const struct wire_applied *got,
+			      struct jaco_findings *told)
+{
+	struct jaco_findings fresh = JACO_FINDINGS_INIT(told->arena);
+	/* jaco status keeps reporting the limits of a standby */
+	bool tells_standbys =
+		plan_changes_protection(got) || cli_opt(cli, "strict") || cli_opt(cli, "verbose");
+	size_t n_strict = 0;
+
+	for (size_t i = 0; i < got->findings.n; i++) {
+		const struct wire_finding *finding = &got->findings.v[i];
+
+		if (warnings_has(told, finding->field, finding->message))
+			continue;
+		n_strict += !wire_dict_get(&finding->details, JACO_DETAIL_IDLE);
+		if (wire_dict_get(&finding->details, JACO_DETAIL_DATABASE) ||
+		    (!tells_standbys && finding->field &&
+		     jaco_str_ends(finding->field, ".standby")))
+			continue;
+		jaco_findings_warn(&fresh,
+				   (struct jaco_pos){finding->file, finding->line, finding->column},
+				   finding->field, finding->remedy, "%s", finding->message);
+	}
+	manifest_print(cli, &fresh);
+	return n_strict;
+}
+
+void warnings_merge(struct wire_applied *out, const struct jaco_findings *findings)
+{
+	struct wire_finding *all = jaco_arena_alloc_n(
+		findings->arena, findings->n + out->findings.n + 1, sizeof(*all));
+	size_t n = 0;
+
+	for (size_t i = 0; i < findings->n; i++)
+		all[n++] = jaco_finding_to_wire(&findings->items[i], findings->arena);
+	for (size_t i = 0; i < out->findings.n; i++)
+		if (!warnings_has(findings, out->findings.v[i].field, out->findings.v[i].message))
+			all[n++] = out->findings.v[i];
+	out->findings.v = all;
+	out->findings.n = n;
+}
