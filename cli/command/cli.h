@@ -94,7 +94,7 @@ struct cli {
 	} options[CLI_OPTIONS_MAX];
 	size_t n_options;
 	const struct cli_file *files;   /* that were read (manifest.c) */
-	struct cli_parcel *parcels;     /* mounted files that were read, image/parcel.h */
+	struct cli_parcel *parcels;     /* mounted files that were read, image/bundle.h */
 	int parcel_mode;                /* of the current reading: enum parcel_mode */
 	bool has_read_deployed;
 	const struct jaco_manifest *deployed; /* mounted.c */

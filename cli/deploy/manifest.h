@@ -6,7 +6,7 @@
 #include <jansson.h>
 
 #include "cli/command/cli.h"
-#include "cli/image/parcel.h"
+#include "cli/image/bundle.h"
 #include "libjaco/model/manifest/manifest.h"
 
 /* Which files to read, and how. */

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * parcel.h - sends mounted files that are too large for the compose document to one node, as an
+ * bundle.h - sends mounted files that are too large for the compose document to one node, as an
  * image.  Nodes then copy, prune and back up that image like a built one. */
 #pragma once
 

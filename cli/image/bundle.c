@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * parcel.c - remembers in the user's cache directory what it last sent of each path, and sends the
+ * bundle.c - remembers in the user's cache directory what it last sent of each path, and sends the
  * differences.  Without that record, or if the node lacks the earlier layers, it sends all. */
-#include "cli/image/parcel.h"
+#include "cli/image/bundle.h"
 
 #include <jansson.h>
 #include <stdlib.h>
