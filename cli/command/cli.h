@@ -96,6 +96,7 @@ struct cli {
 	const struct cli_file *files;   /* that were read (manifest.c) */
 	struct cli_parcel *parcels;     /* mounted files that were read, image/bundle.h */
 	int parcel_mode;                /* of the current reading: enum parcel_mode */
+	const struct wire_cluster_info *cluster; /* cli_cluster() */
 	bool has_read_deployed;
 	const struct jaco_manifest *deployed; /* mounted.c */
 };
@@ -141,6 +142,10 @@ void cli_explain_lost(const struct cli *cli, struct jaco_err *err);
 /* One call; @out_msg is filled unless it is NULL, memory from the command's arena. */
 int cli_call(struct cli *cli, const struct jaco_method *method, const void *req, void *out_msg,
 	     struct jaco_err *err);
+
+/* The answer to cluster.status, which is requested only until it has succeeded once.  A command
+ * that waits for a change of the cluster must use cli_call().  NULL: @err. */
+const struct wire_cluster_info *cli_cluster(struct cli *cli, struct jaco_err *err);
 
 /* Read the record of @key into @out, which may be NULL.  @is_latest: linearizable.  Returns 1, or 0
  * if there is none. */

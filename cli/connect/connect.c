@@ -199,6 +199,15 @@ int cli_call_print(struct cli *cli, const struct jaco_method *method, const void
 	return 0;
 }
 
+const struct wire_cluster_info *cli_cluster(struct cli *cli, struct jaco_err *err)
+{
+	struct wire_cluster_info info;
+
+	if (!cli->cluster && cli_call(cli, &wire_raftd_cluster_status, NULL, &info, err) >= 0)
+		cli->cluster = jaco_arena_memdup(&cli->arena, &info, sizeof(info));
+	return cli->cluster;
+}
+
 int cli_get(struct cli *cli, const char *key, bool is_latest, void *out, struct jaco_err *err)
 {
 	struct wire_get req = {.key = key, .linearizable = is_latest};

@@ -89,12 +89,12 @@ const char *mounted_find_old_node(struct cli *cli)
 
 const char *mounted_find_own_node(struct cli *cli)
 {
-	struct wire_cluster_info info;
+	const struct wire_cluster_info *info;
 
-	if (!cli->is_connected || cli->is_remote || getenv("JACO_NO_FILES") ||
-	    cli_call(cli, &wire_raftd_cluster_status, NULL, &info, NULL) < 0)
+	if (!cli->is_connected || cli->is_remote || getenv("JACO_NO_FILES"))
 		return NULL;
-	return info.initialised ? info.host : NULL;
+	info = cli_cluster(cli, NULL);
+	return info && info->initialised ? info->host : NULL;
 }
 
 /* A database's directory is often closed to the caller. */
@@ -270,13 +270,13 @@ bool mounted_is_shared(void *ctx, const char *path)
 
 size_t mounted_count_servers(void *ctx)
 {
-	struct wire_cluster_info info;
+	const struct wire_cluster_info *info;
 	struct cli *cli = ctx;
 
-	if (target_choose(cli, NULL) < 0 || (cli->is_remote && !cli->is_connected) ||
-	    cli_call(cli, &wire_raftd_cluster_status, NULL, &info, NULL) < 0)
+	if (target_choose(cli, NULL) < 0 || (cli->is_remote && !cli->is_connected))
 		return 0;
-	return info.members.n;
+	info = cli_cluster(cli, NULL);
+	return info ? info->members.n : 0;
 }
 
 const char *mounted_find_data_node(struct cli *cli, const struct jaco_manifest *manifest)

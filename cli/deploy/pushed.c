@@ -143,15 +143,15 @@ int pushed_place(void *ctx, const char *deployment, const struct jaco_strings *b
 {
 	jaco_auto(jaco_buf) struct jaco_buf output = JACO_BUF_BOUND(OUTPUT_MAX);
 	struct jaco_proc_options options = {.err_fd = STDERR_FILENO};
-	struct wire_cluster_info info;
+	const struct wire_cluster_info *info;
 	struct jaco_strings argv = {0};
 	struct cli *cli = ctx;
 	int status;
 
 	jaco_strings_add(&cli->arena, &argv, pushed_path(cli, "hooks/mounts"));
 	jaco_strings_add(&cli->arena, &argv, "place");
-	if (cli_call(cli, &wire_raftd_cluster_status, NULL, &info, err) < 0 ||
-	    pushed_add_paths(cli, &argv, '+', binds, err) < 0 ||
+	info = cli_cluster(cli, err);
+	if (!info || pushed_add_paths(cli, &argv, '+', binds, err) < 0 ||
 	    pushed_add_paths(cli, &argv, '@', devices, err) < 0 ||
 	    pushed_add_revisions(cli, &argv, deployment, err) < 0)
 		return -(int)err->code;
@@ -163,7 +163,7 @@ int pushed_place(void *ctx, const char *deployment, const struct jaco_strings *b
 				  : jaco_err_set(err, JACO_VALIDATION_FAILED,
 						 "cannot prepare the mounted files");
 	pushed_read_places(cli, jaco_arena_strdup(&cli->arena, jaco_buf_str(&output)),
-			   info.members.n > 1 ? info.host : NULL, out);
+			   info->members.n > 1 ? info->host : NULL, out);
 	return 0;
 }
 
@@ -205,13 +205,13 @@ int pushed_check_nodes(struct cli *cli, const struct jaco_manifest *manifest, st
 	jaco_auto(jaco_view) struct jaco_view view = {.n = 0};
 	const struct wire_deployment *record;
 	const struct wire_replica_row *rows;
-	struct wire_cluster_info info;
+	const struct wire_cluster_info *info;
 	size_t n;
 
 	if (!pushed_checkout(cli))
 		return 0;
-	if (cli_call(cli, &wire_raftd_cluster_status, NULL, &info, err) < 0 ||
-	    deployment_view_open(cli, &view, manifest->deployment, err) < 0)
+	info = cli_cluster(cli, err);
+	if (!info || deployment_view_open(cli, &view, manifest->deployment, err) < 0)
 		return -(int)err->code;
 	record = jaco_keys_find_deployment(&view, manifest->deployment);
 	rows = jaco_report_replicas(&view, manifest->deployment, NULL, &cli->arena, &n);
@@ -222,8 +222,8 @@ int pushed_check_nodes(struct cli *cli, const struct jaco_manifest *manifest, st
 
 		if (stored && stored->stateful && !stored->job && own && own->failover_stay &&
 		    pushed_mounts_files(cli, own) && !jaco_str_eq(node, "-") &&
-		    !jaco_str_eq(node, info.host))
-			return pushed_refuse_node(own, manifest->deployment, node, info.host, err);
+		    !jaco_str_eq(node, info->host))
+			return pushed_refuse_node(own, manifest->deployment, node, info->host, err);
 	}
 	return 0;
 }

@@ -87,13 +87,14 @@ static const char *parcel_find_record(struct cli *cli, const struct cli_parcel *
 	const char *cache = getenv("XDG_CACHE_HOME"), *home = getenv("HOME"), *key;
 	struct jaco_err ignored = JACO_ERR_INIT;
 	char digest[JACO_SHA256_TEXT_BYTES];
-	struct wire_cluster_info info;
+	const struct wire_cluster_info *info;
 
 	if (!cache || *cache != '/')
 		cache = home && *home ? jaco_arena_printf(&cli->arena, "%s/.cache", home) : NULL;
-	if (!cache || cli_call(cli, &wire_raftd_cluster_status, NULL, &info, &ignored) < 0)
+	info = cache ? cli_cluster(cli, NULL) : NULL;
+	if (!info)
 		return NULL;
-	key = jaco_arena_printf(&cli->arena, "%s %s", info.cluster_id ? info.cluster_id : "",
+	key = jaco_arena_printf(&cli->arena, "%s %s", info->cluster_id ? info->cluster_id : "",
 				one->key);
 	jaco_sha256_text(key, strlen(key), digest);
 	cache = jaco_arena_printf(&cli->arena, "%s/jaco/files", cache);
