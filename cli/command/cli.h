@@ -99,6 +99,7 @@ struct cli {
 	const struct wire_cluster_info *cluster; /* cli_cluster() */
 	bool has_read_deployed;
 	const struct jaco_manifest *deployed; /* mounted.c */
+	struct jaco_findings deployed_warnings;
 };
 
 /* The n-th positional argument, NULL beyond. */

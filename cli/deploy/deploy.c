@@ -175,7 +175,7 @@ static int apply(struct cli *cli, struct deploy_request *request, struct traffic
 	if (rc == 0 && !dry_run)
 		rc = adopt_stop_users(cli, &adoption, &req, err);
 	if (findings.n)
-		known = warnings_read_deployed(cli, resolved.manifest->deployment);
+		known = mounted_deployed_warnings(cli, resolved.manifest->deployment);
 	if (rc == 0 && traffic && traffic->is_wanted)
 		traffic_begin(cli, traffic, resolved.manifest->deployment);
 	if (rc == 0)

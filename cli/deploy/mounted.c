@@ -23,25 +23,31 @@
 #define SOURCES_BYTES (32u << 10)
 #define GIT_NAMES_MAX (64u << 20)
 
-/* NULL if nothing is deployed or the revision cannot be read. */
-static const struct jaco_manifest *mounted_read_deployed(struct cli *cli, const char *deployment)
+static struct revision_deployed mounted_read_deployed(struct cli *cli, const char *deployment)
 {
-	const struct jaco_manifest *manifest = NULL;
-
-	if (target_choose(cli, NULL) < 0 || (cli->is_remote && !cli->is_connected) ||
-	    revision_read_current(cli, deployment, false, NULL, &manifest, NULL) < 0)
-		return NULL;
-	return manifest;
+	if (target_choose(cli, NULL) < 0 || (cli->is_remote && !cli->is_connected))
+		return (struct revision_deployed){.warnings = JACO_FINDINGS_INIT(&cli->arena)};
+	return revision_read_deployed(cli, deployment);
 }
 
 const struct jaco_manifest *mounted_deployed(void *ctx, const char *deployment)
 {
 	struct cli *cli = ctx;
 
-	if (!cli->has_read_deployed)
-		cli->deployed = mounted_read_deployed(cli, deployment);
+	if (!cli->has_read_deployed) {
+		struct revision_deployed got = mounted_read_deployed(cli, deployment);
+
+		cli->deployed = got.manifest;
+		cli->deployed_warnings = got.warnings;
+	}
 	cli->has_read_deployed = !cli->is_remote || cli->is_connected || cli->deployed;
 	return cli->deployed;
+}
+
+struct jaco_findings mounted_deployed_warnings(struct cli *cli, const char *deployment)
+{
+	(void)mounted_deployed(cli, deployment);
+	return cli->deployed_warnings;
 }
 
 enum jaco_mounted mounted_at(void *ctx, const char *deployment, const char *service,
@@ -293,7 +299,7 @@ int mounted_check_copy(struct cli *cli, const struct jaco_resolved *resolved, st
 	const struct jaco_manifest *copy = resolved->manifest, *original = NULL;
 
 	if (resolved->original && !copy->preview_of) /* a preview gets empty volumes */
-		original = mounted_read_deployed(cli, resolved->original);
+		original = mounted_read_deployed(cli, resolved->original).manifest;
 	for (size_t i = 0; original && i < copy->n_services; i++)
 		for (size_t k = 0; k < copy->services[i].n_mounts; k++) {
 			const struct jaco_mount *mount = &copy->services[i].mounts[k];

@@ -16,6 +16,9 @@ int mounted_check_copy(struct cli *cli, const struct jaco_resolved *resolved, st
 int mounted_check_deployed(struct cli *cli, const struct jaco_manifest *manifest, bool is_latest,
 			   struct jaco_err *err);
 
+/* The warnings about the deployed files, which an earlier apply has printed. */
+struct jaco_findings mounted_deployed_warnings(struct cli *cli, const char *deployment);
+
 /* A member that cannot receive directories; NULL if there is none, or if that is unknown. */
 const char *mounted_find_old_node(struct cli *cli);
 

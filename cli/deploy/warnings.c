@@ -8,12 +8,10 @@
 #include "cli/commands.h"
 #include "cli/deploy/manifest.h"
 #include "cli/deploy/plan.h"
-#include "cli/follow/revision.h"
 #include "cli/terminal/out.h"
 #include "libjaco/base/str.h"
 #include "libjaco/model/recipe/initial.h"
 #include "libjaco/wire/finding.h"
-#include "libjaco/wire/records.h"
 
 static bool warnings_has(const struct jaco_findings *told, const char *path, const char *message)
 {
@@ -22,17 +20,6 @@ static bool warnings_has(const struct jaco_findings *told, const char *path, con
 		    jaco_str_eq(told->items[i].path, path))
 			return true;
 	return false;
-}
-
-struct jaco_findings warnings_read_deployed(struct cli *cli, const char *deployment)
-{
-	struct jaco_findings known = JACO_FINDINGS_INIT(&cli->arena);
-	const struct jaco_manifest *manifest;
-	struct wire_revision revision;
-
-	if (revision_read_current(cli, deployment, false, &revision, &manifest, NULL) >= 0)
-		(void)jaco_records_manifest(&revision, &known, &manifest, NULL);
-	return known;
 }
 
 void warnings_print_new(struct cli *cli, const struct jaco_findings *findings,

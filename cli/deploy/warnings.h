@@ -6,9 +6,6 @@
 #include "cli/command/cli.h"
 #include "libjaco/model/manifest/manifest.h"
 
-/* The warnings about the deployed files, which an earlier apply has printed. */
-struct jaco_findings warnings_read_deployed(struct cli *cli, const char *deployment);
-
 /* Print the warnings that are not @known, and count the others. */
 void warnings_print_new(struct cli *cli, const struct jaco_findings *findings,
 			const struct jaco_findings *known);

@@ -26,3 +26,11 @@ int revision_read(struct cli *cli, const char *deployment, uint64_t number,
 int revision_read_current(struct cli *cli, const char *deployment, bool is_latest,
 			  struct wire_revision *out, const struct jaco_manifest **out_manifest,
 			  struct jaco_err *err);
+
+struct revision_deployed {
+	const struct jaco_manifest *manifest; /* NULL: nothing is deployed, or it cannot be read */
+	struct jaco_findings warnings;        /* about its files */
+};
+
+/* The current revision, for a command that can continue without it. */
+struct revision_deployed revision_read_deployed(struct cli *cli, const char *deployment);
