@@ -94,8 +94,8 @@ struct cli {
 	} options[CLI_OPTIONS_MAX];
 	size_t n_options;
 	const struct cli_file *files;   /* that were read (manifest.c) */
-	struct cli_parcel *parcels;     /* mounted files that were read, image/bundle.h */
-	int parcel_mode;                /* of the current reading: enum parcel_mode */
+	struct bundle *bundles;         /* mounted files that were read, image/bundle.h */
+	int bundle_mode;                /* of the current reading: enum bundle_mode */
 	const struct wire_cluster_info *cluster; /* cli_cluster() */
 	bool has_read_deployed;
 	const struct jaco_manifest *deployed; /* mounted.c */

@@ -153,9 +153,9 @@ static int manifest_pack(void *ctx, const struct jaco_parcel *parcel, struct jac
 	int rc = 0;
 
 	if (old)
-		(void)parcel_pack(cli, PARCEL_CHECK, deployed, parcel, out, &ignored);
+		(void)bundle_pack(cli, BUNDLE_CHECK, deployed, parcel, out, &ignored);
 	else
-		rc = parcel_pack(cli, (enum parcel_mode)cli->parcel_mode, deployed, parcel, out,
+		rc = bundle_pack(cli, (enum bundle_mode)cli->bundle_mode, deployed, parcel, out,
 				 err);
 	if (old && !out->obstacle)
 		out->obstacle =
@@ -378,7 +378,7 @@ int manifest_resolve(struct cli *cli, const struct manifest_request *request,
 	};
 
 	options.is_remote = cli->is_remote;
-	cli->parcel_mode = (int)request->parcels;
+	bundle_begin(cli, request->bundles);
 	if (check_path(cli, options.jaco_path, findings, err) < 0)
 		return -(int)err->code;
 	if (options.n_compose_paths == 1 && jaco_str_eq(options.compose_paths[0], "-")) {

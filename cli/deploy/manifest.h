@@ -15,7 +15,7 @@ struct manifest_request {
 	const char *name, *preview; /* may be NULL */
 	struct jaco_strings compose_paths, env_files, set, profiles;
 	bool is_strict, has_host_env;
-	enum parcel_mode parcels;
+	enum bundle_mode bundles;
 	bool is_building;                /* only to see what there is to build, or was */
 	const struct jaco_builts *built; /* after that: each service and its image */
 	bool is_imported;                /* docker compose has run the files on this machine */
@@ -46,7 +46,7 @@ int manifest_resolve(struct cli *cli, const struct manifest_request *request,
 		     struct jaco_err *err);
 
 /* The same for who applies it, now or later: what has no room in the store is an error too
- * (libjaco/wire/fits.h).  @findings starts empty, since an apply reads its files several times. */
+ * (libjaco/wire/fits.h).  @findings starts empty, since an apply may resolve its files again. */
 int manifest_resolve_fitting(struct cli *cli, const struct manifest_request *request,
 			     struct jaco_findings *findings, struct jaco_resolved *out,
 			     struct jaco_err *err);

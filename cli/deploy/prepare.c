@@ -1,13 +1,21 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * prepare.c - resolves the files of an apply, and sends the images and bundles that they name. */
+ * prepare.c - resolves the files of an apply, and sends the images and bundles that they name.
+ *
+ * An apply resolves its files once, unless the result of a resolve is an input of the next one:
+ *
+ * - Built images.  Only a valid manifest says what to build, or which earlier build to reuse.  The
+ *   new names then replace build: before hooks and jobs inherit it and the manifest is checked.
+ *   The resolve for a build also contains its secrets, so that document must never be sent.
+ * - --strict, whose verdict depends on whether an earlier build is reused.
+ * - A bundle that could not be sent as it was named (bundle.h).
+ * - A directory that keeps the path of earlier data (deploy.c). */
 #include "cli/deploy/prepare.h"
 
 #include "cli/follow/revision.h"
 #include "cli/image/build.h"
 #include "libjaco/base/str.h"
 
-/* The files are read twice: first for what they build, then with what that has become. */
 int prepare_build(struct cli *cli, struct manifest_request *files, struct jaco_err *err)
 {
 	struct jaco_findings findings = JACO_FINDINGS_INIT(&cli->arena);
@@ -28,7 +36,7 @@ int prepare_build(struct cli *cli, struct manifest_request *files, struct jaco_e
 	return rc;
 }
 
-/* As docker compose up goes on with what it has built before. */
+/* As with docker compose up, a service without --build keeps the image of its last build. */
 static bool prepare_reuse_images(struct cli *cli, struct manifest_request *files,
 				 const struct jaco_manifest *manifest)
 {
@@ -42,36 +50,43 @@ static bool prepare_reuse_images(struct cli *cli, struct manifest_request *files
 	return true;
 }
 
-/* That a service is not built here is a warning, and no longer one once it was before: so --strict
- * waits for the second reading. */
-static int prepare_resolve(struct cli *cli, struct manifest_request *files,
+static int prepare_resolve(struct cli *cli, const struct manifest_request *files,
 			   struct jaco_findings *findings, struct jaco_resolved *out,
 			   struct jaco_err *err)
 {
-	bool is_strict = files->is_strict && !files->built;
 	struct jaco_err later = JACO_ERR_INIT;
-	int rc;
 
-	(void)cli_connect(cli, &later); /* what is deployed matters; whoever needs it says so */
-
-	files->is_building = is_strict;
-	rc = manifest_resolve_fitting(cli, files, findings, out, err);
-	files->is_building = false;
-	if ((rc < 0 || !prepare_reuse_images(cli, files, out->manifest)) && !is_strict)
-		return rc;
+	(void)cli_connect(cli, &later); /* the first call that needs the cluster reports an error */
 	return manifest_resolve_fitting(cli, files, findings, out, err);
 }
 
-/* Mounted files are sent only once the rest is known to be valid. */
+/* A service with build: causes a warning unless it reuses an image.  So --strict needs a lenient
+ * resolve first, to find those images. */
+static int prepare_resolve_with_images(struct cli *cli, struct manifest_request *files,
+				       struct jaco_findings *findings, struct jaco_resolved *out,
+				       struct jaco_err *err)
+{
+	bool is_lenient = files->is_strict && !files->built, is_reused;
+	struct manifest_request first = *files;
+	int rc;
+
+	if (is_lenient) {
+		first.is_building = true;
+		first.bundles = BUNDLE_PLAN;
+	}
+	rc = prepare_resolve(cli, &first, findings, out, err);
+	is_reused = rc >= 0 && prepare_reuse_images(cli, files, out->manifest);
+	return is_reused || is_lenient ? prepare_resolve(cli, files, findings, out, err) : rc;
+}
+
 int prepare_files(struct cli *cli, struct manifest_request *files, bool dry_run,
 		  struct jaco_findings *findings, struct jaco_resolved *out, struct jaco_err *err)
 {
 	int rc;
 
-	files->parcels = PARCEL_NAME;
-	rc = prepare_resolve(cli, files, findings, out, err);
-	if (rc < 0 || dry_run || !parcel_is_any_unsent(cli))
-		return rc;
-	files->parcels = PARCEL_SEND;
-	return manifest_resolve_fitting(cli, files, findings, out, err);
+	files->bundles = dry_run ? BUNDLE_PLAN : BUNDLE_APPLY;
+	rc = prepare_resolve_with_images(cli, files, findings, out, err);
+	while (rc >= 0 && !bundle_send_all(cli)) /* ends, since each bundle has one turn */
+		rc = prepare_resolve(cli, files, findings, out, err);
+	return rc;
 }

@@ -18,52 +18,64 @@
 
 #define RECORD_MAX (64u << 20)
 
-struct cli_parcel {
-	struct cli_parcel *next;
+enum bundle_state {
+	BUNDLE_SCANNED,
+	BUNDLE_HASHED,   /* packed.image is a placeholder */
+	BUNDLE_PREPARED, /* packed.image is the name of @layer's image, which no node has yet */
+	BUNDLE_DONE,     /* a node has packed.image, or @err says why not */
+};
+
+struct bundle {
+	struct bundle *next;
 	const char *key; /* all that determines its files */
+	const char *deployment, *path;
+	enum bundle_state state;
+	bool is_used; /* by the latest resolve */
 	struct tree tree;
 	struct jaco_packed packed;
 	struct jaco_err err;
-	bool is_unsent; /* packed.image is a placeholder */
+	struct layer layer;
+	const char *record_path, *record; /* to save once the image is sent; both may be NULL */
 };
 
-static struct cli_parcel *parcel_get(struct cli *cli, const struct jaco_parcel *parcel)
+static struct bundle *bundle_get(struct cli *cli, const struct jaco_parcel *parcel)
 {
 	const char *key = jaco_arena_printf(&cli->arena, "%d %s", parcel->is_seed, parcel->path);
-	struct cli_parcel *one;
+	struct bundle **at = &cli->bundles, *one;
 
 	for (size_t i = 0; i < parcel->holes.n; i++)
 		key = jaco_arena_printf(&cli->arena, "%s\n%s", key, parcel->holes.items[i]);
-	for (one = cli->parcels; one; one = one->next)
-		if (jaco_str_eq(one->key, key))
-			return one;
-	one = jaco_arena_alloc(&cli->arena, sizeof(*one));
+	for (; *at; at = &(*at)->next)
+		if (jaco_str_eq((*at)->key, key))
+			return *at;
+	one = *at = jaco_arena_alloc(&cli->arena, sizeof(*one));
 	one->key = key;
-	one->next = cli->parcels;
-	cli->parcels = one;
+	one->deployment = parcel->deployment;
+	one->path = parcel->path;
 	(void)tree_scan(parcel, &cli->arena, &one->tree, &one->packed, &one->err);
 	return one;
 }
 
 /* @id: "sha256:..." */
-static const char *parcel_name(struct cli *cli, const struct jaco_parcel *parcel,
-			       const struct tree *tree, const char *id)
+static const char *bundle_name(struct cli *cli, const struct bundle *one, const char *id)
 {
-	return jaco_arena_printf(&cli->arena, JACO_BUILT "%s/%s/%.*s:%.*s", parcel->deployment,
+	const struct tree *tree = &one->tree;
+
+	return jaco_arena_printf(&cli->arena, JACO_BUILT "%s/%s/%.*s:%.*s", one->deployment,
 				 tree->is_file ? "file" : "files", JACO_SENT_DIGITS, tree->digest,
 				 JACO_BUILT_DIGITS, id + strlen("sha256:"));
 }
 
 /* --- images that the cluster has --- */
 
-static bool parcel_is_reusable(struct cli *cli, const char *image, const char *placeholder)
+static bool bundle_is_reusable(struct cli *cli, const char *image, const char *placeholder)
 {
 	return image && placeholder &&
 	       strncmp(image, placeholder, strlen(placeholder) - JACO_BUILT_DIGITS) == 0 &&
 	       ship_exists(cli, image);
 }
 
-static const char *parcel_find_deployed(struct cli *cli, const struct jaco_manifest *deployed,
+static const char *bundle_find_deployed(struct cli *cli, const struct jaco_manifest *deployed,
 					const char *placeholder)
 {
 	for (size_t i = 0; deployed && i < deployed->n_services; i++)
@@ -73,7 +85,7 @@ static const char *parcel_find_deployed(struct cli *cli, const struct jaco_manif
 				mount->directory ? mount->directory->seed : mount->source;
 
 			if (jaco_imageref_is_same_content(image, placeholder) &&
-			    parcel_is_reusable(cli, image, placeholder))
+			    bundle_is_reusable(cli, image, placeholder))
 				return image;
 		}
 	return NULL;
@@ -82,7 +94,7 @@ static const char *parcel_find_deployed(struct cli *cli, const struct jaco_manif
 /* --- the record of the last send --- */
 
 /* NULL if the user has no cache directory. */
-static const char *parcel_find_record(struct cli *cli, const struct cli_parcel *one)
+static const char *bundle_find_record(struct cli *cli, const struct bundle *one)
 {
 	const char *cache = getenv("XDG_CACHE_HOME"), *home = getenv("HOME"), *key;
 	struct jaco_err ignored = JACO_ERR_INIT;
@@ -103,7 +115,7 @@ static const char *parcel_find_record(struct cli *cli, const struct cli_parcel *
 		       : jaco_arena_printf(&cli->arena, "%s/%.32s.json", cache, digest);
 }
 
-static json_t *parcel_load_record(const char *path)
+static json_t *bundle_load_record(const char *path)
 {
 	jaco_auto(jaco_buf) struct jaco_buf text = JACO_BUF_INIT;
 
@@ -112,99 +124,135 @@ static json_t *parcel_load_record(const char *path)
 		       : NULL;
 }
 
-static int parcel_on_json(const char *data, size_t n, void *text)
+static int bundle_on_json(const char *data, size_t n, void *text)
 {
 	jaco_buf_add(text, data, n);
 	return 0;
 }
 
-/* This fails for names that are not UTF-8.  The older record then stays, which is still valid. */
-static void parcel_save_record(const char *path, json_t *record, const char *image)
+/* NULL for names that are not UTF-8.  The older record then stays, which is still valid. */
+static const char *bundle_render_record(struct cli *cli, json_t *record, const char *image)
 {
 	jaco_auto(jaco_buf) struct jaco_buf text = JACO_BUF_INIT;
-	struct jaco_err ignored = JACO_ERR_INIT;
 
 	json_object_set_new(record, "image", json_string(image));
-	if (path && json_dump_callback(record, parcel_on_json, &text, JSON_COMPACT) == 0)
-		(void)jaco_fs_replace(path, text.data, text.n, 0600, &ignored);
+	return json_dump_callback(record, bundle_on_json, &text, JSON_COMPACT) == 0
+		       ? jaco_arena_strndup(&cli->arena, text.data, text.n)
+		       : NULL;
 }
 
-/* --- sending --- */
+/* --- naming --- */
 
-/* Returns 1 if it was sent, or 0 if it had a @base and the node needs all files. */
-static int parcel_send_layer(struct cli *cli, const struct jaco_parcel *parcel,
-			     struct cli_parcel *one, const json_t *base, const char *record,
-			     struct jaco_err *err)
+static void bundle_hash(struct cli *cli, struct bundle *one, const struct jaco_manifest *deployed)
 {
-	struct layer layer;
-	struct ship_image image = {.what = parcel->path, .write = layer_write, .ctx = &layer};
-	int rc = layer_build(&layer, &one->tree, base, &cli->arena, err);
+	const char *placeholder, *image;
 
-	(void)jaco_str_copy(image.id, sizeof(image.id), layer.id);
-	image.name = parcel_name(cli, parcel, &one->tree, layer.id);
-	image.layers = layer.digests;
-	if (rc >= 0)
-		rc = ship_send(cli, &image, err);
-	if (rc >= 0) {
-		out_say(cli, "%s: sent %zu %sfile%s, %.1f MB", parcel->path, layer.n_files,
-			layer.digests.n > 1 ? "changed " : "", OUT_S(layer.n_files),
-			(double)layer.bytes / 1e6);
-		parcel_save_record(record, layer.record, image.name);
-		one->packed.image = image.name;
-	}
-	json_decref(layer.record);
-	if (rc >= 0 || layer.digests.n == 1)
-		return rc < 0 ? rc : 1;
-	jaco_err_clear(err);
-	return 0;
+	if (one->packed.obstacle || one->err.code || tree_hash(&one->tree, &one->err) < 0)
+		return;
+	placeholder = bundle_name(cli, one, "sha256:000000000000000000000000");
+	image = bundle_find_deployed(cli, deployed, placeholder);
+	one->packed.image = image ? image : placeholder;
+	one->state = image ? BUNDLE_DONE : BUNDLE_HASHED;
 }
 
-static int parcel_send(struct cli *cli, const struct jaco_parcel *parcel, struct cli_parcel *one,
-		       struct jaco_err *err)
+/* Name the image that has the differences from @base, which may be NULL. */
+static int bundle_build_layer(struct cli *cli, struct bundle *one, const json_t *base)
 {
-	const char *record = parcel_find_record(cli, one);
-	json_t *base = parcel_load_record(record);
-	const char *last = json_string_value(json_object_get(base, "image"));
-	int rc = 1;
+	int rc = layer_build(&one->layer, &one->tree, base, &cli->arena, &one->err);
 
-	if (parcel_is_reusable(cli, last, one->packed.image))
-		one->packed.image = jaco_arena_strdup(&cli->arena, last);
-	else
-		rc = parcel_send_layer(cli, parcel, one, base, record, err);
-	json_decref(base);
-	if (rc == 0)
-		rc = parcel_send_layer(cli, parcel, one, NULL, record, err);
-	one->is_unsent = false;
+	one->packed.image = bundle_name(cli, one, one->layer.id);
+	one->record = bundle_render_record(cli, one->layer.record, one->packed.image);
+	json_decref(one->layer.record);
+	one->layer.record = NULL;
 	return rc;
 }
 
-int parcel_pack(struct cli *cli, enum parcel_mode mode, const struct jaco_manifest *deployed,
+/* After an error of a layer that has only the differences, build one with all files. */
+static bool bundle_fall_back(struct cli *cli, struct bundle *one)
+{
+	if (one->layer.digests.n == 1)
+		return false;
+	jaco_err_clear(&one->err);
+	return bundle_build_layer(cli, one, NULL) >= 0;
+}
+
+static void bundle_prepare(struct cli *cli, struct bundle *one)
+{
+	const char *last;
+	json_t *base;
+
+	one->record_path = bundle_find_record(cli, one);
+	base = bundle_load_record(one->record_path);
+	last = json_string_value(json_object_get(base, "image"));
+	one->state = BUNDLE_DONE;
+	if (bundle_is_reusable(cli, last, one->packed.image))
+		one->packed.image = jaco_arena_strdup(&cli->arena, last);
+	else if (bundle_build_layer(cli, one, base) >= 0 || bundle_fall_back(cli, one))
+		one->state = BUNDLE_PREPARED;
+	json_decref(base);
+}
+
+void bundle_begin(struct cli *cli, enum bundle_mode mode)
+{
+	cli->bundle_mode = (int)mode;
+	for (struct bundle *one = cli->bundles; one; one = one->next)
+		one->is_used = false;
+}
+
+int bundle_pack(struct cli *cli, enum bundle_mode mode, const struct jaco_manifest *deployed,
 		const struct jaco_parcel *parcel, struct jaco_packed *out, struct jaco_err *err)
 {
-	struct cli_parcel *one = parcel_get(cli, parcel);
+	struct bundle *one = bundle_get(cli, parcel);
 
-	if (mode != PARCEL_CHECK && !one->packed.image && !one->packed.obstacle && !one->err.code &&
-	    tree_hash(&one->tree, &one->err) == 0) {
-		const char *placeholder =
-			parcel_name(cli, parcel, &one->tree, "sha256:000000000000000000000000");
-		const char *image = parcel_find_deployed(cli, deployed, placeholder);
-
-		one->packed.image = image ? image : placeholder;
-		one->is_unsent = !image;
-	}
-	if (mode == PARCEL_SEND && one->is_unsent)
-		(void)parcel_send(cli, parcel, one, &one->err);
+	if (mode != BUNDLE_CHECK && one->state == BUNDLE_SCANNED)
+		bundle_hash(cli, one, deployed);
+	if (mode == BUNDLE_APPLY && one->state == BUNDLE_HASHED)
+		bundle_prepare(cli, one);
+	one->is_used |= mode == BUNDLE_APPLY;
 	*out = one->packed;
-	if (mode == PARCEL_CHECK)
+	if (mode == BUNDLE_CHECK)
 		out->image = NULL;
 	*err = one->err;
 	return -(int)err->code;
 }
 
-bool parcel_is_any_unsent(const struct cli *cli)
+/* --- sending --- */
+
+static int bundle_send(struct cli *cli, struct bundle *one)
 {
-	for (const struct cli_parcel *one = cli->parcels; one; one = one->next)
-		if (one->is_unsent)
-			return true;
-	return false;
+	struct layer *layer = &one->layer;
+	struct ship_image image = {.name = one->packed.image,
+				   .what = one->path,
+				   .layers = layer->digests,
+				   .write = layer_write,
+				   .ctx = layer};
+	struct jaco_err ignored = JACO_ERR_INIT;
+
+	(void)jaco_str_copy(image.id, sizeof(image.id), layer->id);
+	if (ship_send(cli, &image, &one->err) < 0)
+		return jaco_err_pass(&one->err);
+	out_say(cli, "%s: sent %zu %sfile%s, %.1f MB", one->path, layer->n_files,
+		layer->digests.n > 1 ? "changed " : "", OUT_S(layer->n_files),
+		(double)layer->bytes / 1e6);
+	if (one->record_path && one->record)
+		(void)jaco_fs_replace(one->record_path, one->record, strlen(one->record), 0600,
+				      &ignored);
+	return 0;
+}
+
+bool bundle_send_all(struct cli *cli)
+{
+	bool is_as_named = true;
+
+	for (struct bundle *one = cli->bundles; one; one = one->next) {
+		if (!one->is_used || one->state != BUNDLE_PREPARED)
+			continue;
+		one->state = BUNDLE_DONE;
+		if (bundle_send(cli, one) >= 0)
+			continue;
+		is_as_named = false;
+		if (bundle_fall_back(cli, one))
+			(void)bundle_send(cli, one);
+	}
+	return is_as_named;
 }
