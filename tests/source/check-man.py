@@ -14,7 +14,7 @@ import source
 
 USER_PAGES = ("jaco-tutorial.7", "jaco.7", "jaco-deploy.7", "jaco-domains.7", "jaco-data.7", "jaco-servers.7",
               "jaco-troubleshooting.7", "jaco.1", "jaco.yaml.5", "jaco-compose.5", "jacod.yaml.5")
-USER_WORDS_MAX = 35000
+USER_WORDS_MAX = 30000
 
 
 def lint(verdict, page):
@@ -64,8 +64,8 @@ def check_user_pages(verdict):
                                     check=True).stdout.split())
         for name in re.findall(r"\bXr (?:\( )?(jaco\S*) 8", source.text(page)):
             verdict.wrong(page, f"sends a user to {name}(8)")
-    if words > USER_WORDS_MAX:
-        verdict.wrong("man", f"a user has to read {words} words, more than {USER_WORDS_MAX}")
+    if words >= USER_WORDS_MAX:
+        verdict.wrong("man", f"a user has to read {words} words; the manual must stay below {USER_WORDS_MAX}")
 
 
 def check_references(verdict, pages):
