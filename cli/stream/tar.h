@@ -4,7 +4,11 @@
  * Interchange Format", "pax Header Block"), and GNU long names when reading.
  *
  * All I/O goes through two callbacks; there is no descriptor or event loop.  Input is untrusted;
- * unpack.h decides where an entry may be written. */
+ * unpack.h decides where an entry may be written.
+ *
+ * libarchive is no replacement.  It takes a stream that is cut off between two entries for a
+ * complete archive, and an import must not.  Debian's build also loads libxml2 and ICU, which add
+ * 37 MB of libraries to the portable archive, and about 3 ms to each start of jaco. */
 #pragma once
 
 #include <stdbool.h>
