@@ -117,41 +117,38 @@ static bool volume_has_custom_name(const struct data_volume *volume)
 	return !jaco_str_starts(volume->engine_name, "jaco_");
 }
 
-/* If several nodes have the volume, choose --node or the node whose replica uses it. */
-static int volume_find_node(struct cli *cli, const struct jaco_view *view, struct data_volume *out,
-			    struct jaco_err *err)
+static uint64_t volume_get_bit(const struct jaco_copies *copies, const char *host)
 {
-	const char *wanted = cli_opt(cli, "node"), *writer = volume_find_user_node(cli, view, out);
-	const struct jaco_view_entry *entry;
-	size_t n = 0;
+	const struct jaco_copies_member *member = jaco_copies_member(copies, host);
 
-	JACO_VIEW_FOREACH(view, "/obs/node/", entry) {
-		const char *at = entry->key + strlen("/obs/node/");
-		const char *node = jaco_arena_strndup(&cli->arena, at, strcspn(at, "/"));
+	return member ? UINT64_C(1) << (member - copies->members) : 0;
+}
 
-		if (entry->desc != &wire_obs_volumes_desc ||
-		    !jaco_copies_is_listed(entry->msg, out->engine_name))
-			continue;
-		out->n_nodes++;
-		if (wanted && !jaco_str_eq(node, wanted))
-			continue;
-		n++;
-		if (!out->node || jaco_str_eq(node, writer))
-			out->node = node;
-	}
-	if (writer && volume_has_custom_name(out) && (!wanted || jaco_str_eq(wanted, writer)) &&
-	    !jaco_str_eq(out->node, writer)) {
-		out->node = writer;
-		out->n_nodes++;
-		n = 1;
-	}
-	if (n > 1 && !jaco_str_eq(out->node, writer))
+/* Of several copies, choose that on --node, or else the one in use.  A volume that does not exist
+ * yet belongs on the node of the replica that mounts it. */
+static int volume_choose_node(struct cli *cli, const struct jaco_view *view,
+			      struct data_volume *out, struct jaco_err *err)
+{
+	const char *wanted = cli_opt(cli, "node"), *user = volume_find_user_node(cli, view, out);
+	struct jaco_copies copies = jaco_copies_read_current(
+		view, jaco_keys_find_deployment(view, out->deployment), &cli->arena);
+	uint64_t of_user = volume_get_bit(&copies, user), in_use, chosen;
+	uint64_t all =
+		jaco_copies_list_reporters(&copies, out->engine_name, JACO_CONTENT_FILLED, false) |
+		(volume_has_custom_name(out) ? of_user : 0);
+
+	in_use = all & of_user ? of_user : all & jaco_copies_find(&copies, NULL, out->engine_name);
+	chosen = wanted ? all & volume_get_bit(&copies, wanted) : in_use ? in_use : all;
+	if (__builtin_popcountll(chosen) > 1)
 		return jaco_err_set(err, JACO_CONFLICT,
-				    "%zu nodes have a volume %s/%s. Choose one with --node HOST", n,
-				    out->deployment, out->name);
-	out->exists = n > 0;
-	if (!out->node)
-		out->node = wanted ? wanted : writer;
+				    "%d nodes have a volume %s/%s. Choose one with --node HOST",
+				    __builtin_popcountll(all), out->deployment, out->name);
+	out->n_nodes = (size_t)__builtin_popcountll(all);
+	out->exists = chosen != 0;
+	if (chosen)
+		out->node = jaco_arena_strdup(&cli->arena, jaco_copies_name_first(&copies, chosen));
+	else
+		out->node = wanted ? wanted : user;
 	return out->node ? 0
 			 : jaco_err_set(err, JACO_UNAVAILABLE,
 					"no node has a volume %s/%s, and no replica uses it",
@@ -192,7 +189,7 @@ int data_find_movable(struct cli *cli, const char *ref, struct data_volume *out,
 	if (deployment_view_load(cli, &view, jaco_report_data_prefixes, out->deployment, err) < 0 ||
 	    volume_find_engine_name(cli, &view, out, err) < 0)
 		return -(int)err->code;
-	return (out->directory ? volume_find_directory : volume_find_node)(cli, &view, out, err);
+	return (out->directory ? volume_find_directory : volume_choose_node)(cli, &view, out, err);
 }
 
 int data_find(struct cli *cli, const char *ref, struct data_volume *out, struct jaco_err *err)
