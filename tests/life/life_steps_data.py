@@ -59,7 +59,8 @@ def await_operations(act):
 def replace_data(act, contents, line, until_done=False):
     """@contents: what each part has after the command."""
     ledgers, start = act.company.ledgers, time.monotonic()
-    replays_wal = "protect" in act.company.habits and not re.search(" --(id|at) ", line)
+    is_data_gone = until_done or " --recovery " in line
+    replays_wal = is_data_gone and "protect" in act.company.habits
     restores = {part: ledgers[part].begin_restore(content, start, may_be_later=replays_wal and part == "db")
                 for part, content in contents.items()}
     if (act.insist if until_done else act.attempt)(line):

@@ -28,6 +28,7 @@ def release_protect(act):
 def release_without_protect(act):
     act.company.habits.remove("protect")
     deploy(act)
+    deploy(act)     # also for a rollback
 
 
 def promote(act, part):
