@@ -194,6 +194,18 @@ def test_failed_task_runs_again_after_its_dependency_is_replaced_but_not_for_a_r
     apply(life, db)
 
 
+def test_completed_task_without_a_container_does_not_run_beside_its_next_release(life):
+    """The rollback leaves the task without a container.  Then nothing waits for it any more."""
+    task, web = Service("init", role="task"), replace(WEB, depends=(("init", "completed"),))
+    apply(life, task, web)
+    life.apply(Project((replace(task, fault="crash"), web)), may_fail=True)
+    life.settle(SETTLE_S, life.check_outage_is_reported)
+    apply(life, task)
+    life.ledger.starts.clear()
+    apply(life, replace(task, release=2))
+    assert life.ledger.starts["init"] == 1
+
+
 def test_apply_of_a_wrong_port_does_not_succeed(life):
     web = replace(WEB, port="route")
     apply(life, web)

@@ -652,6 +652,15 @@ static void replace_beside(struct plan_pass *pass, size_t i, enum world_phase ph
 	pass_enter(pass, i, phase, why);
 }
 
+/* Only the newest generation counts as completed.  One without a container would therefore run
+ * again beside its successor.  That must never happen to a migration, whatever its node reports. */
+static bool replace_may_repeat(const struct plan_pass *pass, const struct world_replica *replica)
+{
+	const struct world_observed *seen = world_seen(pass->world, replica);
+
+	return replica->is_done && (pass->service->is_job || !seen || seen->lacks_container);
+}
+
 /* Returns whether the step was begun. */
 bool replace_begin(struct plan_pass *pass, size_t i, const char *why)
 {
@@ -676,9 +685,8 @@ bool replace_begin(struct plan_pass *pass, size_t i, const char *why)
 		pass_enter(pass, i, WORLD_STOPPING, why); /* it may be up, and merely not well */
 		return true;
 	}
-	/* Of one that does not run it is not known whether it keeps data, and nobody misses it.
-	 * A completed migration would run again beside its successor if its container is gone. */
-	if (!replica_is_running(pass, replica) || (pass->service->is_job && replica->is_done)) {
+	/* Of one that does not run it is not known whether it keeps data, and nobody misses it. */
+	if (!replica_is_running(pass, replica) || replace_may_repeat(pass, replica)) {
 		replace_alone(pass, i);
 		return pass->why[i] != NULL;
 	}

@@ -343,6 +343,7 @@ struct world_observed record_observed(const struct wire_obs_replica *replica,
 		.fence_ms = record_ms(gen->fence_ms),
 		.failures = gen->failures,
 		.is_gone = gen->gone,
+		.lacks_container = !gen->container_id,
 		.has_no_check = gen->unchecked,
 		.listener = gen->diagnosis && gen->diagnosis->listeners.n
 				    ? gen->diagnosis->listeners.v[0]

@@ -241,6 +241,7 @@ struct world_observed {
 	int64_t fence_ms;    /* that its node goes by; 0: none */
 	unsigned failures;   /* by itself, without 60 s of running in between */
 	bool is_gone;        /* no process of it is left, and no engine could start one */
+	bool lacks_container; /* it was not created, or it was removed */
 	bool has_no_check;   /* healthy only means that it runs */
 	const char *listener; /* an address that it listens on, if it fails; NULL: unknown */
 	struct world_requests requests;
