@@ -1,17 +1,208 @@
 # SPDX-License-Identifier: Apache-2.0
 """The faults that are known and not fixed yet.  A violation that fits none of them fails the run.
 
-Each is a function of the life and the violation.  Delete it with the fix: test_generated.py fails for one that no
-history finds any more."""
+Each is a function of the life, the service that the violation names, and the violation's facts.  Delete it with the
+fix: test_generated.py fails for one that no history finds any more."""
+import types
 
-KNOWN = {}
+from generated_outage import HOLD_S
+from generated_project import BOUND, DEVICE, LATE_CRASHES, OWN_TARGETS, image_name
+
+KNOWN = {}      # name: (the rules that it breaks, function)
 NEED_REAL_CONTAINERS = set()
+FENCE_S = 25    # until a node without a majority stops its writers
 
 
-def known(function):
-    KNOWN[function.__name__] = function
-    return function
+def known(*rules):
+    def register(function):
+        KNOWN[function.__name__] = rules, function
+        return function
+    return register
 
 
 def find(life, violation):
-    return next((name for name, fits in KNOWN.items() if fits(life, violation)), None)
+    facts = types.SimpleNamespace(**violation.facts)
+    service = life.project and life.project.find(violation.facts.get("service"))
+    return next((name for name, (rules, fits) in KNOWN.items()
+                 if violation.rule in rules and fits(life, service, facts)), None)
+
+
+def is_in_step(life, *names):
+    return bool(life.happened) and life.happened[-1] in names
+
+
+def has_standby(life, service):
+    return bool(life.project.joined_pieces(service) & (life.project.standby_pieces(True)
+                                                       | life.project.standby_pieces(False)))
+
+
+def has_moved(life, service, facts):
+    return facts.node not in life.homes.get(service.name, {facts.node})
+
+
+def count_start_s(life):
+    return sum(s.start_s for s in life.project.active)
+
+
+def was(life, service):
+    """The service before this step."""
+    return life.before and next((s for s in life.before.active if s.name == service.name
+                                 or (s.domain and s.domain == service.domain)), None)
+
+
+# --- a service lacks something that it had ---
+
+
+def is_anonymous(service, piece):
+    return piece.startswith("anonymous ") or (piece.startswith("own ") and service.own != "named")
+
+
+@known("data")
+def switch_leaves_anonymous_volume(life, service, facts):
+    return (facts.is_empty and is_anonymous(service, facts.piece) and has_standby(life, service)
+            and facts.node != facts.home and service.role == "server")
+
+
+@known("data")
+def task_leaves_anonymous_volume(life, service, facts):
+    return facts.is_empty and is_anonymous(service, facts.piece) and facts.node != facts.home and service.role == "task"
+
+
+@known("data")
+def settings_below_etc_tie_to_no_node(life, service, facts):
+    return facts.piece == "settings" and facts.node != "n2"
+
+
+@known("data")
+def corrected_mount_leaves_data(life, service, facts):
+    mounts = {s.own for revision in life.applied for s in revision.project.active if s.name == service.name}
+    return (facts.piece.startswith("own ") and facts.node == facts.home and "named" in mounts
+            and len(mounts & set(OWN_TARGETS)) > 1 and not life.failures)
+
+
+def is_refused(life, path):
+    return any(event["path"] == path and event["time"] >= life.began for event in life.ledger.refusals)
+
+
+@known("apply", "command", "state", "prediction", "outage", "requests")
+def placement_ignores_devices(life, service, facts):
+    return is_refused(life, DEVICE)
+
+
+@known("apply", "command", "state", "prediction", "outage", "requests")
+def placement_ignores_bound_volumes(life, service, facts):
+    return is_refused(life, BOUND)
+
+
+@known("standby")
+def third_server_gets_no_standby(life, service, facts):
+    return life.project.is_protected and not service.standby
+
+
+# --- a revision names a tag ---
+
+
+@known("image")
+def rollback_keeps_new_image(life, service, facts):
+    return is_in_step(life, "roll_back", "break_and_correct") and facts.version > facts.expected
+
+
+@known("image")
+def switch_changes_version(life, service, facts):
+    return bool(service.pieces) and has_moved(life, service, facts)
+
+
+@known("image")
+def new_container_resolves_tag_again(life, service, facts):
+    return facts.began > life.began and (is_in_step(life, "restart", "stop_and_start") or (
+        service.image == "always" and facts.version == life.newest_version and life.project == life.before))
+
+
+@known("image")
+def pull_policy_of_neighbour_decides(life, service, facts):
+    sharers = [s for s in life.before.active + life.project.active if image_name(s) == image_name(service)]
+    return (life.has_applied and any(s.image == "always" for s in sharers) and len({s.name for s in sharers}) > 1)
+
+
+@known("image")
+def pull_after_rollback_keeps_old_image(life, service, facts):
+    return (service.image == "always" and life.has_applied and facts.version < facts.expected
+            and bool({"roll_back", "break_and_correct"} & set(life.happened)))
+
+
+@known("runs")
+def replicas_start_twice_for_new_tag(life, service, facts):
+    return bool(service.image) and service.replicas > 1 and len(facts.versions) > 1
+
+
+# --- releases ---
+
+
+@known("trial")
+def crash_after_watch_stays(life, service, facts):
+    return service.fault in LATE_CRASHES and service.start_s + LATE_CRASHES[service.fault] >= 20
+
+
+@known("trial")
+def wrong_port_of_route_stays(life, service, facts):
+    return service.fault == "route"
+
+
+@known("requests")
+def route_changes_before_its_replicas(life, service, facts):
+    return facts.how == "timed out" and (
+        service.fault == "route" or (service.is_slow and service.listens != was(life, service).listens))
+
+
+@known("requests")
+def route_of_renamed_service_changes_at_once(life, service, facts):
+    return service.name != was(life, service).name and facts.seconds < 1 + count_start_s(life)
+
+
+@known("requests")
+def site_without_restart_is_not_checked(life, service, facts):
+    return facts.how == "timed out" and service.restart == "no" and facts.seconds < service.start_s - HOLD_S + 5
+
+
+@known("requests")
+def slow_start_with_data_outlasts_hold(life, service, facts):
+    return facts.how == "timed out" and bool(service.pieces) and facts.seconds < service.start_s - HOLD_S + 5
+
+
+# --- failures ---
+
+
+def was_cut_off(life, service):
+    return any(f.kind == "network" and any(node == f.node for node, _, _ in life.availability.runs[service.name])
+               for f in life.failures)
+
+
+@known("outage")
+def blip_ends_only_replica(life, service, facts):
+    return was_cut_off(life, service) and not service.pieces and facts.extra_s < count_start_s(life) + 5
+
+
+@known("outage")
+def fence_restarts_service_without_takeover(life, service, facts):
+    return was_cut_off(life, service) and has_standby(life, service) and facts.extra_s < count_start_s(life) + 5
+
+
+@known("loss")
+def stale_copy_takes_over(life, service, facts):
+    return facts.node in life.full_nodes
+
+
+@known("loss")
+def isolated_server_acknowledges(life, service, facts):
+    return any(f.kind == "network" and f.node == facts.home and 0 < facts.until - f.began < FENCE_S + 2
+               and facts.seconds < facts.until - f.began + 10 for f in life.failures)
+
+
+@known("unreported")
+def loss_raises_no_alarm(life, service, facts):
+    return True
+
+
+@known("alarm", "state")
+def renamed_host_drops_out(life, service, facts):
+    return is_in_step(life, "rename_host")

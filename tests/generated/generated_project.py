@@ -8,13 +8,19 @@ import json
 from dataclasses import replace
 
 NAME = "gen"
-NAMES = "db", "init", "web", "api", "front", "cron", "cache", "admin"
+NAMES = "db", "init", "web", "api", "front", "cron", "cache", "admin", "queue", "search", "mail"
 SERVICES_MAX = 5
-PORT = 8080
-# Shared pieces: two named volumes, a relative and an absolute path.  Each service may also have an anonymous volume,
-# and /data/own, which its image declares.
-SHARED = "v1", "v2", "relative", "absolute"
-ABSOLUTE = "/srv/gen-absolute"
+PORT, OTHER_PORT = 8080, 3000
+SLOW_S = 45
+# Shared pieces: two named volumes, a relative and an absolute path, a volume that binds a directory, and settings that
+# are only read.  Each service may also have an anonymous volume, and /data/own, which its image declares.
+SHARED = "v1", "v2", "relative", "absolute", "bound", "settings"
+# Only one node has these.
+ABSOLUTE, BOUND, DEVICE = "/srv/gen-absolute", "/srv/gen-bound", "/dev/ttyUSB0"
+SETTINGS, REAL_SETTINGS = "/etc/opt/gen", "/srv/gen-settings"     # the hosts of the lab share /etc
+# Where a named volume is mounted, relative to the volume of the image.
+OWN_TARGETS = {"named": "/data/own", "above": "/data", "below": "/data/own/inner"}
+LATE_CRASHES = {"crash after %d s" % seconds: seconds for seconds in (3, 20, 60)}
 CONDITIONS = {"short": None, "started": "service_started", "healthy": "service_healthy",
               "completed": "service_completed_successfully"}
 
@@ -26,7 +32,7 @@ class Service:
     release: int = 1
     writes: tuple = ()
     reads: tuple = ()
-    own: str = ""           # "image": its image declares a volume; "named": a named volume is mounted there
+    own: str = ""           # "image": its image declares a volume; a key of OWN_TARGETS: it also has a named volume
     depends: tuple = ()     # (service, key of CONDITIONS)
     restart: str = ""
     has_check: bool = False
@@ -37,29 +43,51 @@ class Service:
     port: str = ""
     standby: str = ""
     replicas: int = 1
-    fault: str = ""         # "crash", or "route": its route names another port
+    fault: str = ""         # "crash", a key of LATE_CRASHES, or "route": its route names another port
+    image: str = ""         # "tag": its tag moves in the registry; "always": and each apply pulls it
+    has_device: bool = False
+    is_slow: bool = False
+    listens: int = PORT
+    former_name: str = ""   # its domain survives a new name
 
     @property
     def pieces(self):
-        return self.writes + self.reads + ("own",) * bool(self.own)
+        beside = {"above": ("data",), "below": ("inner",)}.get(self.own, ())
+        return self.writes + self.reads + ("own",) * bool(self.own) + beside
+
+    @property
+    def domain(self):
+        return self.port == "route" and (self.former_name or self.name) + ".localhost"
+
+    @property
+    def is_local(self):
+        """It needs something that only one node has, and that no standby copies."""
+        return self.has_device or "bound" in self.writes or bool({"absolute", "settings"} & set(self.reads))
+
+    @property
+    def start_s(self):
+        return SLOW_S * self.is_slow
 
 
 # The values that a field may get.  The default comes first, and repeats make a value more likely.
 CHOICES = {
     "role": ("server", "server", "task"),
-    "writes": ((), (), (), ("v1",), ("v1",), ("v1",), ("v2",), ("v1", "v2"), ("relative",), ("v1", "relative")) * 3
-    + (("absolute",), ("anonymous",)),
-    "reads": (((),) * 8 + (("v1",), ("v2",), ("relative",))) * 5 + (("absolute",),),
-    "own": ("",) * 14 + ("image", "named"),
+    "writes": ((), (), (), ("v1",), ("v1",), ("v1",), ("v2",), ("v1", "v2"), ("relative",), ("v1", "relative")) * 6
+    + (("absolute",), ("anonymous",)) * 2 + (("bound",),),
+    "reads": (((),) * 8 + (("v1",), ("v2",), ("relative",))) * 5 + (("absolute",), ("settings",)),
+    "own": ("",) * 22 + ("image", "image", "named", "above", "above", "below"),
     "restart": ("", "", "no", "always", "unless-stopped", "on-failure"),
     "has_check": (False, False, True),
     "is_inactive": (False,) * 9 + (True,),
     "variable": ("plain", "plain", "dotenv", "passed", "env_file", "default", "argument", "passed_argument"),
     "file": ("", "", "", "config", "secret"),
     "network": ("", "", "", "both", "back"),
-    "port": ("", "", "expose", "publish", "route"),
+    "port": ("", "", "expose", "publish", "route", "route", "route"),
     "standby": ("", "", "manual", "failover", "failover"),
     "replicas": (1, 1, 2, 3),
+    "image": ("",) * 4 + ("tag", "always"),
+    "has_device": (False,) * 99 + (True,),
+    "is_slow": (False,) * 3 + (True,),
 }
 
 
@@ -67,6 +95,7 @@ CHOICES = {
 class Project:
     services: tuple
     generation: int = 0     # of the names of v1 and v2, which change when they are renamed
+    is_protected: bool = False
 
     @property
     def active(self):
@@ -83,6 +112,13 @@ class Project:
         for other in self.active * len(self.active):
             joined |= pieces_of(other) if joined & pieces_of(other) else set()
         return joined
+
+    def standby_pieces(self, is_automatic):
+        """The data whose standby may take over by itself, or only when it is promoted."""
+        def pieces_of(kind):
+            return {piece for s in self.active if s.standby == kind for piece in self.joined_pieces(s)}
+        protected = {piece for s in self.active if self.is_protected for piece in self.joined_pieces(s)}
+        return pieces_of("failover") | protected - pieces_of("manual") if is_automatic else pieces_of("manual")
 
     def change(self, name, **fields):
         return tidy(replace(self, services=tuple(replace(s, **fields) if s.name == name else s for s in self.services)))
@@ -102,14 +138,14 @@ def tidy(project):
                     is_inactive=s.is_inactive and bool(done))
         if s.role == "task":
             s = replace(s, restart=s.restart if s.restart in ("no", "on-failure") else "", has_check=False, port="",
-                        standby="", replicas=1)
+                        standby="", replicas=1, is_slow=False)
         written = {piece for other in project.active for piece in other.writes if other.role == "server"}
         is_reader = set(s.pieces) <= set(s.reads) & written and not any(other.standby for other in project.active)
         if (s.pieces and not is_reader) or s.port == "publish":
             s = replace(s, replicas=1)
         joined = project.joined_pieces(s)
-        uncopied = {"absolute", "anonymous"} | set(SHARED) - written
-        lacks_some = any(other.own == "image" or uncopied & set(other.pieces)
+        uncopied = {"absolute", "anonymous", "bound"} | set(SHARED) - written
+        lacks_some = any(other.own not in ("", "named") or uncopied & set(other.pieces)
                          for other in (s, *project.services) if other is s or joined & set(other.pieces))
         if s.is_inactive or not s.writes or lacks_some or any(
                 other.standby and set(other.pieces) & set(s.pieces) for other in done.values()):
@@ -124,15 +160,20 @@ def choose_depends(dice, earlier):
                  for other in earlier if dice.random() < 0.4)
 
 
+def choose_name(dice, project):
+    return dice.choice([name for name in NAMES if all(name not in (s.name, s.former_name) for s in project.services)])
+
+
 def add_service(dice, project):
-    name = dice.choice([name for name in NAMES if not project.find(name)])
-    service = Service(name, depends=choose_depends(dice, project.services),
+    service = Service(choose_name(dice, project), depends=choose_depends(dice, project.services),
                       **{field: dice.choice(values) for field, values in CHOICES.items()})
+    if dice.random() < 0.15:    # independent choices rarely give a plain site
+        service = replace(service, role="server", port="route", writes=(), reads=(), own="", replicas=1)
     return tidy(replace(project, services=project.services + (service,)))
 
 
 def generate(dice):
-    project = Project(())
+    project = Project((), is_protected=dice.random() < 0.5)
     for _ in range(dice.choice((1, 2, 2, 3, 3, 4, SERVICES_MAX))):
         project = add_service(dice, project)
     return project
@@ -156,7 +197,7 @@ def change(dice, project):
     service, field = dice.choice(project.services), dice.choice([*CHOICES, "own", "writes", "depends"])
     if field == "depends":
         value = choose_depends(dice, project.services[:project.services.index(service)])
-    elif field == "own" and service.own == "image":
+    elif field == "own" and service.own in ("image", "above"):
         value = "named"
     else:
         value = dice.choice([value for value in CHOICES[field] if value != getattr(service, field)])
@@ -172,9 +213,9 @@ def remove(dice, project):
 
 
 def rename(dice, project):
-    old, new = dice.choice(project.services).name, dice.choice([name for name in NAMES if not project.find(name)])
+    old, new = dice.choice(project.services).name, choose_name(dice, project)
     return replace(project, services=tuple(
-        replace(s, name=new if s.name == old else s.name,
+        replace(s, name=new if s.name == old else s.name, former_name=s.former_name or old * (s.name == old),
                 depends=tuple((new if name == old else name, kind) for name, kind in s.depends))
         for s in project.services))
 
@@ -183,11 +224,25 @@ def rename_volumes(dice, project):
     return replace(project, generation=project.generation + 1)
 
 
-EDITS = {edit.__name__: edit for edit in (release, change, add, remove, rename, rename_volumes)}
+def change_port(dice, project):
+    """Of the program and of its route."""
+    service = dice.choice([s for s in project.services if s.domain] or project.services)
+    return project.change(service.name, listens=PORT + OTHER_PORT - service.listens)
+
+
+def mount_own(dice, project):
+    """A named volume is added to that of an image, or its path is corrected."""
+    service = dice.choice([s for s in project.services if s.own] or project.services)
+    return project.change(service.name, own=dice.choice([own for own in (*OWN_TARGETS, "named") if own != service.own]))
+
+
+def toggle_protect(dice, project):
+    return replace(project, is_protected=not project.is_protected)
 
 
 def simpler(project):
     """Projects with one thing less."""
+    yield replace(project, is_protected=False)
     for service in project.services[::-1] if len(project.services) > 1 else ():
         yield without(project, service.name)
     for service in project.services:
@@ -205,15 +260,26 @@ def volume_name(project, piece):
     return piece + "_" * project.generation
 
 
-def write_mounts(project, s):
-    sources = {"relative": "./relative:", "absolute": ABSOLUTE + ":", "anonymous": ""}
+def write_mounts(project, s, judge):
+    sources = {"relative": "./relative:", "absolute": ABSOLUTE + ":", "anonymous": "", "bound": "bound:",
+               "settings": (REAL_SETTINGS if judge else SETTINGS) + ":"}
+    own = ["%s_own:%s" % (s.name, OWN_TARGETS[s.own])] if s.own in OWN_TARGETS else []
     return ["%s/data/%s%s" % (sources.get(piece, volume_name(project, piece) + ":"), piece, ":ro" * (piece in s.reads))
-            for piece in s.writes + s.reads] + ["%s_own:/data/own" % s.name] * (s.own == "named")
+            for piece in s.writes + s.reads] + own
+
+
+def image_name(s, judge=None):
+    if s.image and not judge:
+        return "registry.test/%s:stable" % ("volume" if s.own else "plain")
+    return "jaco/judged:" + ("volume" if s.own else "1")
 
 
 def write_service(project, s, files, judge):
-    body = {"image": "jaco/judged:" + ("volume" if s.own else "1"), "stop_grace_period": "1s"}
-    env = body["environment"] = {"SERVICE": s.name, "ROLE": "crash" if s.fault == "crash" else s.role, "PORT": PORT}
+    body = {"image": image_name(s, judge), "stop_grace_period": "1s"}
+    env = body["environment"] = {"SERVICE": s.name, "ROLE": "crash" if s.fault == "crash" else s.role,
+                                 "PORT": s.listens}
+    timers = {"START_DELAY_MS": s.start_s, "EXIT_AFTER_MS": LATE_CRASHES.get(s.fault)}
+    env.update((key, 1000 * seconds) for key, seconds in timers.items() if seconds)
     variable, source = "RELEASE_" + s.name.upper(), s.variable if judge or "argument" not in s.variable else "plain"
     if source in ("dotenv", "passed", "passed_argument"):
         files[".env"] += "%s=%d\n" % (variable, s.release)
@@ -228,14 +294,15 @@ def write_service(project, s, files, judge):
                     "passed": {"RELEASE": "${%s:?}" % variable, variable: None}}[source])
     is_short = all(kind == "short" for _, kind in s.depends)
     body.update(
-        volumes=write_mounts(project, s) + ["%s:/run/judge:ro" % judge] * bool(judge),
+        volumes=write_mounts(project, s, judge) + ["%s:/run/judge:ro" % judge] * bool(judge),
+        pull_policy=s.image == "always" and not judge and "always", devices=[DEVICE] * (s.has_device and not judge),
         restart=s.restart, profiles=["tools"] * s.is_inactive,
         depends_on=[name for name, _ in s.depends] if is_short else {
             name: {"condition": CONDITIONS[kind] or "service_started"} for name, kind in s.depends},
         healthcheck=s.has_check and {"test": ["CMD", "/bin/test", "-e", "/tmp/up"], "interval": "3s", "retries": 40},
         networks={"both": ["default", "back"], "back": ["back"]}.get(s.network),
-        expose=[str(PORT)] * (s.port == "expose"), deploy=s.replicas > 1 and {"replicas": s.replicas},
-        ports=["%d:%d" % (9000 + NAMES.index(s.name), PORT)] * (s.port == "publish"))
+        expose=[str(s.listens)] * (s.port == "expose"), deploy=s.replicas > 1 and {"replicas": s.replicas},
+        ports=["%d:%d" % (9000 + NAMES.index(s.name), s.listens)] * (s.port == "publish"))
     if s.file:
         files["%s.txt" % s.name] = "%s of %s\n" % (s.file, s.name)
         body[s.file + "s"] = [{"source": s.name, "target": "/files/" + s.file}]
@@ -251,18 +318,24 @@ def write_yaml(document):
     return "".join("%s:%s\n" % (key, write(value)) for key, value in document.items() if value)
 
 
+def write_overlay(project):
+    failover = {"failover": {"failover": "reschedule"}, "manual": {"failover": "stay"} if project.is_protected else {}}
+    return {"deployment": NAME, "acme": "off", **({"protect": "true", "backup": "off"} if project.is_protected else {}),
+            "routes": [{"domain": s.domain, "service": s.name, "port": s.listens + (s.fault == "route")}
+                       for s in project.active if s.domain],
+            "services": [{"name": s.name, "standby": True, **failover[s.standby]} for s in project.active if s.standby]}
+
+
 def write_files(project, judge):
-    """@judge: the socket for real containers, or None for the simulator, which builds no images."""
+    """@judge: the socket for real containers, or None for the simulator.  Only the simulator has a registry and
+    devices, and it builds no images."""
     files = {".env": ""}
     compose = {"services": {s.name: write_service(project, s, files, judge) for s in project.services}}
-    compose["volumes"] = {mount.split(":")[0]: {} for s in project.services for mount in write_mounts(project, s)
+    compose["volumes"] = {mount.split(":")[0]: {} for s in project.services for mount in write_mounts(project, s, judge)
                           if mount[0] not in "./"}
+    if "bound" in compose["volumes"]:
+        compose["volumes"]["bound"] = {"driver_opts": {"type": "none", "o": "bind", "device": BOUND}}
     compose["networks"] = any(s.network for s in project.services) and {"back": {}}
     for kind in "config", "secret":
         compose[kind + "s"] = {s.name: {"file": "%s.txt" % s.name} for s in project.services if s.file == kind}
-    overlay = {"deployment": NAME, "acme": "off", "routes": [
-        {"domain": s.name + ".localhost", "service": s.name, "port": PORT + (s.fault == "route")}
-        for s in project.active if s.port == "route"], "services": [
-        {"name": s.name, "standby": True, **({"failover": "reschedule"} if s.standby == "failover" else {})}
-        for s in project.active if s.standby]}
-    return {**files, "compose.yaml": write_yaml(compose), "jaco.yaml": write_yaml(overlay)}
+    return {**files, "compose.yaml": write_yaml(compose), "jaco.yaml": write_yaml(write_overlay(project))}

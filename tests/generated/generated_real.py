@@ -8,7 +8,7 @@ import time
 
 import lab
 import lab_cluster
-from generated_project import ABSOLUTE, write_files
+from generated_project import ABSOLUTE, BOUND, REAL_SETTINGS, write_files
 from generated_rules import Violation
 from generated_watch import Watch
 
@@ -56,24 +56,28 @@ class Reference:
 
 
 class Real:
+    lacks = "move_tags", "fill_standby", "boot_without_disk", "rename_host"    # these steps are left out
+
     def __init__(self):
         with contextlib.ExitStack() as stack:
             self.watch = stack.enter_context(contextlib.closing(Watch()))
-            self.nodes = stack.enter_context(lab_cluster.Cluster(images=("judged",), disks=dict.fromkeys(NODES, DISKS)))
+            self.nodes = stack.enter_context(lab_cluster.Cluster(
+                images=("judged",), config="", disks=dict.fromkeys(NODES, DISKS)))
             self.nodes.each(give_own_srv)
             self.reference = Reference(stack)
             self.close = stack.pop_all().close
         self.judge, self.directory = self.watch.path, self.nodes.n1.dir + "/gen"
         self.take_events, self.write, self.settle = self.watch.take_events, self.watch.write, poll
+        self.cut = None
         os.mkdir(self.directory)
 
     @property
     def now(self):
         return time.monotonic()
 
-    def jaco(self, *words):
+    def jaco(self, *words, node=None):
         """Repeats a command that an election interrupts, as the command advises."""
-        host = self.nodes.alive()[0]
+        host = getattr(self.nodes, node) if node else next(one for one in self.nodes.alive() if one.name != self.cut)
         for _ in range(10):
             answer = run(host, self.directory, lab.JACO, "--root", host.root, *words)
             if answer[0] != os.EX_TEMPFAIL or "timeout" in answer[2]:
@@ -91,10 +95,17 @@ class Real:
             self.nodes.join(host, by=next(other for other in self.nodes.alive() if other != host))
         self.nodes.wait_state(node, "ready")
 
+    def network(self, node, is_up):
+        self.cut = None if is_up else node
+        if is_up:
+            self.nodes.wire.mend()
+        else:
+            self.nodes.wire.cut(node)
+
     def install(self, node):
         host = getattr(self.nodes, node)
         shutil.rmtree(host.root + "/lib")
-        lab.sh(*host.enter("rm", "-rf", ABSOLUTE, host.dir + "/data"))
+        lab.sh(*host.enter("rm", "-rf", ABSOLUTE, BOUND, REAL_SETTINGS, host.dir + "/data"))
         host.start_engine()
         host.images("judged")
         host.stop_engine()

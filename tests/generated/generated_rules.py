@@ -2,12 +2,16 @@
 """What containers may see and do.  Pure: it reads their reports, and knows nothing about JACO's records.
 
 A container reports the marks that it finds in each mount, and adds one to those that are writable.  So the ledger has
-every write, and a container that misses one runs on the wrong data."""
+every write, and a container that misses one runs on the wrong data.  In the simulator it also writes between its marks,
+and reports the time of the newest write that it finds."""
 import collections
+import math
 
+from generated_outage import subtract
 from generated_project import SHARED
 
-COPY_AGE_S = 130    # a standby of files is copied once a minute in the simulator
+ROUNDING_S = 0.001
+LAST = "last"   # among the marks: the last write of a container that has ended
 
 
 class Violation(Exception):
@@ -23,44 +27,77 @@ def piece_of(event, target):
     return name if name in SHARED else "%s of %s" % (name, event["env"]["SERVICE"])
 
 
+def written(event):
+    return {piece_of(event, target) for target, mount in event["mounts"].items()
+            if mount["is_writable"]} - event.get("forgotten", set())
+
+
 class Ledger:
-    def __init__(self):
+    def __init__(self, report):
+        """@report gets each violation after which a history can continue."""
+        self.report = report
         self.marks = collections.defaultdict(dict)      # by piece: the time of each mark
-        self.at_risk = collections.defaultdict(set)     # those that a takeover may lose
-        self.unbound, self.homes = set(), {}            # anonymous volumes of tasks, and their last nodes
+        self.writers = collections.defaultdict(list)    # by piece: the starts of those that have written to it
+        self.may_lose = {}                              # by piece: the seconds that a takeover may lose now
+        self.losses = []                                # the pieces that have lost writes in a takeover
         self.running = {}                               # by container: its start
-        self.starts, self.completed = collections.Counter(), set()
+        self.started, self.starts, self.completed = [], collections.Counter(), set()
+        self.refusals = []                              # starts on a node that lacks a device or a directory
 
-    def forget(self, piece):
-        """Its next container gets another volume, so the running one is no second writer."""
-        self.marks.pop(piece, None)
+    def forget(self, piece, but=None):
+        """Its next container gets another volume, so the running one is no second writer.  Returns the marks."""
         for one in self.running.values():
-            one["forgotten"] = one.get("forgotten", set()) | {piece}
+            if one["id"] != but:
+                one["forgotten"] = one.get("forgotten", set()) | {piece}
+        return self.marks.pop(piece, {})
 
-    def allow_takeover(self, pieces, lost_at):
-        for piece in pieces:
-            self.at_risk[piece] |= {mark for mark, time in self.marks[piece].items() if time > lost_at - COPY_AGE_S}
+    def remember(self, marks):
+        """Reverts forget() for each piece of @marks."""
+        for piece, earlier in marks.items():
+            self.marks[piece].update(earlier)
+        for one in self.running.values():
+            one["forgotten"] = one.get("forgotten", set()) - set(marks)
+
+    def allow_takeover(self, pieces, seconds):
+        self.may_lose.update(dict.fromkeys(pieces, seconds))
+
+    def count_writing_s(self, piece, since, until):
+        """For how long containers have written to it between these times."""
+        spans = [(one["time"], one.get("ended", math.inf)) for one in self.writers[piece]]
+        return until - since - sum(end - start for start, end in subtract([(since, until)], spans))
+
+    def check_piece(self, event, target):
+        """Afterwards the ledger has what the container found, so one loss is one violation."""
+        piece, found = piece_of(event, target), set(event["found"][target])
+        marks, newest = self.marks[piece], event.get("until", {}).get(target)
+        lost = [time for mark, time in marks.items()
+                if (mark not in found if mark != LAST else newest is not None and time > newest + ROUNDING_S)]
+        if not lost:
+            return
+        self.marks[piece] = {mark: time for mark, time in marks.items() if mark in found}
+        seconds = self.count_writing_s(piece, newest or min(lost), max(lost))
+        facts = {"service": event["env"]["SERVICE"], "piece": piece, "node": event["node"], "seconds": seconds,
+                 "until": max(lost), "is_empty": not self.marks[piece],
+                 "home": self.writers[piece] and self.writers[piece][-1]["node"]}
+        text = "%s runs on %s without %s writes to %s" % (
+            facts["service"], event["node"], "any" if facts["is_empty"] else "the last %.0f s of" % seconds, piece)
+        if facts["is_empty"]:
+            self.forget(piece, but=event["id"])
+        if facts["is_empty"] or piece not in self.may_lose:
+            self.report(Violation("data", text, **facts))
+            return
+        self.losses.append(piece)
+        if seconds > self.may_lose[piece]:
+            self.report(Violation("loss", "%s; the limit is %d s" % (text, self.may_lose[piece]), **facts))
 
     def check_data(self, event):
-        service = event["env"]["SERVICE"]
-        for target, found in event["found"].items():
-            piece, is_writer = piece_of(event, target), event["mounts"][target]["is_writable"]
-            missing = set(self.marks[piece]) - set(found)
-            if piece in self.unbound and self.homes.setdefault(piece, event["node"]) != event["node"]:
-                self.homes[piece] = event["node"]
-                self.at_risk[piece] |= set(self.marks[piece])
-            if missing - self.at_risk[piece]:
-                raise Violation("data", "%s runs on %s with %d of the %d writes to %s" % (
-                    service, event["node"], len(self.marks[piece]) - len(missing), len(self.marks[piece]), piece),
-                    service=service, piece=piece, node=event["node"])
-            if is_writer:
-                self.marks[piece] = {mark: time for mark, time in self.marks[piece].items() if mark not in missing}
-                self.marks[piece][event["mark"]] = event["time"]
+        for target, mount in event["mounts"].items():
+            self.check_piece(event, target)
+            if mount["is_writable"]:
+                self.marks[piece_of(event, target)][event["mark"]] = event["time"]
+                self.writers[piece_of(event, target)] += [event] * (event["event"] == "start")
 
     def check_writers(self, event):
-        def written(one):
-            return {piece_of(one, target) for target, mount in one["mounts"].items()
-                    if mount["is_writable"]} - one.get("forgotten", set())
         service = event["env"]["SERVICE"]
         for other in self.running.values():
             for piece in written(other) & written(event):
@@ -72,13 +109,20 @@ class Ledger:
 
     def take(self, event):
         env = event["env"]
+        if event["event"] == "refusal":
+            self.refusals.append(event)
+            return
         if event["event"] == "exit":
-            self.running.pop(event["id"], None)
+            start = self.running.pop(event["id"], event)
+            start["ended"] = event["time"]
+            for piece in written(start):
+                self.marks[piece][LAST] = event["time"]
             if event["status"] == 0 and env["ROLE"] == "task":
                 self.completed.add((env["SERVICE"], env["RELEASE"]))
             return
         if event["event"] == "start":
             self.running[event["id"]] = event
+            self.started.append(event)
             self.starts[env["SERVICE"]] += 1
         self.check_data(event)
         self.check_writers(event)
@@ -89,6 +133,21 @@ class Ledger:
 
     def nodes_of(self, service):
         return {one["node"] for one in self.running.values() if one["env"]["SERVICE"] == service}
+
+    def list_versions(self, service, since):
+        """Of its containers that have started after that time."""
+        return {one.get("version") for one in self.started if one["env"]["SERVICE"] == service and one["time"] > since}
+
+    def check_versions(self, versions):
+        """@versions: by service, that of the current revision.  A new service or image name may get any.  After a
+        violation it is 0, and no longer judged."""
+        for one in self.running.values():
+            service = one["env"]["SERVICE"]
+            if one.get("version") and versions.setdefault(service, one["version"]) not in (0, one["version"]):
+                expected, versions[service] = versions[service], 0
+                self.report(Violation("image", "%s runs version %d on %s instead of %d" % (
+                    service, one["version"], one["node"], expected), service=service, node=one["node"],
+                    version=one["version"], expected=expected, began=one["time"]))
 
     def check_state(self, project):
         """Whatever came before, the same files give the same containers."""

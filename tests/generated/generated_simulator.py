@@ -15,7 +15,7 @@ SIMULATOR = BUILD + "/tests/generated/simulator"
 
 
 class Simulated:
-    judge = None
+    judge, lacks = None, ()
 
     def __init__(self):
         self.top = tempfile.mkdtemp(prefix="jaco-sim-", dir="/dev/shm")     # the daemons flush their files
@@ -51,8 +51,8 @@ class Simulated:
             print(answer["errors"], end="")
         return answer
 
-    def jaco(self, *words):
-        answer = self.ask("jaco", *words)
+    def jaco(self, *words, node=None):
+        answer = self.ask("at", node, *words) if node else self.ask("jaco", *words)
         return answer["status"], answer["output"], answer["errors"]
 
     def settle(self, seconds, is_done):
@@ -68,6 +68,24 @@ class Simulated:
 
     def power(self, node, is_on):
         self.ask("on" if is_on else "off", node)
+
+    def network(self, node, is_up):
+        self.ask("connect" if is_up else "cut", node)
+
+    def fill_disk(self, node, is_full):
+        self.ask("fill" if is_full else "free", node)
+
+    def unmount(self, node, disk):
+        self.ask("unmount", node, disk)
+
+    def mount(self, node):
+        self.ask("mount", node)
+
+    def rename(self, node, name):
+        self.ask("hostname", node, name)
+
+    def move_tags(self):
+        self.ask("push")
 
     def install(self, node):
         self.ask("install", node)

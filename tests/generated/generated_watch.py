@@ -26,7 +26,7 @@ class Container:
             "id": name, "node": node,
             "env": dict(word.split("=", 1) for word in (proc / "environ").read_text().split("\0")[:-1]),
             "mounts": {target: {"is_writable": mode == "rw"}
-                       for target, mode in re.findall(r" (/data/\w+) (r.)", mounts)}}
+                       for target, mode in re.findall(r"(?m)^(?:\S+ ){4}(/data(?:/\S+)?) (r.)", mounts)}}
 
     def add_mark(self, mark):
         """Returns the marks that it found."""

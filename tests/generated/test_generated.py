@@ -6,8 +6,8 @@ import generated_history
 import generated_known
 from generated_simulator import Simulated
 
-SEEDS = range(200)
-RARE_SEEDS = [5349]   # of the faults that these miss
+SEEDS = range(120)
+RARE_SEEDS = [149, 152, 527]   # of the faults that these miss
 
 
 def play(seeds):

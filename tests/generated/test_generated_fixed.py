@@ -8,7 +8,8 @@ from dataclasses import replace
 
 import pytest
 
-from generated_history import LOSS_S, NODES, SETTLE_S, Life, cut_power, reinstall
+from generated_failures import cut_power, reinstall
+from generated_life import LOSS_S, NODES, SETTLE_S, Life
 from generated_project import Project, Service
 from generated_simulator import Simulated
 

@@ -7,7 +7,7 @@ import pathlib
 
 import pytest
 
-from generated_history import LOSS_S, NODES, SETTLE_S
+from generated_life import LOSS_S, NODES, SETTLE_S
 from generated_shapes import SHAPES, app, postgres
 from generated_simulator import Simulated
 
@@ -54,6 +54,8 @@ class Application:
         self.cluster.settle(seconds, None)
         self.cluster.write()
         for event in self.cluster.take_events():
+            if event["event"] == "routes":
+                continue
             name = event["env"]["SERVICE"]
             if event["event"] == "exit":
                 self.running.pop(event["id"], None)

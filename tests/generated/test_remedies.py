@@ -7,7 +7,8 @@ from dataclasses import replace
 
 import pytest
 
-from generated_history import LOSS_S, NODES, SETTLE_S, cut_power, reinstall
+from generated_failures import allow_takeover, cut_power, reinstall
+from generated_life import LOSS_S, NODES, SETTLE_S
 from generated_project import Project, Service
 from test_generated_fixed import DB, WEB, apply, life  # noqa: F401 - the fixture
 
@@ -94,6 +95,7 @@ def test_restart_of_a_paused_release_brings_back_what_serves(life, target):
 def test_promote_brings_back_the_service_of_a_lost_node(life):
     apply(life, replace(DB, standby="manual"))
     node = lose(life, "db")
+    allow_takeover(life, is_automatic=False)
     follow(life, "promote")
     assert life.ledger.releases_of("db")
     life.cluster.power(node, True)

@@ -10,6 +10,7 @@
 #include "daemons/raftd/admission/feature_gate.h"
 #include "daemons/raftd/forward/relay.h"
 #include "daemons/raftd/forward/spread.h"
+#include "daemons/raftd/member/absence.h"
 #include "daemons/raftd/member/member.h"
 #include "daemons/raftd/request/api.h"
 #include "daemons/schedd/fill.h"
@@ -17,6 +18,8 @@
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
 #include "libjaco/base/version.h"
+#include "libjaco/daemon/keys.h"
+#include "libjaco/io/fs.h"
 #include "tests/generated/simulator/simulator.h"
 #include "tests/lib/memspace.h"
 
@@ -46,8 +49,9 @@ static struct raftd raftd;
 static struct schedd schedd;
 static struct memspace space;
 static struct core_conf voters;
-static struct link_peer peers[SIM_NODES]; /* their timer ends the patience of gossip */
+static struct link_peer peers[SIM_NODES]; /* their timer ends a silence or an absence */
 static LIST_HEAD(, commit) commits;
+static const char *caller;
 
 /* --- gossip --- */
 
@@ -72,6 +76,7 @@ int raftd_on_obs_put(struct raftd *self, struct jaco_call *call, const struct wi
 }
 
 #define SILENCE_MS 7000
+#define RETURN_MS  1000
 
 static void control_set_liveness(struct link_peer *peer, enum jaco_liveness state)
 {
@@ -87,19 +92,51 @@ static void control_set_liveness(struct link_peer *peer, enum jaco_liveness stat
 	control_observe(key, (struct kv_bytes){packed.data, packed.n});
 }
 
-static void control_on_silence(struct jaco_timer *timer, void *peer)
+static void control_propose(const char *key, const struct jaco_desc *desc, const void *record)
 {
-	control_set_liveness(peer, JACO_LIVENESS_UNREACHABLE);
+	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
+	struct draft draft = {.raftd = &raftd, .arena = &arena};
+
+	draft_put(&draft, key, desc, record);
+	SIM_MUST(store_propose(&raftd.node.store, &draft.txn, NULL, NULL, &err));
 }
 
-void control_set_power(const char *host, bool is_on)
+/* A node that has announced its reboot also announces its return. */
+static void control_end_absence(struct link_peer *peer)
+{
+	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
+	const char *key = jaco_keys_node(&arena, peer->host);
+	struct wire_node node;
+
+	if (store_get(&raftd.node.store, key, &wire_node_desc, &arena, &node, NULL, NULL) <= 0 ||
+	    !node.absent)
+		return;
+	(void)jaco_str_copy(raftd.node.host, sizeof(raftd.node.host), peer->host);
+	if (absence_end(&raftd, &arena, &node))
+		control_propose(key, &wire_node_desc, &node);
+	else
+		jaco_timer_arm(&peer->retry, RETURN_MS);
+	(void)jaco_str_copy(raftd.node.host, sizeof(raftd.node.host), HOST);
+}
+
+static void control_on_peer_timer(struct jaco_timer *timer, void *ctx)
+{
+	struct link_peer *peer = ctx;
+
+	if (network_reaches(node_find(peer->host)))
+		control_end_absence(peer);
+	else
+		control_set_liveness(peer, JACO_LIVENESS_UNREACHABLE);
+}
+
+void control_set_heard(const char *host, bool is_heard)
 {
 	struct link_peer *peer = &peers[node_find(host) - sim_nodes];
 
-	jaco_timer_disarm(&peer->retry);
-	if (!is_on)
-		jaco_timer_arm(&peer->retry, SILENCE_MS);
-	else if (peer->liveness != JACO_LIVENESS_ALIVE)
+	if (!is_heard && peer->liveness != JACO_LIVENESS_ALIVE)
+		return;
+	jaco_timer_arm(&peer->retry, is_heard ? RETURN_MS : SILENCE_MS);
+	if (is_heard && peer->liveness != JACO_LIVENESS_ALIVE)
 		control_set_liveness(peer, JACO_LIVENESS_ALIVE);
 }
 
@@ -163,6 +200,12 @@ int store_has_room(struct store *store, struct jaco_err *err)
 
 void member_poke(struct raftd *self)
 {
+}
+
+int raftd_on_cluster_leader_transfer(struct raftd *self, struct jaco_call *call,
+				     const struct wire_leader_transfer *req, struct jaco_err *err)
+{
+	return jaco_err_set(err, JACO_CONFLICT, "the model has one leader");
 }
 
 static void control_on_committed(struct jaco_timer *timer, void *ctx)
@@ -267,9 +310,9 @@ int spread_call(struct spread *spread, struct jaco_call *call, const char *daemo
 		struct jaco_client client;
 		char path[108];
 
-		if (at.node && jaco_str_eq(at.node, node->name) && !node->is_on)
+		if (at.node && jaco_str_eq(at.node, node->name) && !network_reaches(node))
 			return jaco_err_set(err, JACO_UNAVAILABLE, "%s is not responding", at.node);
-		if (!node->is_on || (at.node && !jaco_str_eq(at.node, node->name)))
+		if (!network_reaches(node) || (at.node && !jaco_str_eq(at.node, node->name)))
 			continue;
 		jaco_daemon_peer_path(&node->daemon, daemon, path);
 		jaco_client_open(&client, &raftd_daemon.loop, path, NULL, NULL);
@@ -291,11 +334,7 @@ int spread_call(struct spread *spread, struct jaco_call *call, const char *daemo
 
 static void control_put(const char *key, const struct jaco_desc *desc, const void *record)
 {
-	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
-	struct draft draft = {.raftd = &raftd, .arena = &arena};
-
-	draft_put(&draft, key, desc, record);
-	SIM_MUST(store_propose(&raftd.node.store, &draft.txn, NULL, NULL, &err));
+	control_propose(key, desc, record);
 	sim_wait(COMMIT_MS);
 }
 
@@ -316,19 +355,30 @@ void control_join(const char *host)
 
 	*peer = (struct link_peer){.raft_id = last_id, .knows = record.knows, .is_published = true};
 	(void)jaco_str_copy(peer->host, sizeof(peer->host), host);
-	jaco_timer_init(&raftd_daemon.loop, &peer->retry, control_on_silence, peer);
+	jaco_timer_init(&raftd_daemon.loop, &peer->retry, control_on_peer_timer, peer);
 	TAILQ_INSERT_TAIL(&raftd.link.peers, peer, next);
 	(void)jaco_str_format(key, sizeof(key), "/node/%s", host);
 	control_put(key, &wire_node_desc, &record);
 	control_set_liveness(peer, JACO_LIVENESS_ALIVE);
 }
 
-/* raftd gives secrets only to its own node, so for that call it is on the node that needs them. */
+void control_set_caller(const char *host)
+{
+	caller = host;
+}
+
+/* Some methods are about raftd's own node, so for these calls it is on the caller's node. */
 static int control_admit(void *ctx, struct jaco_call *call, const struct jaco_method *method,
 			 const void *req, struct jaco_err *err)
 {
-	(void)jaco_str_copy(raftd.node.host, sizeof(raftd.node.host),
-			    method == &wire_raftd_deploy_secrets ? node_find_asker(req) : HOST);
+	const char *host = HOST;
+
+	if (method == &wire_raftd_deploy_secrets)
+		host = node_find_asker(req);
+	else if (caller &&
+		 (method == &wire_raftd_cluster_status || method == &wire_raftd_node_handover))
+		host = caller;
+	(void)jaco_str_copy(raftd.node.host, sizeof(raftd.node.host), host);
 	return rights_admit(ctx, call, method, req, err);
 }
 
@@ -338,6 +388,16 @@ static void control_listen(const char *name, uint32_t role)
 
 	(void)jaco_str_format(path, sizeof(path), "%s/%s.sock", raftd_daemon.run_dir, name);
 	SIM_MUST(jaco_server_listen(&raftd_daemon.server, path, 0660, "jaco", role, &err));
+}
+
+static void control_open_link(const struct sim_node *node)
+{
+	char link[108], path[108];
+
+	network_format_link(node, link);
+	SIM_MUST(jaco_fs_mkdirs(link, 0755, &err));
+	(void)jaco_str_format(path, sizeof(path), "%s/runtimed.sock", link);
+	SIM_MUST(jaco_server_listen(&raftd_daemon.server, path, 0660, "jaco", ROLE_RUNTIMED, &err));
 }
 
 static void control_open_raftd(void)
@@ -371,7 +431,9 @@ static void control_open_raftd(void)
 	server->hook_ctx = &raftd;
 	control_listen("jaco", ROLE_ADMIN);
 	control_listen("raftd/schedd", ROLE_SCHEDD);
-	control_listen("raftd/runtimed", ROLE_RUNTIMED);
+	control_listen("raftd/proxyd", ROLE_PROXYD);
+	for (size_t i = 0; i < SIM_NODES; i++)
+		control_open_link(&sim_nodes[i]);
 }
 
 void control_open(void)

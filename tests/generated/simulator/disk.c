@@ -1,7 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * disk.c - models the data of the nodes, and replaces jaco-copy in moves and standbys.  Data is a
- * list of marks, which programs append to. */
+ * list of marks, which programs append to, and the time of its newest write. */
+#include <string.h>
+
+#include "daemons/runtimed/image/disk.h"
 #include "daemons/runtimed/operation/directories.h"
 #include "daemons/runtimed/operation/fill_node.h"
 #include "daemons/runtimed/operation/operation.h"
@@ -12,21 +15,95 @@
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
 #include "libjaco/rules/operation.h"
+#include "libjaco/rules/standby.h"
 #include "tests/generated/simulator/simulator.h"
 
-#define PASS_MS 60000 /* between two passes of a standby */
+#define FIRST_PASS_MS 20000 /* of a standby; the later ones take no time */
+#define OLDER_MS      86400000
+#define FULL          "no space left on device"
 
 json_t *disk_ensure(struct sim_node *node, const char *name, const char *deployment)
 {
 	static int n_inodes;
 
 	if (!json_object_get(node->disk, name))
-		json_object_set_new(
-			node->disk, name,
-			json_pack("{s:[], s:s?, s:I, s:i}", "marks", "deployment", deployment,
-				  "created", (json_int_t)jaco_time_wall_ms(), "inode", ++n_inodes));
+		json_object_set_new(node->disk, name,
+				    json_pack("{s:[], s:f, s:s?, s:I, s:i}", "marks", "until", 0.0,
+					      "deployment", deployment, "created",
+					      (json_int_t)jaco_time_wall_ms(), "inode",
+					      ++n_inodes));
 	return json_object_get(node->disk, name);
 }
+
+json_t *disk_find(const struct sim_node *node, const char *name)
+{
+	json_t *entry = json_object_get(node->disk, name);
+
+	return *sim_text(entry, "device") ? json_object_get(node->disk, sim_text(entry, "device"))
+					  : entry;
+}
+
+/* --- faults of the disk --- */
+
+/* The system and JACO's own state are on the root file system. */
+static bool disk_is_on_root(const char *name)
+{
+	return jaco_str_starts(name, "/etc/") || jaco_str_starts(name, "/dev/") ||
+	       strstr(name, "/" STANDBY_DIR "/");
+}
+
+void disk_unmount(struct sim_node *node, bool is_of_engine)
+{
+	json_t *entries = json_object(), *entry;
+	const char *name;
+
+	json_object_foreach(node->disk, name, entry)
+	{
+		if (!disk_is_on_root(name) && (*name != '/') == is_of_engine)
+			json_object_set(entries, name, entry);
+	}
+	json_object_foreach(entries, name, entry)
+	{
+		json_object_del(node->disk, name);
+		(void)disk_ensure(node, name,
+				  json_string_value(json_object_get(entry, "deployment")));
+		if (is_of_engine)
+			sim_set(json_object_get(node->disk, name), "created",
+				sim_number(entry, "created") - OLDER_MS);
+	}
+	node->unmounted = json_pack("{s:o}", "entries", entries);
+	if (is_of_engine) {
+		json_object_set_new(node->unmounted, "containers", node->containers);
+		node->containers = json_object();
+	}
+}
+
+void disk_remount(struct sim_node *node)
+{
+	json_t *containers = json_object_get(node->unmounted, "containers");
+
+	json_object_update(node->disk, json_object_get(node->unmounted, "entries"));
+	if (containers) {
+		json_decref(node->containers);
+		node->containers = json_incref(containers);
+	}
+	json_decref(node->unmounted);
+	node->unmounted = NULL;
+}
+
+void disk_set_full(struct sim_node *node, bool is_full)
+{
+	node->is_full = is_full;
+	node->rt.is_engine_dirty = true;
+	runtimed_poke(&node->rt);
+}
+
+const char *disk_full(const struct runtimed *rt)
+{
+	return node_of(rt)->is_full ? "the engine's disk is full" : NULL;
+}
+
+/* --- copies --- */
 
 static void disk_rename(struct sim_node *node, const char *from, const char *to)
 {
@@ -38,20 +115,30 @@ static void disk_rename(struct sim_node *node, const char *from, const char *to)
 	}
 }
 
-/* False if the node @from is off. */
+static bool disk_can_copy(const char *from, const struct sim_node *to)
+{
+	return network_reaches(node_find(from)) && network_reaches(to) && !to->is_full;
+}
+
 static bool disk_copy(const struct wire_operation_volume *volumes, size_t n, const char *from,
 		      struct sim_node *to)
 {
 	struct sim_node *source = node_find(from);
 
-	for (size_t i = 0; i < n && source->is_on; i++) {
-		json_t *marks =
-			json_object_get(json_object_get(source->disk, volumes[i].from), "marks");
+	if (!disk_can_copy(from, to))
+		return false;
+	program_flush_all(source);
+	for (size_t i = 0; i < n; i++) {
+		const json_t *original = disk_find(source, volumes[i].from);
+		json_t *copy = disk_ensure(to, volumes[i].to, NULL);
 
-		json_object_set_new(disk_ensure(to, volumes[i].to, NULL), "marks",
-				    marks ? json_copy(marks) : json_array());
+		json_object_set_new(copy, "marks",
+				    original ? json_copy(json_object_get(original, "marks"))
+					     : json_array());
+		json_object_set_new(copy, "until",
+				    json_real(json_real_value(json_object_get(original, "until"))));
 	}
-	return source->is_on;
+	return true;
 }
 
 /* The last changes are read once the writers have stopped. */
@@ -59,7 +146,7 @@ static bool disk_is_held(const struct wire_operation *operation)
 {
 	struct sim_node *source = node_find(operation->from_node);
 
-	return source->is_on && !operation_has_writers(&source->rt, operation);
+	return network_reaches(source) && !operation_has_writers(&source->rt, operation);
 }
 
 struct copier *directories_begin(struct runtimed *rt, const struct wire_operation *record,
@@ -107,7 +194,7 @@ struct peek *peek_begin(struct runtimed *rt, const char *path)
 
 	if (sscanf(path, "/volumes/%255[^/]", name) != 1)
 		(void)jaco_str_copy(name, sizeof(name), path);
-	entry = json_object_get(node_of(rt)->disk, name);
+	entry = disk_find(node_of(rt), name);
 	peek->seen.content = !entry ? JACO_CONTENT_MISSING
 			     : json_array_size(json_object_get(entry, "marks"))
 				     ? JACO_CONTENT_FILLED
@@ -189,9 +276,12 @@ static bool standby_copy(struct standby *standby, json_t *state)
 	json_t *original = json_object_get(json_object_get(source->disk, record->volumes.v[0].from),
 					   "created");
 
-	if (!source->is_on || standby->report.foreign)
+	(void)jaco_str_copy(standby->problem, sizeof(standby->problem),
+			    node_of(standby->rt)->is_full ? FULL : "");
+	if (!disk_can_copy(source->name, node_of(standby->rt)))
 		return false;
-	standby_changed(standby);
+	if (!standby->report.foreign || json_equal(known, original))
+		standby_changed(standby);
 	standby->report.foreign = known && !json_equal(known, original);
 	if (standby->report.foreign)
 		return false;
@@ -202,11 +292,19 @@ static bool standby_copy(struct standby *standby, json_t *state)
 	return true;
 }
 
+/* The first pass starts again if it is interrupted. */
 static void standby_follow(struct standby *standby)
 {
 	json_t *state = standby_read_state(standby);
+	int64_t now_ms = jaco_time_wall_ms(), credit_ms = 0;
+	int64_t interval_ms = jaco_standby_pace(0, 0, &credit_ms);
 
-	if ((uint64_t)jaco_time_wall_ms() >= standby->report.copied + PASS_MS)
+	standby->report.lag_ms = (uint64_t)interval_ms + 1000; /* until the executor calls again */
+	if (!sim_number(state, "began") ||
+	    !disk_can_copy(standby->record->from_node, node_of(standby->rt)))
+		sim_set(state, "began", now_ms);
+	if (standby->report.complete ? now_ms >= (int64_t)standby->report.copied + interval_ms
+				     : now_ms >= sim_number(state, "began") + FIRST_PASS_MS)
 		(void)standby_copy(standby, state);
 }
 
@@ -254,8 +352,8 @@ static void replication_serve(struct standby *standby)
 static void replication_follow(struct standby *standby)
 {
 	standby_follow(standby);
-	standby->report.streaming =
-		standby->report.complete && node_find(standby->record->from_node)->is_on;
+	standby->report.streaming = standby->report.complete &&
+				    disk_can_copy(standby->record->from_node, node_of(standby->rt));
 }
 
 const struct standby_driver postgres_driver = {.serve = replication_serve,

@@ -11,6 +11,7 @@
 
 #define WALL_MS    INT64_C(1800000000000) /* at the start */
 #define PASSES_MAX 200000                 /* at one instant: more is a busy loop */
+#define FDS_MAX    1024
 
 struct event {
 	TAILQ_ENTRY(event) entry;
@@ -20,7 +21,8 @@ struct event {
 
 static TAILQ_HEAD(events, event) timers = TAILQ_HEAD_INITIALIZER(timers); /* the next one first */
 static int poller = -1;
-static struct jaco_loop *loops[SIM_NODES + 4];
+static struct jaco_io *blocked[FDS_MAX]; /* by descriptor: not polled during a cut */
+static struct jaco_loop *loops[SIM_NODES + 5];
 static int64_t now_ms = 1000;
 static unsigned n_passes;
 static const struct jaco_loop *woken; /* whose callback ran last */
@@ -113,8 +115,32 @@ void jaco_io_start(struct jaco_loop *loop, struct jaco_io *io, int fd, unsigned 
 
 void jaco_io_stop(struct jaco_io *io)
 {
+	if (io->fd >= 0 && io->fd < FDS_MAX && blocked[io->fd] == io)
+		blocked[io->fd] = NULL;
 	jaco_io_set(io, 0);
 	io->fd = -1;
+}
+
+static void loop_block(struct jaco_io *io)
+{
+	if (io->fd >= FDS_MAX)
+		sim_die("too many descriptors are open");
+	blocked[io->fd] = io;
+	(void)epoll_ctl(poller, EPOLL_CTL_DEL, io->fd, NULL);
+}
+
+void loop_unblock(void)
+{
+	for (size_t fd = 0; fd < FDS_MAX; fd++) {
+		struct jaco_io *io = blocked[fd];
+		unsigned events = io ? io->events : 0;
+
+		blocked[fd] = NULL;
+		if (!io)
+			continue;
+		io->events = 0;
+		jaco_io_set(io, events);
+	}
 }
 
 void jaco_signal_start(struct jaco_loop *loop, struct jaco_signal *sig, int signo,
@@ -174,6 +200,8 @@ static bool loop_handle_descriptor(void)
 	woken = io->loop;
 	if (io->life && io->life->is_over)
 		jaco_io_set(io, 0);
+	else if (network_blocks(io->fd))
+		loop_block(io);
 	else
 		io->fn(io,
 		       io->events & ((event.events & ~EPOLLOUT ? JACO_IO_READ : 0) |

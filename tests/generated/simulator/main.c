@@ -2,14 +2,23 @@
  *
  * simulator DIRECTORY - a cluster of n1, n2 and n3.  It answers each line of its input:
  *
- *   ["jaco", WORD...]      run that command
+ *   ["jaco", WORD...]         run that command
+ *   ["at", NODE, WORD...]     the same on that node
  *   ["wait", SECONDS]
+ *   ["write"]                 every running container writes a mark
+ *   ["push"]                  every tag of the registry moves to a new version
  *   ["off", NODE], ["on", NODE]
- *   ["install", NODE]      a node that was removed joins with an empty disk, and is off
- *   ["files", NODE, PATH]  the user puts the mark 0 into that directory
- *   ["write"]              every running container writes a mark
+ *   ["cut", NODE], ["connect", NODE]
+ *   ["fill", NODE], ["free", NODE]
+ *   ["files", NODE, PATH]     the user puts the mark 0 into that directory, or plugs in that device
  *
- * An answer has the command's status and output, the time, and what containers have done. */
+ * These are for a node that is off:
+ *
+ *   ["install", NODE]         a node that was removed joins with an empty disk
+ *   ["hostname", NODE, NAME]
+ *   ["unmount", NODE, "engine" or "directories"], ["mount", NODE]
+ *
+ * An answer has the command's status and output, the time, and what has happened meanwhile. */
 #include <execinfo.h>
 #include <signal.h>
 #include <stdarg.h>
@@ -25,6 +34,7 @@
 #define WORDS_MAX 32
 
 const char *sim_directory;
+static const char *hostname_now = "laptop"; /* of the daemon that is starting, or of the user */
 static json_t *events;
 static int errors = STDERR_FILENO;
 
@@ -50,59 +60,126 @@ void sim_die(const char *format, ...)
 	abort();
 }
 
+const char *sim_text(const json_t *object, const char *key)
+{
+	const char *text = json_string_value(json_object_get(object, key));
+
+	return text ? text : "";
+}
+
+int64_t sim_number(const json_t *object, const char *key)
+{
+	return json_integer_value(json_object_get(object, key));
+}
+
+int64_t sim_parse(const json_t *object, const char *key)
+{
+	uint64_t number = 0;
+
+	return jaco_str_to_u64(sim_text(object, key), INT64_MAX, &number) ? (int64_t)number : 0;
+}
+
+void sim_set(json_t *object, const char *key, int64_t number)
+{
+	json_object_set_new(object, key, json_integer(number));
+}
+
+double sim_now_s(void)
+{
+	return (double)jaco_time_now().ns / 1e9;
+}
+
 void sim_record(const char *what, const json_t *container, json_t *take_details)
 {
-	json_object_update_new(take_details, json_pack("{s:s, s:f}", "event", what, "time",
-						       (double)jaco_time_now().ns / 1e9));
-	json_object_set(take_details, "id", json_object_get(container, "id"));
-	json_object_set(take_details, "node", json_object_get(container, "node"));
-	json_object_set(take_details, "env", json_object_get(container, "env"));
-	json_object_set(take_details, "mounts", json_object_get(container, "mounts"));
+	static const char *const keys[] = {"id", "node", "env", "mounts", "devices", "version"};
+
+	json_object_update_new(take_details,
+			       json_pack("{s:s, s:f}", "event", what, "time", sim_now_s()));
+	for (size_t i = 0; container && i < JACO_ARRAY_SIZE(keys); i++)
+		json_object_set(take_details, keys[i], json_object_get(container, keys[i]));
 	json_array_append_new(events, take_details);
 }
 
-void sim_begin_daemon(struct jaco_daemon *daemon, const char *root, const char *host)
+int gethostname(char *name, size_t bytes)
+{
+	return jaco_str_copy(name, bytes, hostname_now) ? 0 : -1;
+}
+
+void sim_begin_daemon(struct jaco_daemon *daemon, const char *root, const char *hostname)
 {
 	char *argv[] = {"daemon", "--root", jaco_strdup(root), "--log-level",
 			getenv("JACO_LOG") ? getenv("JACO_LOG") : "error"};
+	const char *before = hostname_now;
 
+	hostname_now = hostname;
 	SIM_MUST(jaco_daemon_begin(daemon, JACO_ARRAY_SIZE(argv), argv, &err));
-	(void)jaco_str_copy(daemon->host, sizeof(daemon->host), host);
+	hostname_now = before;
 }
 
-static int sim_run_jaco(const json_t *words)
+/* @node: where it runs; NULL: on the leader. */
+static int sim_run_jaco(const json_t *words, const struct sim_node *node)
 {
 	char *argv[WORDS_MAX + 3] = {"jaco", "--root", (char *)sim_directory};
 	int argc = 3;
 
-	for (size_t i = 1; i < json_array_size(words) && i < WORDS_MAX; i++)
+	for (size_t i = node ? 2 : 1; i < json_array_size(words) && i < WORDS_MAX; i++)
 		argv[argc++] = (char *)json_string_value(json_array_get(words, i));
+	control_set_caller(node ? node->name : NULL);
 	return jaco_main(argc, argv);
+}
+
+static bool sim_change_running(const char *verb, struct sim_node *node)
+{
+	if (jaco_str_eq(verb, "off"))
+		node_power_off(node);
+	else if (jaco_str_eq(verb, "cut") || jaco_str_eq(verb, "connect"))
+		network_set_cut(node, jaco_str_eq(verb, "cut"));
+	else if (jaco_str_eq(verb, "fill") || jaco_str_eq(verb, "free"))
+		disk_set_full(node, jaco_str_eq(verb, "fill"));
+	else
+		return false;
+	return true;
+}
+
+static bool sim_change_stopped(const char *verb, struct sim_node *node, const char *word)
+{
+	if (jaco_str_eq(verb, "on"))
+		node_power_on(node);
+	else if (jaco_str_eq(verb, "install"))
+		node_install(node);
+	else if (jaco_str_eq(verb, "hostname") && word)
+		(void)jaco_str_copy(node->hostname, sizeof(node->hostname), word);
+	else if (jaco_str_eq(verb, "unmount") && word && !node->unmounted)
+		disk_unmount(node, jaco_str_eq(word, "engine"));
+	else if (jaco_str_eq(verb, "mount") && node->unmounted)
+		disk_remount(node);
+	else
+		return false;
+	return true;
 }
 
 static int sim_obey(const json_t *words)
 {
 	const char *verb = json_string_value(json_array_get(words, 0));
-	const char *path = json_string_value(json_array_get(words, 2));
+	const char *word = json_string_value(json_array_get(words, 2));
 	struct sim_node *node = node_find(json_string_value(json_array_get(words, 1)));
 
 	if (jaco_str_eq(verb, "jaco"))
-		return sim_run_jaco(words);
+		return sim_run_jaco(words, NULL);
+	if (jaco_str_eq(verb, "at") && node)
+		return sim_run_jaco(words, node);
 	if (jaco_str_eq(verb, "wait"))
 		sim_wait(1000 * json_integer_value(json_array_get(words, 1)));
 	else if (jaco_str_eq(verb, "write"))
 		for (size_t i = 0; i < SIM_NODES; i++)
-			engine_model_write(&sim_nodes[i]);
-	else if (jaco_str_eq(verb, "off") && node && node->is_on)
-		node_power_off(node);
-	else if (jaco_str_eq(verb, "on") && node && !node->is_on)
-		node_power_on(node);
-	else if (jaco_str_eq(verb, "install") && node && !node->is_on)
-		node_install(node);
-	else if (jaco_str_eq(verb, "files") && node && path)
-		json_array_append_new(json_object_get(disk_ensure(node, path, NULL), "marks"),
+			program_write_all(&sim_nodes[i]);
+	else if (jaco_str_eq(verb, "push"))
+		image_model_push();
+	else if (jaco_str_eq(verb, "files") && node && word)
+		json_array_append_new(json_object_get(disk_ensure(node, word, NULL), "marks"),
 				      json_integer(0));
-	else
+	else if (!node || !(node->is_on ? sim_change_running(verb, node)
+					: sim_change_stopped(verb, node, word)))
 		sim_die("cannot obey: %s", json_dumps(words, 0));
 	return 0;
 }
@@ -135,6 +212,7 @@ int main(int argc, char **argv)
 		SIM_MUST(dup2(memfd_create("stream", 0), fd));
 	events = json_array();
 	control_open();
+	ingress_open();
 	for (size_t i = 0; i < SIM_NODES; i++) {
 		node_install(&sim_nodes[i]);
 		node_power_on(&sim_nodes[i]);
@@ -145,8 +223,8 @@ int main(int argc, char **argv)
 		int status = sim_obey(words);
 		json_t *answer = json_pack("{s:i, s:o, s:o, s:f, s:o}", "status", status, "output",
 					   sim_take_output(STDOUT_FILENO), "errors",
-					   sim_take_output(STDERR_FILENO), "time",
-					   (double)jaco_time_now().ns / 1e9, "events", events);
+					   sim_take_output(STDERR_FILENO), "time", sim_now_s(),
+					   "events", events);
 
 		(void)json_dumpf(answer, answers, JSON_COMPACT);
 		(void)fputc('\n', answers);

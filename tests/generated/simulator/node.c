@@ -45,7 +45,7 @@ struct sim_node *node_find(const char *name)
 
 struct sim_node *node_of(const struct runtimed *rt)
 {
-	return node_find(rt->daemon->host);
+	return JACO_CONTAINER_OF(rt, struct sim_node, rt);
 }
 
 const char *node_find_asker(const struct wire_secrets_query *query)
@@ -112,7 +112,7 @@ void net_use(struct runtimed *rt, const char *deployment, const char *network, b
 {
 }
 
-/* --- the host: it has room, and its processes and sockets are not this machine's --- */
+/* --- the host: its processes and sockets are not this machine's --- */
 
 void disk_check(struct runtimed *rt)
 {
@@ -170,10 +170,12 @@ void node_install(struct sim_node *node)
 	(void)jaco_str_format(path, sizeof(path), "%s/run/ipamd", node->root);
 	SIM_MUST(jaco_fs_mkdirs(path, 0755, &err));
 	(void)jaco_str_format(path, sizeof(path), "%s/run/raftd", node->root);
-	(void)jaco_str_format(target, sizeof(target), "%s/run/raftd", sim_directory);
+	network_format_link(node, target);
 	SIM_MUST(symlink(target, path));
 	node->disk = json_object();
 	node->containers = json_object();
+	node->images = json_object();
+	(void)jaco_str_copy(node->hostname, sizeof(node->hostname), node->name);
 	control_join(node->name);
 }
 
@@ -186,10 +188,11 @@ void node_power_on(struct sim_node *node)
 	char path[108];
 
 	node->is_on = true;
-	control_set_power(node->name, true);
 	*daemon = JACO_DAEMON_INIT(runtimed_spec);
 	node->rt = RUNTIMED_INIT;
-	sim_begin_daemon(daemon, node->root, node->name);
+	sim_begin_daemon(daemon, node->root, node->hostname);
+	/* The members refuse a name that differs from the one in its certificate. */
+	network_set_cut(node, !jaco_str_eq(daemon->host, node->name));
 	jaco_server_init(&node->ipamd, &daemon->loop);
 	jaco_server_add(&node->ipamd, ipamd_rows, node);
 	jaco_daemon_peer_path(daemon, "ipamd", path);
@@ -208,9 +211,9 @@ void node_power_on(struct sim_node *node)
 void node_power_off(struct sim_node *node)
 {
 	node->is_on = false;
-	control_set_power(node->name, false);
+	control_set_heard(node->name, false);
 	(void)jaco_daemon_mute(&node->daemon);
-	engine_model_cut_power(node);
+	program_cut_power(node);
 	runtimed_cleanup(&node->rt);
 	jaco_server_close(&node->ipamd);
 	jaco_daemon_cleanup(&node->daemon);

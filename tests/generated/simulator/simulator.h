@@ -4,7 +4,7 @@
  *
  * The jaco command, raftd's API and state machine, schedd and runtimed are the product's own code,
  * and talk over their sockets.  These files define the functions at their edges once more, and the
- * linker prefers them: time, consensus, the engine, copies of data and the host's network. */
+ * linker prefers them: time, consensus, the engine, copies of data and the network. */
 #pragma once
 
 #include <jansson.h>
@@ -23,12 +23,15 @@
 
 struct sim_node {
 	char name[8], root[200];
-	bool is_on;
+	char hostname[64]; /* what gethostname(2) returns there */
+	bool is_on, is_cut, is_full;
 	struct jaco_daemon daemon;
 	struct runtimed rt;
 	struct jaco_server ipamd;
-	json_t *disk;       /* by the name of a volume, or by a path: marks, deployment, created */
+	json_t *disk;       /* by a volume's name or a path: marks, until, deployment, created */
+	json_t *unmounted;  /* what disk_unmount() has replaced; or NULL */
 	json_t *containers; /* by id */
+	json_t *images;     /* that it has pulled: the id by name, and the digest by id */
 	void (*on_event)(void *ctx, const struct engine_event *event);
 	void *event_ctx;
 };
@@ -37,20 +40,31 @@ struct sim_node {
 
 extern const char *sim_directory;
 _Noreturn void sim_die(const char *format, ...) JACO_PRINTF(1, 2);
-/* Report to the judge what a container has done. */
+/* Report to the judge what @container has done, or with NULL the ingress. */
 void sim_record(const char *what, const json_t *container, json_t *take_details);
-void sim_begin_daemon(struct jaco_daemon *daemon, const char *root, const char *host);
+void sim_begin_daemon(struct jaco_daemon *daemon, const char *root, const char *hostname);
+double sim_now_s(void);
+
+/* Members of the models' objects.  A missing one is "" or 0.  sim_parse() reads digits. */
+const char *sim_text(const json_t *object, const char *key);
+int64_t sim_number(const json_t *object, const char *key);
+int64_t sim_parse(const json_t *object, const char *key);
+void sim_set(json_t *object, const char *key, int64_t number);
 
 /* --- loop.c --- */
 
 void sim_wait(int64_t ms);
+/* Check again which descriptors network_blocks(). */
+void loop_unblock(void);
 
 /* --- control.c: the leader, which is on none of the nodes and never fails --- */
 
 void control_open(void);
 void control_join(const char *host);
-/* Gossip calls a node without power down, as with the default of unreachable_after. */
-void control_set_power(const char *host, bool is_on);
+/* Gossip calls a silent node down, as with the default of unreachable_after. */
+void control_set_heard(const char *host, bool is_heard);
+/* The node on which the next commands run; NULL: the leader. */
+void control_set_caller(const char *host);
 
 /* --- node.c --- */
 
@@ -63,13 +77,52 @@ void node_install(struct sim_node *node); /* with an empty disk */
 void node_power_on(struct sim_node *node);
 void node_power_off(struct sim_node *node);
 
-/* --- engine.c --- */
+/* --- network.c --- */
 
-void engine_model_cut_power(struct sim_node *node);
+/* The directory of the socket through which @node reaches the leader. */
+void network_format_link(const struct sim_node *node, char out[static 108]);
+void network_set_cut(struct sim_node *node, bool is_cut);
+bool network_reaches(const struct sim_node *node);
+/* Does @fd belong to a connection that is cut? */
+bool network_blocks(int fd);
+
+/* --- ingress.c --- */
+
+void ingress_open(void);
+/* Call when a request may have another result than before. */
+void ingress_check(void);
+
+/* --- image.c --- */
+
+/* Every tag of the registry gets the next version. */
+void image_model_push(void);
+/* The id of the image @name on @node.  False: it has none. */
+bool image_model_find(const struct sim_node *node, const char *name,
+		      char out[static ENGINE_ID_BYTES]);
+/* 0 for an image that is not from the registry. */
+int64_t image_model_version(const char *id);
+
+/* --- program.c --- */
+
+void program_start(struct sim_node *node, json_t *container);
+/* @container may be NULL, or have ended. */
+void program_end(struct sim_node *node, json_t *container, int status);
+void program_cut_power(struct sim_node *node);
+bool program_is_ready(const json_t *container);
+bool program_listens(const json_t *container, uint32_t port);
 /* Each running container adds a mark to its writable mounts. */
-void engine_model_write(struct sim_node *node);
+void program_write_all(struct sim_node *node);
+/* The disk gets the time of their newest writes. */
+void program_flush_all(struct sim_node *node);
 
 /* --- disk.c --- */
 
 /* The entry @name, which is created if it is missing.  @deployment: NULL for a directory. */
 json_t *disk_ensure(struct sim_node *node, const char *name, const char *deployment);
+/* The entry with the files of @name, which may be a volume that binds a directory; or NULL. */
+json_t *disk_find(const struct sim_node *node, const char *name);
+/* The node boots without the disk of its directories, or of its engine.  It then finds new empty
+ * directories, or older volumes with the same names and no containers. */
+void disk_unmount(struct sim_node *node, bool is_of_engine);
+void disk_remount(struct sim_node *node);
+void disk_set_full(struct sim_node *node, bool is_full);

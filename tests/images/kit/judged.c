@@ -4,6 +4,7 @@
  * while it runs, and waits until the judge has looked at its container.  Then it does what ROLE
  * says: "task" succeeds, "crash" fails, and "server" serves HTTP. */
 #include <fcntl.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <sys/un.h>
@@ -25,6 +26,8 @@ int applet_judged(int argc, char **argv)
 	    read(judge, &go, 1) != 1)
 		kit_die("the judge does not answer");
 	if (strcmp(role, "server") == 0) {
+		sleep((unsigned)kit_env_long("START_DELAY_MS", 0) / 1000);
+		unsetenv("START_DELAY_MS"); /* the health check must wait too */
 		close(creat("/tmp/up", 0644));
 		return applet_http(argc, argv);
 	}

@@ -1,0 +1,152 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The steps of a history in which the user edits the project or runs a command.  Each takes a Life and dice."""
+import generated_project
+from generated_life import LOSS_S, NODES, SETTLE_S, WAIT
+from generated_project import LATE_CRASHES, NAME, Project
+from generated_rules import Violation
+
+WEIGHTS = {}    # by step
+
+
+def step(weight):
+    def register(function):
+        WEIGHTS[function] = weight
+        return function
+    return register
+
+
+def list_domains(project):
+    return {s.domain for s in project.active if s.domain}
+
+
+def edit_step(edit):
+    """A good release fails no request.  A move that it needs first is a command of its own."""
+    def run(life, dice):
+        life.apply(edit(dice, life.project))
+        for s in life.project.active:
+            if life.ledger.starts[s.name] > s.replicas:
+                life.report(Violation("runs", "%s started %d times" % (s.name, life.ledger.starts[s.name]),
+                                      service=s.name, versions=life.ledger.list_versions(s.name, life.began)))
+        if not life.has_moved_data and not life.cluster.judge:
+            life.last_checks.append(lambda: life.check_requests(list_domains(life.before) & list_domains(life.project)))
+    run.__name__ = edit.__name__
+    return run
+
+
+for name, weight in {"release": 6, "change": 8, "add": 2, "remove": 2, "rename": 2, "rename_volumes": 1,
+                     "change_port": 2, "mount_own": 2, "toggle_protect": 1}.items():
+    step(weight)(edit_step(getattr(generated_project, name)))
+
+
+def move_tags(life, dice):
+    life.say("# the registry gets a new version of each tag")
+    life.cluster.move_tags()
+    life.newest_version += 1
+
+
+def check_bad_release(life, service):
+    """It is rolled back, or status leads to the rollback.  If it never answers, one without data keeps serving."""
+    status = life.cluster.jaco("status")[1]
+    status += life.cluster.jaco("explain", NAME)[1] if "`jaco explain %s`" % NAME in status else ""
+    if life.find_current() == life.project and "jaco rollback" not in status:
+        life.report(Violation("trial", "the bad release of %s stays, and status says: %s" % (
+            service.name, status.split("\n\n")[0]), service=service.name))
+    if service.domain and not service.pieces and life.project.find(service.name).fault not in LATE_CRASHES \
+            and not life.cluster.judge:
+        life.check_requests([service.domain])
+
+
+@step(5)
+def break_and_correct(life, dice):
+    """The correction is the old files, or a new release."""
+    good, service = life.project, dice.choice(life.project.active)
+    fault = dice.choice(["crash", "crash", *["route"] * 2 * bool(service.domain),
+                         *list(LATE_CRASHES) * (service.role == "server")])
+    life.apply(good.change(service.name, fault=fault), may_fail=True)
+    life.wait(LOSS_S - SETTLE_S if fault in LATE_CRASHES else 0)
+    life.settle(SETTLE_S, life.check_outage_is_reported)
+    check_bad_release(life, service)
+    life.apply(good.change(service.name, release=service.release + dice.randrange(2)))
+
+
+@step(2)
+def add_with_wrong_port(life, dice):
+    """A first release has nothing to return to."""
+    more = generated_project.add(dice, life.project)
+    if more != life.project:
+        good = more.change(more.services[-1].name, role="server", port="route", is_inactive=False)
+        if life.apply(good.change(good.services[-1].name, fault="route"), may_fail=True):
+            life.apply(good)
+
+
+@step(3)
+def roll_back(life, dice):
+    for _ in range(dice.randint(1, 2)):
+        revision = life.get("get", "deployment", NAME)["revision"]
+        status, _ = life.jaco("rollback", NAME, "--no-wait")
+        if status != 0 and life.get("get", "deployment", NAME)["revision"] == revision:
+            return
+        life.use(life.find_current())
+        for s in life.project.active:
+            if s.fault:
+                raise Violation("trial", "the rollback returns to the bad release of " + s.name, service=s.name)
+        life.recover()
+
+
+@step(1)
+def restart(life, dice):
+    life.must("restart", dice.choice([NAME] + ["%s/%s" % (NAME, s.name) for s in life.project.active]), *WAIT)
+
+
+@step(1)
+def stop_and_start(life, dice):
+    life.must("stop", NAME, *WAIT)
+    life.settle(SETTLE_S, lambda: life.ledger.check_state(Project(())))
+    life.must("start", NAME, *WAIT)
+
+
+@step(1)
+def delete_and_apply(life, dice):
+    project = life.project
+    life.must("delete", NAME, "--yes", "--wait")
+    life.use(Project((), project.generation))
+    life.settle(SETTLE_S, lambda: life.ledger.check_state(life.project))
+    life.is_over = not life.apply(project)
+
+
+@step(4)
+def move(life, dice):
+    """The cluster may refuse, and it asks before it leaves data behind."""
+    pieces = sorted({piece for s in life.project.active for piece in s.writes} & {"v1", "v2", "relative"})
+    if pieces:
+        piece = dice.choice(pieces)
+        name = piece if piece == "relative" else generated_project.volume_name(life.project, piece)
+        life.jaco("volume", "move", "%s/%s" % (NAME, name), dice.choice(NODES))
+
+
+def list_standbys(life):
+    """Those that are ready."""
+    return [row for row in life.get("status").get("standbys", ()) if row.get("state") == "current"]
+
+
+@step(3)
+def promote(life, dice):
+    """Each standby that the files name must be ready."""
+    names = {s.name for s in life.project.active if s.standby} | {row["service"] for row in list_standbys(life)}
+    if names:
+        life.must("promote", "%s/%s" % (NAME, dice.choice(sorted(names))), "--yes")
+
+
+def choose_node(life, dice):
+    return dice.choice(sorted({one["node"] for one in life.ledger.running.values()}) or NODES)
+
+
+@step(2)
+def drain(life, dice):
+    """The cluster refuses to leave data behind."""
+    node = choose_node(life, dice)
+    if life.jaco("node", "drain", node)[0] == 0:
+        life.recover()
+        if any(one["node"] == node for one in life.ledger.running.values()):
+            raise Violation("state", "a container still runs on the drained " + node)
+    life.must("node", "uncordon", node)

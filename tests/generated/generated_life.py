@@ -1,0 +1,277 @@
+# SPDX-License-Identifier: Apache-2.0
+"""A project in a cluster: runs the user's commands, keeps their transcript, and judges the outcome of each step."""
+import contextlib
+import json
+import os
+import re
+import shlex
+
+import generated_known
+from generated_outage import Availability
+from generated_project import (ABSOLUTE, BOUND, DEVICE, NAME, REAL_SETTINGS, SETTINGS, SHARED, image_name,
+                               write_files)
+from generated_rules import Ledger, Violation
+
+NODES = "n1", "n2", "n3"
+SETTLE_S, LOSS_S = 130, 300
+WAIT = "--wait", "--timeout", "10m"
+NEEDS_ACTION = 10
+REFUSALS = "would start with an empty|no command moves this data"
+MANUAL_LOSS_S = 10      # what the manual promises for a standby; only a plan with protect prints a figure
+MARGIN_S = 10           # by which an outage may be longer than under docker compose
+
+
+def read_loss_s(plan):
+    """The longest time in the column MOST LOST."""
+    table = re.search(r"(?m)^(DATA .*)MOST LOST( +)DOWN FOR.*\n((?:.+\n)+)", plan)
+    cells = [line[len(table[1]):][:len("MOST LOST" + table[2])] for line in table[3].splitlines()] if table else []
+    return max((60 * int(minutes or 0) + int(seconds or 0) for minutes, seconds in
+                re.findall(r"\b(?=\d+[ms])(?:(\d+)m)?(?:(\d+)s)?", " ".join(cells))), default=MANUAL_LOSS_S)
+
+
+def tells_of_loss(condition):
+    return bool(re.search(r"\blost\b", condition["effect"] + " " + condition.get("cause", "")))
+
+
+class Revision:
+    """What an apply was given, and what it promised."""
+
+    def __init__(self, project, versions):
+        self.project, self.versions, self.loss_s = project, versions, MANUAL_LOSS_S
+
+
+class Life:
+    def __init__(self, cluster):
+        self.cluster, self.transcript = cluster, []
+        self.ledger, self.availability = Ledger(self.report), Availability()
+        self.project, self.applied, self.files = None, [], {}
+        self.newest_version = 1     # of the tags in the registry
+        self.happened = []          # the names of the steps so far
+        self.is_over, self.known = False, set()
+        self.has_moved_data = False
+        self.reset_step()
+
+    def reset_step(self):
+        self.began, self.before = self.cluster.now, self.project
+        self.homes = {s.name: self.ledger.nodes_of(s.name) for s in self.project.active} if self.project else {}
+        self.failures, self.full_nodes, self.has_applied = [], set(), False
+        self.last_checks = []       # for the end of the step
+
+    # --- the user ---
+
+    def say(self, text):
+        self.transcript.append(text)
+
+    def read_events(self):
+        for event in self.cluster.take_events():
+            self.availability.take(event)
+            if event["event"] != "routes":
+                self.ledger.take(event)
+
+    def jaco(self, *words, node=None):
+        """The exit status and the output."""
+        status, output, errors = self.cluster.jaco(*words, node=node)
+        lines = (output + errors).splitlines()
+        self.say("jaco " + shlex.join(words) + " # on %s" % node * bool(node)
+                 + "".join("\n#   " + line for line in lines[-6:]) * (status != 0))
+        self.read_events()
+        if status != 0 and not errors.strip():
+            raise Violation("command", "jaco %s fails without a reason" % words[0])
+        return status, output + errors
+
+    def must(self, *words, node=None):
+        status, output = self.jaco(*words, node=node)
+        if status != 0:
+            raise Violation("command", "jaco %s fails: %s" % (words[0], output.strip().splitlines()[-2:]),
+                            command=words[0], output=output)
+
+    def get(self, *words):
+        return json.loads(self.cluster.jaco(*words, "-o", "json")[1] or "null")
+
+    def choose_versions(self, project):
+        """Only another image name or pull_policy changes the image of a service, as under docker compose."""
+        current = any(s.image for s in project.services) and self.find_revision()
+        pulled = {image_name(s) for s in project.active if s.image == "always"}
+        kept = {s.name: current.versions[s.name] for s in project.active if current and s.name in current.versions
+                and image_name(s) == image_name(current.project.find(s.name)) and image_name(s) not in pulled}
+        return {**kept, **{s.name: self.newest_version for s in project.active if s.image == "always"}}
+
+    def save(self, project):
+        """jaco.yaml is stored as it is, so its comment tells which project a revision has."""
+        self.applied.append(Revision(project, self.choose_versions(project)))
+        files = write_files(project, self.cluster.judge)
+        files["jaco.yaml"] += "# project %d\n" % (len(self.applied) - 1)
+        for name, text in files.items():
+            if self.files.get(name) != text:
+                path = os.path.join(self.cluster.directory, name)
+                os.makedirs(os.path.dirname(path), exist_ok=True)
+                with open(path, "w") as f:
+                    f.write(text)
+                self.say("cat >%s <<'END'\n%sEND" % (name, text))
+        self.files.update(files)
+
+    def find_revision(self):
+        number = re.search(r"# project (\d+)", self.cluster.jaco("get", "deployment", NAME)[1])
+        return number and self.applied[int(number[1])]
+
+    def find_current(self):
+        revision = self.find_revision()
+        return revision and revision.project
+
+    def use(self, project):
+        """Private volumes end with their service or their mount, as under docker compose.  Returns their marks."""
+        ended = set()
+        for old in self.project.services if self.project else ():
+            new = project.find(old.name)
+            for piece in set(old.pieces) - set(SHARED):
+                if not new or piece not in new.pieces or (piece == "own" and (old.own, new.own) == ("named", "image")):
+                    ended.add("%s of %s" % (piece, old.name))
+        if self.project and project.generation != self.project.generation:
+            # only a volume that is written keeps its data under a new name
+            ended |= {"v1", "v2"} - {piece for s in self.project.active for piece in s.writes}
+        self.project = project
+        return {piece: self.ledger.forget(piece) for piece in ended}
+
+    def apply(self, project, may_fail=False):
+        """JACO may refuse to leave data behind.  It advises --adopt for a renamed volume, and a move for data on two
+        nodes."""
+        self.save(project)
+        self.has_applied = True
+        words = ("apply", *WAIT, *["--build"] * bool(self.cluster.judge),
+                 *["--adopt"] * bool(self.project and project.generation != self.project.generation))
+        before = self.project
+        ended = self.use(project)
+        status, output = self.jaco(*words)
+        for _ in SHARED + ("own",) * len(project.services):
+            if not (advice := re.search(r"first run: jaco (volume move .*)", output)):
+                break
+            self.has_moved_data = True
+            self.must(*advice[1].split())
+            self.ledger.starts.clear()
+            status, output = self.jaco(*words)
+        self.applied[-1].loss_s = read_loss_s(output)
+        if status != 0 and re.search(REFUSALS, output) and self.find_current() != project:
+            self.project = before
+            self.ledger.remember(ended)
+            return False
+        if status != 0 and not may_fail:
+            raise Violation("apply", "it fails: %s" % output.strip().splitlines()[-2:], output=output)
+        return True
+
+    def put_files(self):
+        paths = {"absolute": ABSOLUTE, "bound": BOUND, "settings": REAL_SETTINGS if self.cluster.judge else SETTINGS}
+        for piece, path in paths.items():
+            self.cluster.put_files("n2", path)
+            self.ledger.marks[piece][0] = 0
+        self.say("# on n2: mkdir %s, each with a file" % " ".join(paths.values()))
+        if not self.cluster.judge:
+            self.cluster.put_files("n2", DEVICE)
+            self.say("# n2 has " + DEVICE)
+
+    # --- the judge ---
+
+    def excuse(self, violation):
+        """Is it a known fault?"""
+        name = generated_known.find(self, violation)
+        self.known |= {name} - {None}
+        return bool(name)
+
+    def report(self, violation):
+        """The history continues after a known fault, so that this hides no later one."""
+        if not self.excuse(violation):
+            raise violation
+        self.say("# known: %s" % violation)
+
+    def settle(self, seconds, check):
+        def is_done():
+            self.read_events()
+            with contextlib.suppress(Violation):
+                return check() or True
+        self.say("sleep %d" % seconds)
+        self.cluster.settle(seconds, is_done)
+        self.read_events()
+        self.check_images()
+        check()
+        self.cluster.write()
+        self.read_events()
+
+    def wait(self, seconds):
+        """The whole time, also with real containers."""
+        self.say("sleep %d" % seconds)
+        self.cluster.settle(seconds, lambda: False)
+        self.read_events()
+
+    def recover(self):
+        self.settle(SETTLE_S + sum(s.start_s for s in self.project.active), self.check_well)
+
+    def check_images(self):
+        """The containers of a broken release and of its predecessor may run side by side."""
+        revision = any(one.get("version") for one in self.ledger.running.values()) and self.find_revision()
+        if revision and not any(s.fault for s in revision.project.services):
+            self.ledger.check_versions(revision.versions)
+
+    def is_true_alarm(self, condition):
+        if condition.get("code") == "standby_missing":
+            return any(s.is_local for s in self.project.active)
+        return bool(self.ledger.losses) and tells_of_loss(condition)
+
+    def check_well(self):
+        self.ledger.check_state(self.project)
+        status, output, _ = self.cluster.jaco("status", "--exit-code")
+        if status != 0:
+            alarms = self.list_alarms()
+            if not alarms or not all(map(self.is_true_alarm, alarms)):
+                raise Violation("alarm", "all runs, but status says: " + output.split("\n\n")[0], alarms=alarms)
+
+    def list_alarms(self):
+        return [row for row in self.get("status").get("conditions", ()) if row["is_fault"]]
+
+    def check_outage_is_reported(self):
+        down = [s.name for s in self.project.active if s.role == "server" and not self.ledger.releases_of(s.name)]
+        if down and self.cluster.jaco("status", "--exit-code")[0] != NEEDS_ACTION:
+            raise Violation("silence", "%s is down, and status reports no fault" % down[0], service=down[0])
+
+    def check_loss_is_reported(self, n_before):
+        if len(self.ledger.losses) > n_before and not any(map(tells_of_loss, self.list_alarms())):
+            self.report(Violation("unreported", "%s has lost writes, and no alarm says so"
+                                  % self.ledger.losses[-1]))
+
+    def check_outages(self):
+        """One server under docker compose is down while it is away, and after a boot until the service has started."""
+        for s in self.project.active:
+            homes = {node for node, ready, _ in self.availability.runs[s.name] if ready > self.began}
+            if s.role != "server" or (s.pieces and homes - self.homes[s.name]):
+                continue        # its data was taken over
+            plain_s = sum(f.ended - f.began + s.start_s * (f.kind == "power") for f in self.failures)
+            down_s = self.availability.count_down_s(s, self.began, self.cluster.now, self.failures)
+            if down_s > plain_s + MARGIN_S:
+                self.report(Violation("outage", "%s is down for %.0f s, and under docker compose for %.0f s" % (
+                    s.name, down_s, plain_s), service=s.name, extra_s=down_s - plain_s))
+
+    def check_requests(self, domains):
+        for s in self.project.active:
+            if s.domain in domains and (failed := self.availability.find_failed_requests(
+                    s.domain, self.began, self.cluster.now)):
+                self.report(Violation("requests", "requests to %s are %s for %.2f s" % (s.domain, *failed),
+                                      service=s.name, how=failed[0], seconds=failed[1]))
+
+    def begin_step(self, name):
+        self.happened.append(name)
+        self.ledger.starts.clear()
+        self.ledger.may_lose.clear()
+        self.has_moved_data = False
+        self.reset_step()
+        n_losses = len(self.ledger.losses)
+        self.last_checks.append(lambda: self.check_loss_is_reported(n_losses))
+
+    def end_step(self):
+        """Only the simulator's clock is exact enough for outages, and only it has traffic."""
+        if self.is_over:
+            return
+        self.recover()
+        for check in self.last_checks:
+            check()
+        if self.cluster.judge:
+            self.cluster.compare(self.project)
+        elif self.failures:
+            self.check_outages()

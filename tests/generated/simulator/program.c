@@ -1,0 +1,203 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * program.c - models tests/images/kit/judged.c, the program in every container.
+ *
+ * It adds a mark to its data when it starts, and on request.  Between the marks it writes all the
+ * time, so each entry of a disk also has the time of its newest write. */
+#include "daemons/runtimed/slot/probe.h"
+#include "daemons/runtimed/slot/slot.h"
+#include "libjaco/base/str.h"
+#include "tests/generated/simulator/request.h"
+
+#define TASK_MS 2000 /* that a task or a crashing program runs; twice that at most */
+
+static bool program_is_running(const json_t *container)
+{
+	return sim_number(container, "state") == ENGINE_RUNNING;
+}
+
+static bool program_has_role(const json_t *container, const char *role)
+{
+	return jaco_str_eq(sim_text(json_object_get(container, "env"), "ROLE"), role);
+}
+
+static int64_t program_setting(const json_t *container, const char *name)
+{
+	return sim_parse(json_object_get(container, "env"), name);
+}
+
+static int64_t program_age_ms(const json_t *container)
+{
+	return jaco_time_wall_ms() - sim_number(container, "started");
+}
+
+bool program_is_ready(const json_t *container)
+{
+	return program_is_running(container) && program_has_role(container, "server") &&
+	       program_age_ms(container) >= program_setting(container, "START_DELAY_MS");
+}
+
+bool program_listens(const json_t *container, uint32_t port)
+{
+	return program_is_ready(container) && program_setting(container, "PORT") == port;
+}
+
+/* Its answer never changes, so a server that has passed is not probed again. */
+void probe_send(struct slot *slot)
+{
+	const json_t *container = json_object_get(node_of(slot->rt)->containers, slot->c.id);
+	bool is_good = slot->rule.kind == HEALTH_ENGINE
+			       ? program_is_ready(container)
+			       : program_listens(container, slot->rule.port);
+
+	health_on_probe(&slot->r.health, &slot->rule, is_good ? HEALTH_PASSED : HEALTH_FAILED,
+			"connection refused", runtimed_now(slot->rt));
+	if (is_good)
+		slot->r.health.next_ms = INT64_MAX;
+	slot_poke(slot);
+}
+
+/* --- data --- */
+
+static void program_flush(struct sim_node *node, json_t *container)
+{
+	const char *target;
+	json_t *mount;
+
+	json_object_foreach(json_object_get(container, "mounts"), target, mount)
+	{
+		if (json_is_true(json_object_get(mount, "is_writable")))
+			json_object_set_new(disk_find(node, sim_text(mount, "source")), "until",
+					    json_real(sim_now_s()));
+	}
+}
+
+void program_flush_all(struct sim_node *node)
+{
+	json_t *container;
+	const char *id;
+
+	json_object_foreach(node->containers, id, container)
+	{
+		if (program_is_running(container))
+			program_flush(node, container);
+	}
+}
+
+/* Reports what is in each mount, and then adds a mark to those that are writable. */
+static void program_write(struct sim_node *node, json_t *container, const char *event)
+{
+	static unsigned n_marks;
+	json_t *found = json_object(), *until = json_object(), *mount;
+	const char *target;
+
+	n_marks++;
+	json_object_foreach(json_object_get(container, "mounts"), target, mount)
+	{
+		const json_t *entry;
+		json_t *marks;
+
+		(void)disk_ensure(node, sim_text(mount, "source"), NULL);
+		entry = disk_find(node, sim_text(mount, "source"));
+		marks = json_object_get(entry, "marks");
+		json_object_set_new(found, target, json_copy(marks));
+		json_object_set(until, target, json_object_get(entry, "until"));
+		if (json_is_true(json_object_get(mount, "is_writable")))
+			json_array_append_new(marks, json_integer(n_marks));
+	}
+	sim_record(event, container,
+		   json_pack("{s:o, s:o, s:i}", "found", found, "until", until, "mark", n_marks));
+}
+
+void program_write_all(struct sim_node *node)
+{
+	json_t *container;
+	const char *id;
+
+	program_flush_all(node);
+	json_object_foreach(node->containers, id, container)
+	{
+		if (program_is_running(container))
+			program_write(node, container, "write");
+	}
+}
+
+/* --- start and end --- */
+
+void program_end(struct sim_node *node, json_t *container, int status)
+{
+	struct engine_event event = {.what = ENGINE_EVENT_DIE, .exit_code = status};
+
+	if (!container || !program_is_running(container))
+		return;
+	program_flush(node, container);
+	sim_set(container, "state", ENGINE_EXITED);
+	sim_set(container, "status", status);
+	sim_set(container, "finished", jaco_time_wall_ms());
+	sim_record("exit", container, json_pack("{s:i}", "status", status));
+	ingress_check();
+	(void)jaco_str_copy(event.container_id, sizeof(event.container_id),
+			    sim_text(container, "id"));
+	if (node->is_on)
+		node->on_event(node->event_ctx, &event);
+}
+
+void program_cut_power(struct sim_node *node)
+{
+	json_t *container;
+	const char *id;
+
+	json_object_foreach(node->containers, id, container) program_end(node, container, 255);
+}
+
+/* The shortest time that it runs; 0: until it is stopped. */
+static int64_t program_life_ms(const json_t *container)
+{
+	int64_t after_ms = program_setting(container, "EXIT_AFTER_MS");
+
+	if (!program_has_role(container, "server"))
+		return TASK_MS;
+	return after_ms ? program_setting(container, "START_DELAY_MS") + after_ms : 0;
+}
+
+static void program_on_done(struct request *request)
+{
+	json_t *container = request_container(request);
+
+	if (program_age_ms(container) >= program_life_ms(container)) /* the same run */
+		program_end(request->node, container, !program_has_role(container, "task"));
+}
+
+static void program_on_ready(struct request *request)
+{
+	ingress_check();
+}
+
+/* A request without a callback serves as a timer that ends with the node. */
+static struct request *program_schedule(struct sim_node *node, const json_t *container, int64_t ms,
+					request_fn *then)
+{
+	return (struct request *)request_plain(node->rt.engine, ms, then, sim_text(container, "id"),
+					       NULL, NULL);
+}
+
+void program_start(struct sim_node *node, json_t *container)
+{
+	int64_t delay_ms = program_setting(container, "START_DELAY_MS");
+	int64_t life_ms = program_life_ms(container);
+
+	program_flush_all(node);
+	sim_set(container, "state", ENGINE_RUNNING);
+	sim_set(container, "started", jaco_time_wall_ms());
+	sim_set(container, "finished", 0);
+	program_write(node, container, "start");
+	ingress_check();
+	if (delay_ms)
+		jaco_timer_arm(&program_schedule(node, container, 1, program_on_ready)->timer,
+			       delay_ms);
+	if (!program_has_role(container, "server"))
+		(void)program_schedule(node, container, life_ms, program_on_done);
+	else if (life_ms)
+		jaco_timer_arm(&program_schedule(node, container, 1, program_on_done)->timer,
+			       life_ms);
+}
