@@ -427,6 +427,24 @@ JT_CASE(backup_of_a_directory_wakes_its_service)
 	JT_EQ(n_waking, 1);
 }
 
+JT_CASE(name_of_a_service_means_all_its_data_unless_a_volume_has_that_name)
+{
+	const char *user = "db";
+	struct wire_piece pieces[] = {{.place = "jaco_shop_data", .name = "data"},
+				      {.place = "jaco_shop_db", .name = "db"}};
+	struct wire_copy v[] = {{.place = "jaco_shop_data", .users = {&user, 1}},
+				{.place = "jaco_shop_db", .users = {&user, 1}}};
+	struct wire_deployment deployment = {.name = "shop", .pieces = {pieces, 2}};
+	struct jaco_copies copies = {.deployment = &deployment, .v = v, .n = 1};
+
+	JT_TRUE(jaco_copies_is_meant(&copies, &v[0], "db"));
+	JT_TRUE(jaco_copies_is_meant(&copies, &v[0], "data"));
+	JT_TRUE(!jaco_copies_is_meant(&copies, &v[0], "web"));
+	copies.n = 2;
+	JT_TRUE(!jaco_copies_is_meant(&copies, &v[0], "db"));
+	JT_TRUE(jaco_copies_is_meant(&copies, &v[1], "db"));
+}
+
 JT_MAIN(JT_RUN(single_writer_requires_the_original_volume),
 	JT_RUN(another_replica_starts_empty_while_some_node_has_the_data),
 	JT_RUN(data_is_expected_once_a_container_has_it),
@@ -439,4 +457,5 @@ JT_MAIN(JT_RUN(single_writer_requires_the_original_volume),
 	JT_RUN(a_restore_says_that_services_start_only_if_they_do),
 	JT_RUN(status_names_the_data_of_a_lost_node_and_then_the_restore),
 	JT_RUN(status_says_if_the_data_of_a_lost_node_has_no_backup),
-	JT_RUN(backup_of_a_directory_wakes_its_service))
+	JT_RUN(backup_of_a_directory_wakes_its_service),
+	JT_RUN(name_of_a_service_means_all_its_data_unless_a_volume_has_that_name))

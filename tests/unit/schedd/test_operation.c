@@ -4,6 +4,7 @@
 #include "daemons/schedd/data/operation.h"
 
 #include "daemons/schedd/data/operation_node.h"
+#include "libjaco/rules/takeover.h"
 #include "tests/lib/test.h"
 
 #define NOW INT64_C(1800000000000)
@@ -391,7 +392,34 @@ JT_CASE(a_database_is_not_stopped_for_an_exchange_without_its_backup_job)
 	JT_EQ(next_phase(), JACO_PHASE_FAILED);
 }
 
-JT_MAIN(JT_RUN(a_hold_that_stalls_fails_the_move),
+static void begin_promoting(void)
+{
+	begin(JACO_SOURCE_STANDBY);
+	the.one->phase = JACO_PHASE_HOLD;
+	the.one->from_node = "n1";
+	the.one->node = "n2";
+	the.one->is_synchronous = true;
+}
+
+JT_CASE(a_switch_to_a_synchronous_standby_continues_without_its_lost_primary)
+{
+	begin_promoting();
+	lose(0);
+	JT_EQ(next_phase(), JACO_PHASE_HOLD);
+	JT_FALSE(the.one->abandons);
+	the.world.now_ms += JACO_TAKEOVER_MS;
+	JT_EQ(next_phase(), JACO_PHASE_HOLD);
+	JT_TRUE(the.one->abandons && the.one->is_lossless);
+
+	begin_promoting();
+	lose(0);
+	the.nodes[0].is_down = true;
+	JT_EQ(next_phase(), JACO_PHASE_HOLD);
+	JT_TRUE(the.one->abandons && the.one->is_lossless);
+}
+
+JT_MAIN(JT_RUN(a_switch_to_a_synchronous_standby_continues_without_its_lost_primary),
+	JT_RUN(a_hold_that_stalls_fails_the_move),
 	JT_RUN(a_database_is_not_stopped_for_an_exchange_without_its_backup_job),
 	JT_RUN(a_restore_switches_only_after_the_fill),
 	JT_RUN(a_move_holds_the_writers_between_fill_and_switch),

@@ -243,6 +243,62 @@ JT_CASE(a_standby_leaves_a_node_where_its_port_is_taken)
 	end();
 }
 
+/* shop/db gets a directory, which blog/db uses on @host. */
+static void share_directory(const char *host)
+{
+	const char *path = "/srv/db";
+	struct wire_replica_gen gen = {
+		.generation = 1, .host = host, .revision = 1, .spec_hash = "a"};
+	struct wire_deployment record =
+		*(const struct wire_deployment *)jaco_view_get(&the.view, "/deployment/shop");
+	struct wire_service service = record.services.v[0];
+	struct wire_standby_policy policy = *service.standby;
+
+	record.name = "blog";
+	record.services.v = &service;
+	service.directories = (struct wire_strs){&path, 1};
+	service.standby = NULL;
+	put("/deployment/blog", &wire_deployment_desc, &record);
+	put("/replica/blog/db/0", &wire_replica_desc,
+	    &(struct wire_replica){.id = "blog-db-0",
+				   .deployment = "blog",
+				   .service = "db",
+				   .phase = "settled",
+				   .generations = {&gen, 1}});
+	record.name = "shop";
+	service.standby = &policy;
+	policy.data.v = jaco_arena_memdup(&the.arena, policy.data.v, sizeof(*policy.data.v));
+	policy.data.v[0].value = path;
+	put("/deployment/shop", &wire_deployment_desc, &record);
+	settle();
+}
+
+JT_CASE(a_standby_avoids_a_node_where_another_deployment_uses_its_directory)
+{
+	begin("app", "");
+	share_directory("n2");
+	JT_STR(current()->node, "n3");
+	end();
+
+	begin("app", "");
+	share_directory("n3");
+	JT_STR(current()->node, "n2");
+	end();
+}
+
+JT_CASE(only_the_progress_of_a_copy_needs_no_pass)
+{
+	struct wire_obs_standby one = {.deployment = "shop", .id = 1, .copied = 1}, next = one;
+	struct wire_obs_standbys before = {.standbys = {&one, 1}}, after = {.standbys = {&next, 1}};
+
+	next.copied++;
+	JT_TRUE(standby_is_routine(&before, &after));
+	next.complete = true;
+	JT_FALSE(standby_is_routine(&before, &after));
+	after.standbys.n = 0;
+	JT_FALSE(standby_is_routine(&before, &after));
+}
+
 JT_CASE(a_report_of_an_earlier_round_does_not_make_it_synchronous)
 {
 	begin(POSTGRES, "");
@@ -741,7 +797,9 @@ JT_CASE(nobody_counts_on_a_standby_whose_engine_is_dead)
 	end();
 }
 
-JT_MAIN(JT_RUN(an_old_primary_is_waited_for_longer_if_it_was_drained),
+JT_MAIN(JT_RUN(a_standby_avoids_a_node_where_another_deployment_uses_its_directory),
+	JT_RUN(only_the_progress_of_a_copy_needs_no_pass),
+	JT_RUN(an_old_primary_is_waited_for_longer_if_it_was_drained),
 	JT_RUN(the_data_of_an_old_primary_stays_until_it_has_followed_the_new_one),
 	JT_RUN(the_data_of_an_old_primary_stays_if_the_new_one_is_lost),
 	JT_RUN(a_stopped_database_keeps_its_standby_until_it_starts),
