@@ -63,7 +63,8 @@ def break_and_correct(life, dice):
     fault = dice.choice(["crash", "crash", *["route"] * 2 * bool(service.domain),
                          *list(LATE_CRASHES) * (service.role == "server")])
     life.apply(good.change(service.name, fault=fault), may_fail=True)
-    life.wait(LOSS_S - SETTLE_S if fault in LATE_CRASHES else 0)
+    if fault in LATE_CRASHES:
+        life.wait(LOSS_S - SETTLE_S)
     life.settle(SETTLE_S, life.check_outage_is_reported)
     check_bad_release(life, service)
     life.apply(good.change(service.name, release=service.release + dice.randrange(2)))
@@ -86,7 +87,7 @@ def roll_back(life, dice):
         status, _ = life.jaco("rollback", NAME, "--no-wait")
         if status != 0 and life.get("get", "deployment", NAME)["revision"] == revision:
             return
-        life.use(life.find_current())
+        life.use_rollback()
         for s in life.project.active:
             if s.fault:
                 raise Violation("trial", "the rollback returns to the bad release of " + s.name, service=s.name)

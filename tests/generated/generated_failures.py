@@ -125,9 +125,8 @@ def reboot_as_planned(life, dice):
         restore_power(life, node)
 
 
-def boot_without_disk(life, dice):
-    """The node finds older volumes of the same names, or new empty directories, until it boots again."""
-    node, disk = choose_node(life, dice), dice.choice(("engine", "directories"))
+def boot_twice(life, node, disk):
+    """At first the node finds older volumes of the same names, or new empty directories."""
     cut_power(life, node)
     life.say("# %s boots without the disk of its %s" % (node, disk))
     life.cluster.unmount(node, disk)
@@ -136,6 +135,10 @@ def boot_without_disk(life, dice):
     life.cluster.power(node, False)
     life.cluster.mount(node)
     restore_power(life, node)
+
+
+def boot_without_disk(life, dice):
+    boot_twice(life, choose_node(life, dice), dice.choice(("engine", "directories")))
 
 
 def rename_host(life, dice):

@@ -45,6 +45,7 @@ class Life:
         self.cluster, self.transcript = cluster, []
         self.ledger, self.availability = Ledger(self.report), Availability()
         self.project, self.applied, self.files = None, [], {}
+        self.ended = {}             # the marks of the volumes that are no longer mounted
         self.newest_version = 1     # of the tags in the registry
         self.happened = []          # the names of the steps so far
         self.is_over, self.known = False, set()
@@ -55,6 +56,7 @@ class Life:
         self.began, self.before = self.cluster.now, self.project
         self.homes = {s.name: self.ledger.nodes_of(s.name) for s in self.project.active} if self.project else {}
         self.failures, self.full_nodes, self.has_applied = [], set(), False
+        self.returned = set()       # the private volumes that a rollback has mounted again
         self.last_checks = []       # for the end of the step
 
     # --- the user ---
@@ -130,7 +132,19 @@ class Life:
             # only a volume that is written keeps its data under a new name
             ended |= {"v1", "v2"} - {piece for s in self.project.active for piece in s.writes}
         self.project = project
-        return {piece: self.ledger.forget(piece) for piece in ended}
+        marks = {piece: self.ledger.forget(piece) for piece in ended}
+        self.ended.update(marks)
+        return marks
+
+    def use_rollback(self):
+        """A private volume that returns has the data with which it ended."""
+        def list_private(project):
+            return {"%s of %s" % (piece, s.name) for s in project.active for piece in set(s.pieces) - set(SHARED)}
+        before = self.project
+        self.use(self.find_current())
+        self.returned = (list_private(self.project) - list_private(before)) & set(self.ended)
+        for piece in self.returned:
+            self.ledger.marks[piece].update(self.ended.pop(piece))
 
     def apply(self, project, may_fail=False):
         """JACO may refuse to leave data behind.  It advises --adopt for a renamed volume, and a move for data on two

@@ -8,7 +8,7 @@ from dataclasses import replace
 
 import pytest
 
-from generated_failures import cut_power, reinstall
+from generated_failures import boot_twice, cut_power, reinstall, restart_node
 from generated_life import LOSS_S, NODES, SETTLE_S, Life
 from generated_project import Project, Service
 from generated_simulator import Simulated
@@ -297,3 +297,29 @@ def test_takeover_does_not_wait_for_a_lost_dependency(life):
     life.settle(LOSS_S, life.check_outage_is_reported)
     assert life.ledger.nodes_of("db") == {"n3"}
     life.cluster.power("n2", True)
+
+
+def test_standby_without_failover_waits_for_its_primary(life):
+    apply(life, replace(DB, standby="manual"))
+    restart_node(life, *life.ledger.nodes_of("db"), LOSS_S)
+
+
+def test_standby_does_not_take_over_during_its_first_copy(life):
+    assert life.apply(Project((replace(DB, standby="failover"),)))
+    life.wait(5)
+    assert [row["state"] for row in life.get("status")["standbys"]] == ["copying"]
+    restart_node(life, *life.ledger.nodes_of("db"), LOSS_S)
+
+
+@pytest.mark.parametrize("piece, disk", [("v1", "engine"), ("relative", "directories")])
+def test_service_waits_for_a_disk_that_is_not_mounted(life, piece, disk):
+    apply(life, replace(DB, writes=(piece,)))
+    boot_twice(life, *life.ledger.nodes_of("db"), disk)
+
+
+def test_rollback_brings_a_removed_service_back_with_its_anonymous_volume(life):
+    apply(life, WEB, Service("db", own="image"))
+    apply(life, WEB)
+    life.must("rollback", "gen", "--no-wait")
+    life.use_rollback()
+    assert life.ledger.marks["own of db"]
