@@ -3,6 +3,7 @@
 
 Each is a function of the life, the service that the violation names, and the violation's facts.  Delete it with the
 fix: test_generated.py fails for one that no history finds any more."""
+import re
 import types
 
 from generated_outage import HOLD_S
@@ -124,10 +125,19 @@ def pull_policy_of_neighbour_decides(life, service, facts):
     return (life.has_applied and any(s.image == "always" for s in sharers) and len({s.name for s in sharers}) > 1)
 
 
+def has_changed_nodes(life, service):
+    return len({node for node, _, _ in life.availability.runs[service.name]}) > 1
+
+
 @known("image")
-def pull_after_rollback_keeps_old_image(life, service, facts):
-    return (service.image == "always" and life.has_applied and facts.version < facts.expected
-            and bool({"roll_back", "break_and_correct"} & set(life.happened)))
+def pull_keeps_image_of_rollback_or_move(life, service, facts):
+    return service.image == "always" and life.has_applied and facts.version < facts.expected and (
+        has_changed_nodes(life, service) or bool({"roll_back", "break_and_correct"} & set(life.happened)))
+
+
+@known("image")
+def apply_takes_tag_of_new_node(life, service, facts):
+    return service.image == "tag" and life.has_applied and has_changed_nodes(life, service)
 
 
 @known("runs")
@@ -201,6 +211,12 @@ def isolated_server_acknowledges(life, service, facts):
 @known("unreported")
 def loss_raises_no_alarm(life, service, facts):
     return True
+
+
+@known("alarm")
+def task_stays_paused_after_its_dependency_returns(life, service, facts):
+    tasks = [s for s in life.project.active if s.role == "task" and s.depends and has_standby(life, s)]
+    return bool(life.failures and tasks and re.search(r"is paused: \S+ on n\d: waits for", facts.output))
 
 
 @known("alarm", "state")

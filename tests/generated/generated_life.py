@@ -226,7 +226,7 @@ class Life:
 
     def is_true_alarm(self, condition):
         if condition.get("code") == "standby_missing":
-            return any(s.is_local for s in self.project.active)
+            return self.project.has_local_needs
         return bool(self.ledger.losses) and tells_of_loss(condition)
 
     def check_well(self):
@@ -235,7 +235,7 @@ class Life:
         if status != 0:
             alarms = self.list_alarms()
             if not alarms or not all(map(self.is_true_alarm, alarms)):
-                raise Violation("alarm", "all runs, but status says: " + output.split("\n\n")[0], alarms=alarms)
+                raise Violation("alarm", "all runs, but status says: " + output.split("\n\n")[0], output=output)
 
     def list_alarms(self):
         return [row for row in self.get("status").get("conditions", ()) if row["is_fault"]]

@@ -60,11 +60,6 @@ class Service:
         return self.port == "route" and (self.former_name or self.name) + ".localhost"
 
     @property
-    def is_local(self):
-        """It needs something that only one node has, and that no standby copies."""
-        return self.has_device or "bound" in self.writes or bool({"absolute", "settings"} & set(self.reads))
-
-    @property
     def start_s(self):
         return SLOW_S * self.is_slow
 
@@ -100,6 +95,14 @@ class Project:
     @property
     def active(self):
         return [service for service in self.services if not service.is_inactive]
+
+    @property
+    def has_local_needs(self):
+        """Does a service need something that only one node may have, and that no standby copies?"""
+        written = {piece for s in self.active for piece in s.writes}
+        read = {piece for s in self.active for piece in s.reads} - written
+        return (any(s.has_device for s in self.active) or "bound" in written
+                or bool(read & {"absolute", "relative", "settings"}))
 
     def find(self, name):
         return next((service for service in self.services if service.name == name), None)

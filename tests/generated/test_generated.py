@@ -7,7 +7,7 @@ import generated_known
 from generated_simulator import Simulated
 
 SEEDS = range(120)
-RARE_SEEDS = [149, 152, 527]   # of the faults that these miss
+RARE_SEEDS = [149, 152, 527, 1479, 1484]   # of the faults that these miss
 
 
 def play(seeds):
