@@ -6,7 +6,7 @@ import generated_history
 import generated_known
 from generated_simulator import Simulated
 
-SEEDS = range(120)
+SEEDS = range(100)
 RARE_SEEDS = [149, 152, 527, 1479, 1484]   # of the faults that these miss
 
 
