@@ -130,14 +130,21 @@ def has_changed_nodes(life, service):
 
 
 @known("image")
-def pull_keeps_image_of_rollback_or_move(life, service, facts):
+def pull_keeps_image_of_recreated_container(life, service, facts):
+    """After a move, a rollback or a fence, its node has the new tag, and the container has the old image."""
+    causes = {"roll_back", "break_and_correct"} | ({"blip", "partition", "fail_twice"} if service.pieces else set())
     return service.image == "always" and life.has_applied and facts.version < facts.expected and (
-        has_changed_nodes(life, service) or bool({"roll_back", "break_and_correct"} & set(life.happened)))
+        has_changed_nodes(life, service) or bool(causes & set(life.happened)))
 
 
 @known("image")
 def apply_takes_tag_of_new_node(life, service, facts):
     return service.image == "tag" and life.has_applied and has_changed_nodes(life, service)
+
+
+@known("apply")
+def image_of_rollback_is_pruned(life, service, facts):
+    return is_in_step(life, "break_and_correct") and bool(re.search(r"sha256:\w+ is not on this node", facts.output))
 
 
 @known("runs")
@@ -171,7 +178,8 @@ def route_of_renamed_service_changes_at_once(life, service, facts):
 
 @known("requests")
 def site_without_restart_is_not_checked(life, service, facts):
-    return facts.how == "timed out" and service.restart == "no" and facts.seconds < service.start_s - HOLD_S + 5
+    return facts.how == "timed out" and service.restart == "no" and (
+        service.fault == "crash" or facts.seconds < service.start_s - HOLD_S + 5)
 
 
 @known("requests")

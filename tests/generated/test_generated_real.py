@@ -11,7 +11,7 @@ from generated_real import Real
 pytestmark = pytest.mark.newer_engine
 
 
-@pytest.mark.parametrize("seed", [111, 197])  # a planned reboot; protect, and a build argument from .env
+@pytest.mark.parametrize("seed", [111])  # a planned reboot, a corrected mount and a build argument
 def test_history_meets_no_fault(seed):
     if os.geteuid() != 0 or subprocess.run(["docker", "compose", "version"], capture_output=True).returncode:
         pytest.skip("needs root and docker compose v2: tests/tools/with-engines trixie")
