@@ -153,7 +153,7 @@ static void sites_follow_move(const struct sites *sites, const struct wire_servi
 		move ? jaco_records_piece(sites->deployment, move->engine_name) : NULL;
 
 	sites_of(sites, service)->moved = move ? sites_bit(sites->copies, move->node) : 0;
-	if (jaco_records_is_user(piece, service->name))
+	if (piece && jaco_records_is_user(piece, service->name))
 		sites_follow(sites, piece, service);
 }
 

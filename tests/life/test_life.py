@@ -31,8 +31,8 @@ FIXED = {
     "upgrade_of_the_database_continues_after_a_kill": "upgrade_db!4",
 }
 # They change the shop for good or take minutes, so the seed leaves them out.
-LAST_STEPS = ["migrate_while_stopped", "release_without_protect", "power_loss_of_primary", "reboot_servers", "update_servers",
-              "stop_jaco_on_primary", "reboot_all_at_once", "upgrade_db", "restore_db_to_a_time",
+LAST_STEPS = ["migrate_while_stopped", "release_without_protect", "power_loss_of_primary", "reboot_servers",
+              "update_servers", "stop_jaco_on_primary", "reboot_all_at_once", "upgrade_db", "restore_db_to_a_time",
               "restart_all_daemons"]
 SEED, SEED_STEPS = 55, 3
 

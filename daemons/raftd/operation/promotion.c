@@ -195,7 +195,7 @@ static int promotion_read(const struct api_facts *facts, const struct wire_opera
 int promotion_claim(struct draft *txn, const struct api_facts *facts,
 		    const struct wire_operation *operation, struct jaco_err *err)
 {
-	struct wire_standby standby;
+	struct wire_standby standby = {.has = 0};
 	enum jaco_takeover_code cause;
 	uint64_t revision = 0;
 
@@ -269,7 +269,7 @@ int promotion_finish(struct draft *txn, const struct api_facts *facts,
 {
 	const char *key = jaco_standby_key(operation->deployment, operation->standby, txn->arena);
 	const struct wire_service *owner = deploy_service(deployment, operation->part);
-	struct wire_standby standby;
+	struct wire_standby standby = {.has = 0};
 	uint64_t revision = 0;
 
 	if (promotion_read(facts, operation, &standby, &revision, err) < 0)
