@@ -196,8 +196,15 @@ def was_cut_off(life, service):
 
 
 @known("outage")
+def takeover_follows_return_of_server(life, service, facts):
+    """The standby's disk has room again just after the primary's server is back."""
+    return bool(service.pieces and life.full_nodes) and has_changed_nodes(life, service) and facts.extra_s < 15
+
+
+@known("outage")
 def blip_ends_only_replica(life, service, facts):
-    return was_cut_off(life, service) and not service.pieces and facts.extra_s < count_start_s(life) + 5
+    is_only_replica = service.replicas == 1 and not service.pieces
+    return was_cut_off(life, service) and is_only_replica and facts.extra_s < count_start_s(life) + 5
 
 
 @known("outage")

@@ -94,7 +94,7 @@ class Life:
         """Only another image name or pull_policy changes the image of a service, as under docker compose."""
         current = any(s.image for s in project.services) and self.find_revision()
         pulled = {image_name(s) for s in project.active if s.image == "always"}
-        kept = {s.name: current.versions[s.name] for s in project.active if current and s.name in current.versions
+        kept = {s.name: current.versions[s.name] for s in project.active if current and current.versions.get(s.name)
                 and image_name(s) == image_name(current.project.find(s.name)) and image_name(s) not in pulled}
         return {**kept, **{s.name: self.newest_version for s in project.active if s.image == "always"}}
 
@@ -253,9 +253,10 @@ class Life:
     def check_outages(self):
         """One server under docker compose is down while it is away, and after a boot until the service has started."""
         for s in self.project.active:
-            homes = {node for node, ready, _ in self.availability.runs[s.name] if ready > self.began}
+            back = max((f.ended for f in self.failures), default=self.cluster.now) + s.start_s + MARGIN_S
+            homes = {node for node, ready, _ in self.availability.runs[s.name] if self.began < ready <= back}
             if s.role != "server" or (s.pieces and homes - self.homes[s.name]):
-                continue        # its data was taken over
+                continue        # its data was taken over before its server was back
             plain_s = sum(f.ended - f.began + s.start_s * (f.kind == "power") for f in self.failures)
             down_s = self.availability.count_down_s(s, self.began, self.cluster.now, self.failures)
             if down_s > plain_s + MARGIN_S:
