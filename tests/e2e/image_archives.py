@@ -43,7 +43,8 @@ class Image:
     def __init__(self, layers, claimed=None, is_compressed=False, **config):
         self.digests = claimed or [digest(layer) for layer in layers]
         self.blobs = [gzip.compress(layer, mtime=0) if is_compressed else layer for layer in layers]
-        self.config = json.dumps({"architecture": "amd64", "os": "linux", "config": {"Entrypoint": ["/bin/kit", "serve"]},
+        self.config = json.dumps({"architecture": "amd64", "os": "linux",
+                                  "config": {"Entrypoint": ["/bin/kit", "serve"]},
                                   "rootfs": {"type": "layers", "diff_ids": self.digests}, **config}).encode()
         self.id = digest(self.config)
         kind = "application/vnd.oci.image.layer.v1.tar" + ("+gzip" if is_compressed else "")
