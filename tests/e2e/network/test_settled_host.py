@@ -105,7 +105,8 @@ def test_userns_remap_preserves_file_ownership():
     try:
         host.start()
         host.init()
-        assert "the engine ran a test container" in host.jaco("doctor").stdout
+        row = next(line for line in host.jaco("doctor").stdout.splitlines() if line.startswith("containers"))
+        assert "the engine ran a test container" in row, " ".join(row.split())
         assert "doctor" not in str([host.api.call("GET", path) for path in ("/images/json", "/containers/json?all=1")])
         manifest = write_manifest(host, "mapped", REMAPPED, "deployment: mapped\n")
         with open(os.path.dirname(manifest) + "/key", "w") as f:
