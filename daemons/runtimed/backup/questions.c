@@ -12,8 +12,11 @@
 #include "daemons/runtimed/prepare/files.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
+#include "libjaco/daemon/keys.h"
 #include "libjaco/io/fs.h"
 #include "libjaco/io/sock.h"
+#include "libjaco/rules/liveness.h"
+#include "libjaco/wire/records.h"
 
 #define LIST_MAX   (256u << 20) /* about 250,000 snapshots */
 #define READ_BYTES 65536
@@ -28,6 +31,25 @@ struct questions {
 	struct jaco_buf input;
 };
 
+static size_t questions_count_other_jobs(const struct slot *slot)
+{
+	size_t n = 0;
+
+	JACO_VIEW_FOREACH_RECORD(slot->rt->view, "/replica/", wire_replica, replica) {
+		const struct wire_service *service = jaco_records_service(
+			jaco_keys_find_deployment(slot->rt->view, replica->deployment),
+			replica->service);
+		bool uses_storage =
+			service && service->job &&
+			(service->job->backup || jaco_str_starts(service->name, JACO_DRILL_JOB));
+
+		n += uses_storage && !replica->done && replica->generations.n > 0 &&
+		     !jaco_liveness_is_lost(slot->rt->view, replica->generations.v[0].host) &&
+		     !jaco_str_eq(replica->id, slot->id);
+	}
+	return n;
+}
+
 static int questions_answer(const struct questions *questions, const char *question,
 			    const char *list, struct jaco_buf *out, struct jaco_err *err)
 {
@@ -37,6 +59,10 @@ static int questions_answer(const struct questions *questions, const char *quest
 	if (jaco_str_starts(question, ROOM) &&
 	    jaco_str_to_u64(question + strlen(ROOM), INT64_MAX, &bytes))
 		return disk_check_copy(questions->slot->rt, NULL, bytes, err);
+	if (jaco_str_eq(question, "jobs")) {
+		jaco_buf_printf(out, "%zu\n", questions_count_other_jobs(questions->slot));
+		return 0;
+	}
 	if (input->overflow)
 		return jaco_err_set(err, JACO_VALIDATION_FAILED,
 				    "the list of snapshots exceeds 256 MB. Remove old ones with "

@@ -278,10 +278,18 @@ open_backup() {
 	choose_backup "$1"
 }
 
-# Run a command that needs the repository for itself.  Status 11: it is locked, and a later run does the work.  The
-# state's job does not wait, since it may have the next change to save.
+# Run a command that needs the repository for itself.  Status 11: it is locked, and a later run does the work.  Only
+# other jobs are worth minutes of waiting: the lock of a lost server stays for half an hour.  The state's job does not
+# wait, since it may have the next change to save.
 alone() {
-	if [ "${part#*/}" = state ]; then restic "$@" --quiet; else restic "$@" --quiet --retry-lock=5m; fi
+	retry=0s jobs=0
+	for _ in $(seq 30); do
+		[ "${part#*/}" = state ] || retry=10s jobs=$(ask jobs) || jobs=0
+		restic "$@" --quiet --retry-lock=$retry 2>/tmp/refused && return
+		[ "$status" = 11 ] || { cat /tmp/refused >&2 && return "$status"; }
+		[ "$jobs" != 0 ] || break
+	done
+	return 11
 }
 
 # A snapshot with the tag $1 records when something was done.
@@ -304,7 +312,7 @@ remove_old() {
 		[ "$before" != --keep-last ] || [ "$word" -lt "$recent" ] || recent=$word
 		before=$word
 	done
-	alone forget --host jaco --tag "$part" --group-by tags "$@" --keep-last "$recent" || [ $? = 11 ]
+	alone forget --host jaco --tag "$part" --group-by tags "$@" --keep-last "$recent" || { [ $? = 11 ]; return; }
 	[ "$is_prune_due" = 0 ] ||
 		{ alone prune && alone forget --tag jaco.pruned --unsafe-allow-remove-all && mark jaco.pruned; } || [ $? = 11 ]
 }
@@ -578,6 +586,7 @@ close() {
 case $action in log-save | log-base) "log_${action#log-}" "$@"; exit ;; esac
 
 : >/tmp/said
+: >/tmp/list
 watch_storage >/dev/null 2>&1 &
 # shellcheck disable=SC2034
 watcher=$!

@@ -272,11 +272,12 @@ def test_a_scheduled_first_backup_saves_the_state_too(host, recovery):
     host.delete("blog")
 
 
-def leave_lock(host, recovery, seconds):
+def leave_lock(host, recovery, seconds, exclusive=True):
     """As a restic that was killed so long ago while it pruned.  Its hostname is not that of the next container."""
     keys = json.loads(restic(host, recovery, "cat", "masterkey").stdout)
     then = datetime.datetime.now(datetime.timezone.utc) - datetime.timedelta(seconds=seconds)
-    text = json.dumps({"time": then.isoformat(), "exclusive": True, "hostname": "gone", "username": "root", "pid": 1})
+    text = json.dumps({"time": then.isoformat(), "exclusive": exclusive, "hostname": "gone", "username": "root",
+                       "pid": 1})
     key = b"".join(map(base64.b64decode, (keys["encrypt"], keys["mac"]["k"], keys["mac"]["r"])))
     lab_backup.add_file(host.dir + "/storage/locks", lab_backup.seal(key, text.encode()))
 
@@ -302,6 +303,19 @@ def test_stale_lock_does_not_prevent_reading_backups(host, recovery):
     finally:
         for name in os.listdir(host.dir + "/storage/locks"):
             os.unlink(host.dir + "/storage/locks/" + name)
+
+
+def test_the_lock_of_a_lost_server_does_not_delay_a_backup(host, recovery):
+    """A server that fails while it saves its WAL leaves a shared lock.  That only blocks the removal of backups."""
+    before = backups(host, "shop/uploads")[0]["id"]
+    leave_lock(host, recovery, 0, exclusive=False)
+    try:
+        run = lab.begin(*host.enter(lab.JACO, "--root", host.root, "backup", "run", "shop/uploads"))
+        assert run.wait(lab.WAIT_S) == 0
+    finally:
+        for name in os.listdir(host.dir + "/storage/locks"):
+            os.unlink(host.dir + "/storage/locks/" + name)
+    assert backups(host, "shop/uploads")[0]["id"] != before
 
 
 def test_a_restore_waits_for_a_prune_that_replaces_the_index(host, recovery):
