@@ -19,6 +19,7 @@
 #include "libjaco/model/manifest/service.h"
 #include "libjaco/model/manifest/yaml/read.h"
 #include "libjaco/rules/copies.h"
+#include "libjaco/wire/pins.h"
 #include "libjaco/wire/records.h"
 
 #define FILL_MS   (60 * 60 * 1000)
@@ -291,16 +292,17 @@ static const char *images_find_id(const json_t *item, const char *name)
 	return NULL;
 }
 
-/* Add the newest backup of image @name. */
-static void images_add_newest(struct cli *cli, const struct wire_backup_open *backup,
-			      const json_t *list, const char *name, struct backup_images *out)
+/* Add the newest backup of image @name; with @wanted, only of that id.  False: there is none. */
+static bool images_add_newest(struct cli *cli, const struct wire_backup_open *backup,
+			      const json_t *list, const char *name, const char *wanted,
+			      struct backup_images *out)
 {
 	for (size_t i = json_array_size(list); i-- > 0;) {
 		const json_t *item = json_array_get(list, i);
 		const char *id = images_find_id(item, name);
 		const char *snapshot = json_string_value(json_object_get(item, "short_id"));
 
-		if (!id || !snapshot)
+		if (!id || !snapshot || (wanted && !jaco_str_eq(id, wanted)))
 			continue;
 		out_say(cli, "%s: image %s", backup->deployment, name);
 		out->items =
@@ -310,27 +312,34 @@ static void images_add_newest(struct cli *cli, const struct wire_backup_open *ba
 					      .name = jaco_arena_strdup(&cli->arena, name),
 					      .id = jaco_arena_strdup(&cli->arena, id)};
 		out->items[out->n++].backup.snapshot = jaco_arena_strdup(&cli->arena, snapshot);
-		return;
+		return true;
 	}
+	return false;
 }
 
 static int images_find_in_deployment(struct cli *cli, const struct wire_backup_open *backup,
 				     struct backup_images *out, struct jaco_err *err)
 {
 	struct wire_deployment record;
+	struct wire_revision revision = {.number = 0};
+	const struct jaco_manifest *manifest;
 	const char *name;
 	json_auto_t *list = NULL;
 	size_t at = 0;
 
 	if (!revision_current(cli, backup->deployment, true, &record))
 		return 0;
+	(void)revision_read(cli, record.name, record.revision, &revision, &manifest, NULL);
 	while ((name = jaco_records_next_image(&record, &at))) {
+		const struct wire_pin *pin = jaco_pins_find_tag(&revision, name);
+
 		if (ship_exists(cli, name))
 			continue;
 		list = list ? list : backups_read_list(cli, backup, err);
 		if (!list)
 			return -(int)err->code;
-		images_add_newest(cli, backup, list, name, out);
+		if (!pin || !images_add_newest(cli, backup, list, name, pin->id, out))
+			(void)images_add_newest(cli, backup, list, name, NULL, out);
 	}
 	return 0;
 }

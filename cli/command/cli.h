@@ -19,6 +19,7 @@
 #define CLI_ARGS_MAX    64
 #define CLI_OPTIONS_MAX 64
 #define CLI_CALL_MS     30000
+#define CLI_PULL_MS     7200000 /* instead, for an apply that pulls images */
 #define CLI_RUN_DIR  "/run/jaco"
 #define CLI_SOCKET   CLI_RUN_DIR "/jaco.sock" /* of the raftd that systemd runs */
 
@@ -80,6 +81,7 @@ struct cli {
 	char socket[108];
 	enum cli_format format;
 	bool is_quiet;
+	bool is_pulling; /* its applies wait for images to be pulled */
 	bool is_tty;    /* standard output */
 	size_t width;   /* of the terminal; 0: do not shorten tables */
 	bool has_color;

@@ -164,6 +164,8 @@ int cli_call(struct cli *cli, const struct jaco_method *method, const void *req,
 	     struct jaco_err *err)
 {
 	struct jaco_time give_up = jaco_time_add_ms(jaco_time_now(), CLI_ELECTION_MS);
+	int64_t limit_ms = cli->is_pulling && method == &wire_raftd_deploy_apply ? CLI_PULL_MS
+										 : CLI_CALL_MS;
 	struct jaco_err unread = JACO_ERR_INIT;
 	int rc;
 
@@ -174,7 +176,7 @@ int cli_call(struct cli *cli, const struct jaco_method *method, const void *req,
 		out_msg = jaco_arena_alloc(&cli->arena, method->out->size);
 	/* an election takes less than a second; a write that was proposed is never retried */
 	do {
-		rc = jaco_client_sync(&cli->client, method, req, CLI_CALL_MS, &cli->arena, out_msg,
+		rc = jaco_client_sync(&cli->client, method, req, limit_ms, &cli->arena, out_msg,
 				      err);
 		if (rc >= 0 && method->out == &wire_changed_desc)
 			cli->revision =

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "cli/command/deployment_view.h"
 #include "cli/deploy/plan.h"
 #include "cli/deploy/prepare.h"
 #include "cli/deploy/release.h"
@@ -24,6 +25,7 @@
 #include "cli/volume/protection.h"
 #include "cli/follow/traffic.h"
 #include "cli/follow/wait.h"
+#include "libjaco/rules/gate.h"
 #include "libjaco/model/recipe/initial.h"
 
 #define EXIT_CHANGES 10
@@ -105,6 +107,29 @@ static void deploy_set_files(struct cli *cli, const struct jaco_resolved *resolv
 	mounted_list_sources(cli, resolved, req);
 }
 
+/* An older raftd would ignore --pull, and apply the files. */
+static int deploy_announce_pull(struct cli *cli, const struct wire_apply *req,
+				const struct jaco_manifest *manifest, struct jaco_err *err)
+{
+	static const char *const nodes[] = {"/node/", NULL};
+	jaco_auto(jaco_view) struct jaco_view view = {.n = 0};
+	const char *old;
+
+	if (req->pull && deployment_view_load(cli, &view, nodes, NULL, err) < 0)
+		return jaco_err_pass(err);
+	old = jaco_gate_find_old_node(&view, JACO_FEATURE_PINS);
+	if (old)
+		return jaco_err_set(err, JACO_VALIDATION_FAILED,
+				    "%s runs an older version of JACO. Upgrade it to use --pull",
+				    old);
+	cli->is_pulling = req->pull;
+	for (size_t i = 0; i < manifest->n_services; i++)
+		cli->is_pulling |= manifest->services[i].pull_policy == JACO_PULL_ALWAYS;
+	if (cli->is_pulling)
+		out_say(cli, "%s: pulling images", manifest->deployment);
+	return 0;
+}
+
 /* A directory that was adopted before a deletion has another path, so the files are read again. */
 static int deploy_recall_data(struct cli *cli, struct manifest_request *files, bool dry_run,
 			      struct jaco_findings *findings, struct jaco_resolved *resolved,
@@ -144,6 +169,7 @@ static int apply(struct cli *cli, struct deploy_request *request, struct traffic
 	struct wire_apply req = {.message = request->message,
 				 .dry_run = dry_run,
 				 .plan = request->plan,
+				 .pull = request->is_pull,
 				 .networks = request->networks};
 	int rc = prepare_files(cli, &request->files, dry_run, &findings, &resolved, err);
 
@@ -155,7 +181,8 @@ static int apply(struct cli *cli, struct deploy_request *request, struct traffic
 	if (resolved.env)
 		out_say(cli, "%s", resolved.env);
 	deploy_set_files(cli, &resolved, &req);
-	if (mounted_check_deployed(cli, resolved.manifest, !dry_run, err) < 0 ||
+	if (deploy_announce_pull(cli, &req, resolved.manifest, err) < 0 ||
+	    mounted_check_deployed(cli, resolved.manifest, !dry_run, err) < 0 ||
 	    mounted_check_copy(cli, &resolved, err) < 0 ||
 	    pushed_check_nodes(cli, resolved.manifest, err) < 0 ||
 	    adopt_offer(cli, resolved.manifest, &req, request->adopt, &adoption, err) < 0)
@@ -259,6 +286,7 @@ static struct deploy_request deploy_request_parse(struct cli *cli)
 				       .message = cli_opt(cli, "message"),
 				       .plan = cli_opt(cli, "plan"),
 				       .is_build = cli_opt(cli, "build") != NULL,
+				       .is_pull = cli_opt(cli, "pull") != NULL,
 				       .has_exit_code = cli_opt(cli, "exit-code") != NULL};
 }
 

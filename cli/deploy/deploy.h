@@ -14,6 +14,7 @@ struct deploy_request {
 	const char *message; /* may be NULL */
 	const char *plan;    /* apply only if the plan has this hash; may be NULL */
 	bool is_build;       /* build the images first */
+	bool is_pull;        /* pull the tags first */
 	bool has_exit_code;  /* a plan with changes exits with 10 */
 	int64_t wait_ms;     /* as wait_asked() returns it */
 };

@@ -157,5 +157,5 @@ const char *plan_describe_result(const struct wire_applied *got)
 		return "saves the edited files; the rest is up to date";
 	return got->changed   ? "applied"
 	       : got->resumed ? "is up to date; its stopped rollout continues"
-			      : "is up to date; only replicas whose image changed are replaced";
+			      : "is up to date";
 }

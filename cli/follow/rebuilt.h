@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * rebuilt.h - tells which replicas an apply may still replace because an image was rebuilt under
- * the same name.  Their spec is unchanged, so comparing specs does not show it.  Pure. */
+ * rebuilt.h - tells which replicas an apply may still start again, although their spec is the same.
+ * Nodes retry failed ones.  An older cluster also replaces those whose image was rebuilt.  Pure. */
 #pragma once
 
 #include "libjaco/daemon/view.h"

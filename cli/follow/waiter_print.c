@@ -165,8 +165,8 @@ void waiter_print_tags(struct waiter *waiter, const struct jaco_view *view,
 					jaco_arena_printf(arena, "tag %s", seen->service), "moved"))
 			continue;
 		out_say(waiter->cli,
-			"%s: %s has changed in the registry, but the image on the node is used. "
-			"To pull it again, set pull_policy: always and run jaco apply",
+			"%s: %s has changed in the registry. To release the new image, apply "
+			"with --pull",
 			seen->service, gen->image);
 	}
 }

@@ -409,16 +409,6 @@ static void fill_replicas(struct world *world, const struct jaco_view *view,
 	}
 }
 
-/* Its node has not looked since the last apply: what was newer before may be what has failed. */
-static bool is_outdated(const struct jaco_view *view, const struct wire_obs_replica *replica,
-			const struct wire_obs_gen *gen)
-{
-	const struct wire_deployment *deployment =
-		jaco_view_getf(view, "/deployment/%s", replica->deployment);
-
-	return deployment && JACO_HAS(gen, obs_gen, asked) && gen->asked != deployment->asked;
-}
-
 static void fill_observed(struct world *world, const struct jaco_view *view,
 			  struct jaco_arena *arena)
 {
@@ -427,18 +417,10 @@ static void fill_observed(struct world *world, const struct jaco_view *view,
 	JACO_VIEW_FOREACH_RECORD(view, "/obs/replica/", wire_obs_replica, seen)
 		n += seen->generations.n;
 	world->observed = jaco_arena_alloc_n(arena, n + 1, sizeof(*world->observed));
-	JACO_VIEW_FOREACH_RECORD(view, "/obs/replica/", wire_obs_replica, replica) {
-		for (size_t i = 0; i < replica->generations.n; i++) {
-			const struct wire_obs_gen *gen = &replica->generations.v[i];
-			struct world_observed *out = &world->observed[world->n_observed++];
-
-			*out = record_observed(replica, gen);
-			out->is_unchecked = is_outdated(view, replica, gen);
-			if (out->is_unchecked)
-				out->newer = "";
-			world->has_newer |= *out->newer != '\0';
-		}
-	}
+	JACO_VIEW_FOREACH_RECORD(view, "/obs/replica/", wire_obs_replica, replica)
+		for (size_t i = 0; i < replica->generations.n; i++)
+			world->observed[world->n_observed++] =
+				record_observed(replica, &replica->generations.v[i]);
 }
 
 /* "/counter/<d>/<s>" -> d, s. */

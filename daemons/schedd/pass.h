@@ -13,7 +13,6 @@ struct plan_pass {
 	struct plan *plan;
 	struct placement *placement;
 	const struct world_service *service; /* NULL: retired */
-	const struct world_shape *pinned;    /* newest started replica with a pinned image */
 	const char *image;                   /* image for new replicas; NULL: not searched yet */
 	bool is_ending;                      /* the replicas belong to a deleted deployment */
 	bool has_woken;                      /* to a new release; the old one ran until it slept */
@@ -56,21 +55,8 @@ bool pass_is_current(const struct plan_pass *pass, const struct world_shape *sha
 
 /* content.c: replicas of one revision run one image. */
 
-/* Call first in each pass. */
-void content_begin(struct plan_pass *pass);
-
-/* Did the last apply resolve the image name to a different image on this replica's node? */
-bool content_has_newer(const struct world *world, const struct world_replica *replica);
-
-/* Is @replica a migration that last ran before that happened to a service that waits for it? */
-bool content_must_rerun(const struct world *world, const struct world_service *service,
-			const struct world_replica *replica);
-
-/* Is it to be replaced for one of these reasons, or because another replica has a new image? */
-bool content_is_rebuilt(const struct plan_pass *pass, const struct world_replica *replica);
-
-/* The image for the next generation of @pass->work[i] on @host; "": resolve the name. */
-const char *content_next(struct plan_pass *pass, size_t i, const char *host);
+/* The image that the replicas with the current spec run; "": unknown. */
+const char *content_next(struct plan_pass *pass);
 
 /* The current shape, pinned to the image that it runs, as a rollback target. */
 struct world_shape content_keep(const struct plan_pass *pass, const struct world_replica *replica);
@@ -80,7 +66,7 @@ bool content_is_new(const struct world_replica *replica, const struct world_obse
 
 /* replica.c: compares one replica with its service, and fences it. */
 
-/* Does the replica need replacing, because of a new spec, a rebuilt image or a restart request? */
+/* Does the replica need replacing, because of a new spec or a restart request? */
 bool replica_is_outdated(const struct plan_pass *pass, const struct world_replica *replica);
 bool replica_is_running(const struct plan_pass *pass, const struct world_replica *replica);
 

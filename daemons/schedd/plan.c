@@ -176,7 +176,6 @@ static void plan_service(struct plan *plan, struct placement *placement, const s
 	begin_pass(&pass, replicas, n);
 	if (service && !service->is_retired && !pass.is_ending) {
 		placement_begin(placement, service, replicas, n);
-		content_begin(&pass);
 		for (size_t i = 0; i < pass.n_work; i++)
 			replica_update_fence(&pass, i);
 		drain_lost(&pass);

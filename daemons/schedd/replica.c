@@ -14,8 +14,7 @@
 bool replica_is_outdated(const struct plan_pass *pass, const struct world_replica *replica)
 {
 	return replica->now.generation &&
-	       (!pass_is_current(pass, &replica->now) || replica->nonce != pass->service->nonce ||
-		content_is_rebuilt(pass, replica));
+	       (!pass_is_current(pass, &replica->now) || replica->nonce != pass->service->nonce);
 }
 
 bool replica_is_running(const struct plan_pass *pass, const struct world_replica *replica)
@@ -168,7 +167,7 @@ void replica_place(struct plan_pass *pass, size_t i, size_t node)
 					     .image = service->image,
 					     .revision = service->revision};
 	const char *host = pass->world->nodes[node].name;
-	const char *content = model ? release.content : content_next(pass, i, host);
+	const char *content = model ? release.content : content_next(pass);
 	const struct world_node *from =
 		replica->now.generation ? world_node(pass->world, replica->now.host) : NULL;
 	/* A disconnected node does not see the new generation either. */

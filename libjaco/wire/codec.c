@@ -503,3 +503,12 @@ int jaco_unpack(const struct jaco_desc *desc, const void *data, size_t n, struct
 				    desc->name, (size_t)(cursor.end - cursor.at));
 	return 0;
 }
+
+int jaco_copy_msg(const struct jaco_desc *desc, const void *msg, struct jaco_arena *arena,
+		  void *out_msg, struct jaco_err *err)
+{
+	jaco_auto(jaco_buf) struct jaco_buf packed = JACO_BUF_INIT;
+	int rc = jaco_pack(&packed, desc, msg, err);
+
+	return rc < 0 ? rc : jaco_unpack(desc, packed.data, packed.n, arena, out_msg, err);
+}

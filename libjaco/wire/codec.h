@@ -76,3 +76,7 @@ void jaco_pack_u64(struct jaco_buf *out, uint64_t value);
 void jaco_pack_array(struct jaco_buf *out, size_t n);
 void jaco_pack_map(struct jaco_buf *out, size_t n);
 void jaco_pack_nil(struct jaco_buf *out);
+
+/* Fill @out_msg with a copy of @msg that borrows nothing from it.  Errors: as jaco_pack(). */
+int jaco_copy_msg(const struct jaco_desc *desc, const void *msg, struct jaco_arena *arena,
+		  void *out_msg, struct jaco_err *err);

@@ -8,6 +8,7 @@
 #include "libjaco/base/str.h"
 #include "libjaco/model/manifest/data/mounts.h"
 #include "libjaco/model/manifest/data/pieces.h"
+#include "libjaco/wire/pins.h"
 
 #define NANO_PER_MILLI 1000000
 #define FILES_MAX      256
@@ -749,10 +750,14 @@ int jaco_records_manifest(const struct wire_revision *revision, struct jaco_find
 	struct jaco_document compose = {"compose.yaml", revision->compose.data,
 					revision->compose.n};
 	struct jaco_pairs volumes = {.n = revision->volumes.n};
+	int rc;
 
 	volumes.items = jaco_arena_alloc_n(findings->arena, volumes.n + 1, sizeof(*volumes.items));
 	for (size_t i = 0; i < volumes.n; i++)
 		volumes.items[i] = (struct jaco_pair){revision->volumes.v[i].key,
 						      revision->volumes.v[i].value};
-	return jaco_manifest_load_volumes(&jaco, &compose, volumes, findings, out_manifest, err);
+	rc = jaco_manifest_load_volumes(&jaco, &compose, volumes, findings, out_manifest, err);
+	if (rc >= 0)
+		jaco_pins_hash(revision, *out_manifest, findings->arena);
+	return rc;
 }

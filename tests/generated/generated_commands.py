@@ -39,9 +39,13 @@ for name, weight in {"release": 6, "change": 8, "add": 2, "remove": 2, "rename":
 
 
 def move_tags(life, dice):
+    """Sometimes the user releases the new versions."""
     life.say("# the registry gets a new version of each tag")
     life.cluster.move_tags()
     life.newest_version += 1
+    if any(s.image for s in life.project.active) and dice.random() < 0.3:
+        life.apply(life.project, is_pull=True)
+        life.end_step()
 
 
 def check_bad_release(life, service):

@@ -7,7 +7,7 @@ import re
 import types
 
 from generated_outage import HOLD_S
-from generated_project import BOUND, DEVICE, LATE_CRASHES, OWN_TARGETS, image_name
+from generated_project import BOUND, DEVICE, LATE_CRASHES, OWN_TARGETS
 
 KNOWN = {}      # name: (the rules that it breaks, function)
 NEED_REAL_CONTAINERS = set()
@@ -37,12 +37,12 @@ def has_standby(life, service):
                                                        | life.project.standby_pieces(False)))
 
 
-def has_moved(life, service, facts):
-    return facts.node not in life.homes.get(service.name, {facts.node})
-
-
 def count_start_s(life):
     return sum(s.start_s for s in life.project.active)
+
+
+def has_changed_nodes(life, service):
+    return len({node for node, _, _ in life.availability.runs[service.name]}) > 1
 
 
 def was(life, service):
@@ -98,58 +98,6 @@ def placement_ignores_bound_volumes(life, service, facts):
 @known("standby")
 def third_server_gets_no_standby(life, service, facts):
     return life.project.is_protected and not service.standby
-
-
-# --- a revision names a tag ---
-
-
-@known("image")
-def rollback_keeps_new_image(life, service, facts):
-    return is_in_step(life, "roll_back", "break_and_correct") and facts.version > facts.expected
-
-
-@known("image")
-def switch_changes_version(life, service, facts):
-    return bool(service.pieces) and has_moved(life, service, facts)
-
-
-@known("image")
-def new_container_resolves_tag_again(life, service, facts):
-    return facts.began > life.began and (is_in_step(life, "restart", "stop_and_start") or (
-        service.image == "always" and facts.version == life.newest_version and life.project == life.before))
-
-
-@known("image")
-def pull_policy_of_neighbour_decides(life, service, facts):
-    sharers = [s for s in life.before.active + life.project.active if image_name(s) == image_name(service)]
-    return (life.has_applied and any(s.image == "always" for s in sharers) and len({s.name for s in sharers}) > 1)
-
-
-def has_changed_nodes(life, service):
-    return len({node for node, _, _ in life.availability.runs[service.name]}) > 1
-
-
-@known("image")
-def pull_keeps_image_of_recreated_container(life, service, facts):
-    """After a move, a rollback or a fence, its node has the new tag, and the container has the old image."""
-    causes = {"roll_back", "break_and_correct"} | ({"blip", "partition", "fail_twice"} if service.pieces else set())
-    return service.image == "always" and life.has_applied and facts.version < facts.expected and (
-        has_changed_nodes(life, service) or bool(causes & set(life.happened)))
-
-
-@known("image")
-def apply_takes_tag_of_new_node(life, service, facts):
-    return service.image == "tag" and life.has_applied and has_changed_nodes(life, service)
-
-
-@known("apply")
-def image_of_rollback_is_pruned(life, service, facts):
-    return is_in_step(life, "break_and_correct") and bool(re.search(r"sha256:\w+ is not on this node", facts.output))
-
-
-@known("runs")
-def replicas_start_twice_for_new_tag(life, service, facts):
-    return bool(service.image) and service.replicas > 1 and len(facts.versions) > 1
 
 
 # --- releases ---

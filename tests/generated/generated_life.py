@@ -90,17 +90,17 @@ class Life:
     def get(self, *words):
         return json.loads(self.cluster.jaco(*words, "-o", "json")[1] or "null")
 
-    def choose_versions(self, project):
-        """Only another image name or pull_policy changes the image of a service, as under docker compose."""
+    def choose_versions(self, project, is_pull):
+        """Only another image name or a pull changes the image of a service, as under docker compose."""
         current = any(s.image for s in project.services) and self.find_revision()
-        pulled = {image_name(s) for s in project.active if s.image == "always"}
+        pulled = {image_name(s) for s in project.active if s.image == "always" or (s.image and is_pull)}
         kept = {s.name: current.versions[s.name] for s in project.active if current and current.versions.get(s.name)
                 and image_name(s) == image_name(current.project.find(s.name)) and image_name(s) not in pulled}
-        return {**kept, **{s.name: self.newest_version for s in project.active if s.image == "always"}}
+        return {**kept, **{s.name: self.newest_version for s in project.active if s.image and image_name(s) in pulled}}
 
-    def save(self, project):
+    def save(self, project, is_pull=False):
         """jaco.yaml is stored as it is, so its comment tells which project a revision has."""
-        self.applied.append(Revision(project, self.choose_versions(project)))
+        self.applied.append(Revision(project, self.choose_versions(project, is_pull)))
         files = write_files(project, self.cluster.judge)
         files["jaco.yaml"] += "# project %d\n" % (len(self.applied) - 1)
         for name, text in files.items():
@@ -146,12 +146,12 @@ class Life:
         for piece in self.returned:
             self.ledger.marks[piece].update(self.ended.pop(piece))
 
-    def apply(self, project, may_fail=False):
+    def apply(self, project, may_fail=False, is_pull=False):
         """JACO may refuse to leave data behind.  It advises --adopt for a renamed volume, and a move for data on two
         nodes."""
-        self.save(project)
+        self.save(project, is_pull)
         self.has_applied = True
-        words = ("apply", *WAIT, *["--build"] * bool(self.cluster.judge),
+        words = ("apply", *WAIT, *["--build"] * bool(self.cluster.judge), *["--pull"] * is_pull,
                  *["--adopt"] * bool(self.project and project.generation != self.project.generation))
         before = self.project
         ended = self.use(project)

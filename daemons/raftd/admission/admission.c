@@ -5,7 +5,7 @@
  * 1. Read the files, and the revision in force.
  * 2. Complete the files with what the cluster remembers: secrets, images, and where data is.
  * 3. Check them against the other deployments, the members and the caller's rights.
- * 4. Decide the memberships, the numbers of replicas, and which services go to their data.
+ * 4. Decide the images, memberships and numbers of replicas, and which services go to their data.
  * 5. Make the plan, and then the records.
  *
  * After a refusal, the caller discards the transaction. */
@@ -23,6 +23,7 @@
 #include "daemons/raftd/admission/followed.h"
 #include "daemons/raftd/admission/foresee.h"
 #include "daemons/raftd/admission/held.h"
+#include "daemons/raftd/admission/images.h"
 #include "daemons/raftd/admission/inherit.h"
 #include "daemons/raftd/admission/plan_answer.h"
 #include "daemons/raftd/admission/preview.h"
@@ -36,6 +37,7 @@
 #include "libjaco/model/manifest/data/pieces.h"
 #include "libjaco/model/recipe/initial.h"
 #include "libjaco/wire/fits.h"
+#include "libjaco/wire/pins.h"
 #include "libjaco/wire/records.h"
 
 #define PLAN_DIGITS_MIN 12 /* of its hash: what jaco diff shows */
@@ -120,7 +122,8 @@ static void admission_read_old(struct apply *apply)
 	apply->old_text = *revision;
 	apply->old_files = documents_parse_revision(revision, apply->arena);
 	(void)secret_open(apply->facts->seal_key, name, &apply->old_files, &unreadable);
-	(void)documents_resolve(&apply->old_files, &findings, &apply->old_manifest, &unreadable);
+	if (documents_resolve(&apply->old_files, &findings, &apply->old_manifest, &unreadable) >= 0)
+		jaco_pins_hash(revision, apply->old_manifest, apply->arena);
 }
 
 /* Files that say the same as before bring no old value back: that of secret.set stays. */
@@ -187,8 +190,8 @@ static void admission_keep_images(struct apply *apply)
 	if (restored && memmem(restored->compose.data, restored->compose.n, JACO_FOLLOWED_KEY,
 			       strlen(JACO_FOLLOWED_KEY)))
 		base = deploy_manifest(restored, apply->arena, &JACO_ERR_INIT);
-	apply->files.images =
-		followed_keep(base, apply->manifest, apply->cause->moved, apply->arena);
+	apply->files.images = followed_keep(base, apply->manifest, apply->cause->moved,
+					    apply->req->pull, apply->arena);
 }
 
 static int admission_keep_anonymous(struct apply *apply, struct jaco_err *err)
@@ -295,11 +298,23 @@ static int admission_write_compose(struct apply *apply, struct jaco_err *err)
 			    stored->n + apply->files.jaco.n, JACO_DOCUMENTS_MAX);
 }
 
+static int admission_check_pull(const struct apply *apply, struct jaco_err *err)
+{
+	if (!apply->req->pull)
+		return 0;
+	if (apply->call->read_only)
+		return jaco_err_set(err, JACO_PERMISSION_DENIED,
+				    "the token of %s is read-only, and --pull downloads images",
+				    apply->call->identity);
+	return feature_gate_require(apply->facts, JACO_FEATURE_PINS, err);
+}
+
 static int admission_check(struct apply *apply, struct jaco_err *err)
 {
 	const struct deploy_cause *cause = apply->cause;
 
-	if (admission_check_size(apply, err) < 0 || preview_check(apply, err) < 0)
+	if (admission_check_size(apply, err) < 0 || preview_check(apply, err) < 0 ||
+	    admission_check_pull(apply, err) < 0)
 		return jaco_err_pass(err);
 	if (claim_certificate_check(apply->facts, apply->call, apply->manifest, &apply->old,
 				    &apply->findings, err) < 0)
@@ -317,11 +332,24 @@ static int admission_check(struct apply *apply, struct jaco_err *err)
 
 /* --- 4. decide --- */
 
+/* The hash covers images only with --pull: the diff of a read-only token pulls nothing. */
+static int admission_choose_images(struct apply *apply, const struct admission_tags *tags,
+				   struct jaco_err *err)
+{
+	if (!apply->req->pull)
+		jaco_plan_hash(apply->manifest, apply->old.revision, apply->plan);
+	if (images_decide(apply, tags, err) < 0)
+		return jaco_err_pass(err);
+	if (apply->req->pull)
+		jaco_plan_hash(apply->manifest, apply->old.revision, apply->plan);
+	return 0;
+}
+
 /* Stored files that are applied again join nothing: nobody reads that plan. */
 static int admission_share_networks(struct apply *apply, struct jaco_err *err)
 {
 	const struct deploy_cause *cause = apply->cause;
-	bool only_switches_data = apply->req->volumes.n > 0 && has_same_files(apply);
+	bool only_switches_data = apply->req->volumes.n > 0 && is_same_release(apply);
 	bool is_stored = cause->restored || cause->secret || cause->moved || only_switches_data;
 
 	apply->sharing = (struct sharing){.facts = apply->facts,
@@ -386,10 +414,10 @@ static int admission_check_hash(const char *asked, const char *hash, struct jaco
 	return 0;
 }
 
-/* The same files, volumes and shared networks, in a form that every member reads. */
+/* The same files, images, volumes and shared networks, in a form that every member reads. */
 static bool admission_is_same(const struct apply *apply)
 {
-	if (!has_same_files(apply) || apply->sharing.is_changed ||
+	if (!is_same_release(apply) || apply->sharing.is_changed ||
 	    (apply->old_text.volumes.n > 0 && !apply->may_record))
 		return false;
 	for (size_t i = 0; i < apply->manifest->n_volumes; i++)
@@ -401,19 +429,17 @@ static bool admission_is_same(const struct apply *apply)
 
 static int admission_plan(struct apply *apply, struct wire_applied *plan, struct jaco_err *err)
 {
-	char *hash = jaco_arena_alloc(apply->arena, JACO_HASH_MAX + 1);
 	const struct deploy_cause *cause = apply->cause;
 
 	apply->diff = jaco_manifest_diff(apply->old_manifest, apply->manifest, apply->arena);
 	/* an older leader would take the derived hashes for changes */
 	if (!cause->restored && feature_gate_is_open(apply->facts, JACO_FEATURE_RERUN))
 		jaco_rerun_add(apply->manifest, &apply->diff, apply->arena);
-	jaco_plan_hash(apply->manifest, apply->old.revision, hash);
-	if (admission_check_hash(apply->req->plan, hash, err) < 0)
+	if (admission_check_hash(apply->req->plan, apply->plan, err) < 0)
 		return jaco_err_pass(err);
 	protection_warn(apply);
 	jaco_initial_warn(apply->old_manifest, apply->manifest, &apply->findings);
-	*plan = (struct wire_applied){.plan = hash,
+	*plan = (struct wire_applied){.plan = apply->plan,
 				      .dry_run = apply->req->dry_run,
 				      .revision = apply->old.revision,
 				      .store_revision = apply->facts->view->revision,
@@ -458,8 +484,15 @@ int admission_decide(const struct admission_request *request, const struct api_f
 		.may_record = feature_gate_is_open(facts, JACO_FEATURE_VOLUMES),
 		.may_seal = feature_gate_is_open(facts, JACO_FEATURE_SECRETS)};
 	if (admission_read(apply, err) < 0 || admission_complete(apply, err) < 0 ||
-	    admission_check(apply, err) < 0 || admission_place(apply, err) < 0 ||
-	    admission_plan(apply, out_plan, err) < 0)
+	    admission_check(apply, err) < 0)
+		return jaco_err_pass(err);
+	if (!request->tags->is_answered) {
+		images_list_questions(apply, request->tags);
+		if (request->tags->n > 0)
+			return ADMISSION_INQUIRE;
+	}
+	if (admission_choose_images(apply, request->tags, err) < 0 ||
+	    admission_place(apply, err) < 0 || admission_plan(apply, out_plan, err) < 0)
 		return jaco_err_pass(err);
 	return admission_write(apply, out_plan, txn, err);
 }

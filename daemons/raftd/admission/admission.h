@@ -30,14 +30,34 @@ struct deploy_cause {
 	const void *req;                      /* request to run again after a conflict */
 };
 
+/* A question about a tag of the files, and the answers of the nodes. */
+struct admission_tag {
+	const char *image, *platform;
+	bool is_pulled;
+	const char *puller; /* the node for that; NULL: none */
+
+	struct wire_image_row *rows; /* of the nodes that have the tag */
+	size_t n_rows;
+	const struct wire_pin *pulled;
+	const char *problem; /* why the pull has failed */
+};
+
+struct admission_tags {
+	struct admission_tag *v;
+	size_t n;
+	bool is_answered;
+};
+
 struct admission_request {
 	struct documents files;
 	const struct wire_apply *options; /* its two documents are not read */
 	const struct deploy_cause *cause;
 	const struct jaco_call *caller; /* only its identity and its rights are read */
+	struct admission_tags *tags;    /* empty at first */
 };
 
 enum admission_outcome {
+	ADMISSION_INQUIRE,  /* get the answers for the tags of the request, and decide again */
 	ADMISSION_NOTHING,  /* to write: a dry run, or the same upgrade is running */
 	ADMISSION_REVISION, /* a new revision */
 	ADMISSION_RESUME,   /* the same files again, which resumes what has stopped */

@@ -44,11 +44,12 @@ struct apply {
 	bool may_record;        /* all members read the volumes from the revision */
 	bool may_seal;          /* all members can open sealed secrets */
 	struct wire_bin stored; /* the compose document, with secrets sealed */
+	char plan[JACO_HASH_MAX + 1]; /* the hash that jaco diff prints */
 	struct sharing sharing;
 	struct wire_deployment *after; /* its record, with the numbers of jaco scale */
 	struct wire_dict moves;        /* services that go to their data, each with that node */
 	struct jaco_diff diff;
-	struct wire_revision next; /* the fields of the new revision that inherit.c decides */
+	struct wire_revision next; /* what images.c and inherit.c decide about the new revision */
 };
 
 /* The record in force, unless there is none or it is being deleted. */
@@ -65,11 +66,18 @@ static inline bool is_pooled(const struct jaco_manifest *manifest)
 	return false;
 }
 
-static inline bool has_same_files(const struct apply *apply)
+/* The files and images of the new revision. */
+static inline struct wire_revision apply_get_release(const struct apply *apply)
 {
-	struct wire_revision files = {.jaco = apply->files.jaco,
+	return (struct wire_revision){.jaco = apply->files.jaco,
 				      .compose = apply->stored,
+				      .images = apply->next.images,
 				      .pooled = is_pooled(apply->manifest)};
+}
 
-	return apply->old_manifest && volume_has_same_files(&apply->old_text, &files, apply->arena);
+static inline bool is_same_release(const struct apply *apply)
+{
+	struct wire_revision next = apply_get_release(apply);
+
+	return apply->old_manifest && volume_is_same_release(&apply->old_text, &next, apply->arena);
 }

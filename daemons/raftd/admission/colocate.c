@@ -183,7 +183,7 @@ static int colocate_report(struct apply *apply, const struct wire_service *servi
 
 	hint = hint ? hint : colocate_find_move(apply, site->tie, site->conflict);
 	if (cause->undoes || cause->upgrade || cause->secret || cause->moved ||
-	    has_same_files(apply) || apply->req->no_adopt ||
+	    is_same_release(apply) || apply->req->no_adopt ||
 	    service->placement == JACO_PLACE_HOSTS || (cause->restored && !hint)) {
 		colocate_warn(apply, service->name, text);
 		return 0;

@@ -28,6 +28,7 @@ static void put_revision(struct draft *txn, const struct apply *apply,
 					 .compose = apply->stored,
 					 .volumes = apply->files.volumes,
 					 .specs = apply->next.specs,
+					 .images = apply->next.images,
 					 .networks = sharing_names(apply->manifest, txn->arena),
 					 .pooled = is_pooled(apply->manifest),
 					 .author = commit_author(apply),
@@ -184,8 +185,7 @@ void commit_resume(struct apply *apply, struct wire_applied *answer, struct draf
 	for (size_t i = 0; i < apply->old.services.n; i++)
 		n += deploy_resume(txn, apply->facts, &apply->old, apply->old.services.v[i].name);
 	draft_compare(txn, key, apply->old_revision);
-	/* Nodes take that for a request: an image that was missing may be there by now, and one
-	 * that was built anew under its name is a change, though the text is the same. */
+	/* Nodes take that for a request: an image that was missing may be there by now. */
 	note_apply(apply, &apply->old);
 	/* a later version may read more in the same text */
 	sharing_put(&apply->sharing, fresh, txn);

@@ -53,14 +53,17 @@ static const char *followed_find(const struct jaco_manifest *base,
 
 struct wire_dict followed_keep(const struct jaco_manifest *base,
 			       const struct jaco_manifest *manifest,
-			       const struct wire_follow *moved, struct jaco_arena *arena)
+			       const struct wire_follow *moved, bool is_pull,
+			       struct jaco_arena *arena)
 {
 	struct wire_dict digests = {.n = 0};
 
 	for (size_t i = 0; i < manifest->n_services; i++) {
 		const struct jaco_service *service = &manifest->services[i];
 		bool is_active = followed_is_active(manifest, service);
-		const char *digest = base ? followed_find(base, service, is_active) : NULL;
+		const char *digest = base && (is_active || !is_pull)
+					     ? followed_find(base, service, is_active)
+					     : NULL;
 
 		if (moved && is_active && followed_is_user(service, moved->image))
 			digest = moved->digest;

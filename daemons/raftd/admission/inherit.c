@@ -84,7 +84,7 @@ void inherit_revision(struct apply *apply, struct wire_deployment *deployment, s
 	inherit_overrides(apply, deployment);
 	keep_retired(apply, deployment);
 	revision_previous(apply->facts, old, restored, &apply->next);
-	if (apply->may_record && apply->req->volumes.n > 0 && has_same_files(apply))
+	if (apply->may_record && apply->req->volumes.n > 0 && is_same_release(apply))
 		apply->next.previous = apply->old.previous;
 	if (apply->cause->upgrade) { /* it has stopped the database, which looks like a failure */
 		apply->next.previous = apply->old.revision;
@@ -96,10 +96,10 @@ void inherit_revision(struct apply *apply, struct wire_deployment *deployment, s
 			? apply->cause->is_failing
 			: deployment->previous == old->previous && old->previous_failed;
 	if (!restored)
-		deployment->restores = has_same_files(apply) ? old->restores : 0;
+		deployment->restores = is_same_release(apply) ? old->restores : 0;
 	else if (apply->cause->undoes ||
 		 (!revision_leads_forward(apply) && revision_came_up(apply->facts, restored)))
 		deployment->restores = restored->number;
-	if (apply->cause->moved || (!apply->cause->restored && has_same_files(apply)))
+	if (apply->cause->moved || (!apply->cause->restored && is_same_release(apply)))
 		deployment->continues = old->continues ? old->continues : old->revision;
 }

@@ -5,6 +5,7 @@
 
 #include <string.h>
 
+#include "daemons/raftd/admission/images.h"
 #include "daemons/raftd/admission/plan_rows.h"
 #include "daemons/raftd/admission/together.h"
 #include "libjaco/base/limits.h"
@@ -28,7 +29,7 @@ struct plan {
 	const struct wire_deployment *record; /* of @manifest */
 	struct jaco_arena *arena;
 	const struct wire_dict *moves;
-	struct plan_rows mounts, neighbours;
+	struct plan_rows mounts, others;
 };
 
 static const char *object_name(const struct jaco_change_item *item, struct jaco_arena *arena)
@@ -266,7 +267,8 @@ void plan_answer_fill(const struct apply *apply, struct wire_applied *out)
 	size_t room = JACO_MESSAGE_MAX - ANSWER_RESERVE, n_compared;
 
 	plan_mounts_list(apply, &plan.mounts, out);
-	plan_neighbours_list(apply, &plan.neighbours);
+	images_list_changes(apply, &plan.others);
+	plan_neighbours_list(apply, &plan.others);
 	for (size_t i = 0; i < apply->moves.n; i++)
 		plan_rows_add(&plan.mounts, arena, JACO_DIFF_CHANGED,
 			      jaco_arena_printf(arena, "service %s", apply->moves.v[i].key),
@@ -276,12 +278,12 @@ void plan_answer_fill(const struct apply *apply, struct wire_applied *out)
 	out->findings.v = jaco_arena_alloc_n(arena, findings->n + 1, sizeof(*out->findings.v));
 	for (size_t i = 0; i < findings->n; i++)
 		out->omitted += !add_finding(&plan, &findings->items[i], &room, out);
-	out->changes.v = jaco_arena_alloc_n(arena, diff->n + plan.mounts.n + plan.neighbours.n + 1,
+	out->changes.v = jaco_arena_alloc_n(arena, diff->n + plan.mounts.n + plan.others.n + 1,
 					    sizeof(*out->changes.v));
 	for (size_t i = 0; i < diff->n; i++)
 		out->omitted += out->changes.n >= CHANGES_MAX ||
 				!add_change(&plan, &diff->items[i], &room, out);
 	n_compared = out->changes.n;
 	plan_add_rows(&plan.mounts, n_compared, &room, out);
-	plan_add_rows(&plan.neighbours, n_compared, &room, out);
+	plan_add_rows(&plan.others, n_compared, &room, out);
 }

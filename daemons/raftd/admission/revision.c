@@ -115,7 +115,7 @@ static const char *revision_explain_skip(const struct api_facts *facts,
 
 	if (next->skips)
 		return next->skips;
-	if (before && volume_has_same_files(before, next, facts->arena))
+	if (before && volume_is_same_release(before, next, facts->arena))
 		return "it is the same release, before its data was switched";
 	return next->previous == next->number - 1
 		       ? "an earlier rollback already returned to it or to an older revision"
@@ -156,7 +156,7 @@ static bool revision_is_downgrade(const struct jaco_service *now, const struct j
 				  struct jaco_arena *arena)
 {
 	if (!then || !now->image || !then->image || !now->is_stateful || !jaco_recipe_find(now) ||
-	    jaco_str_eq(now->image, then->image))
+	    (jaco_str_eq(now->image, then->image) && jaco_str_eq(now->update, then->update)))
 		return false;
 	return strverscmp(jaco_arena_strndup(arena, then->image, strcspn(then->image, "@")),
 			  jaco_arena_strndup(arena, now->image, strcspn(now->image, "@"))) <= 0;

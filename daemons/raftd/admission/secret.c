@@ -6,6 +6,7 @@
 #include "daemons/raftd/request/deployment.h"
 #include "libjaco/base/digest.h"
 #include "libjaco/base/str.h"
+#include "libjaco/wire/pins.h"
 
 #define SECRET_REPLACES "x-jaco-replaces"
 
@@ -246,6 +247,7 @@ const struct jaco_manifest *secret_read_revision(const uint8_t key[static JACO_S
 	if (secret_open(key, revision->deployment, &files, err) < 0 ||
 	    documents_resolve(&files, &findings, &manifest, err) < 0)
 		return NULL;
+	jaco_pins_hash(revision, manifest, arena);
 	return manifest;
 }
 
@@ -334,8 +336,10 @@ void secret_hide_hashes(const uint8_t key[static JACO_SEAL_KEY_BYTES],
 static void secret_keep_hashes(struct wire_revision *revision, struct wire_bin compose,
 			       struct jaco_arena *arena)
 {
-	struct wire_revision plain = {
-		.jaco = revision->jaco, .compose = compose, .volumes = revision->volumes};
+	struct wire_revision plain = {.jaco = revision->jaco,
+				      .compose = compose,
+				      .volumes = revision->volumes,
+				      .images = revision->images};
 	struct jaco_err ignored = JACO_ERR_INIT;
 	const struct jaco_manifest *manifest = deploy_manifest(&plain, arena, &ignored);
 	struct wire_pair *specs;

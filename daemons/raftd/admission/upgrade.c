@@ -455,6 +455,7 @@ static struct wire_revision upgrade_staged(const struct apply *apply)
 				      .jaco = apply->files.jaco,
 				      .compose = apply->stored,
 				      .volumes = apply->files.volumes,
+				      .images = apply->next.images,
 				      .networks = sharing_names(apply->manifest, apply->arena),
 				      .pooled = is_pooled(apply->manifest),
 				      .author = apply->call->identity,
@@ -550,7 +551,7 @@ static int upgrade_join(struct apply *apply, const struct wire_operation *runnin
 	if (deploy_read_revision(apply->facts, apply->old.name, JACO_REVISION_STAGED, &staged,
 				 err) < 0)
 		return jaco_err_pass(err);
-	if (!answer->upgrade || !volume_has_same_files(&asked, &staged, arena))
+	if (!answer->upgrade || !volume_is_same_release(&asked, &staged, arena))
 		return jaco_err_set(err, JACO_CONFLICT,
 				    "%s/%s is being upgraded. Wait for that, or run `jaco apply "
 				    "%s/%s --cancel`",

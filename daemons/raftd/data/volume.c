@@ -9,6 +9,7 @@
 #include "libjaco/model/manifest/data/pieces.h"
 #include "libjaco/model/name.h"
 #include "libjaco/rules/copies.h"
+#include "libjaco/wire/pins.h"
 
 #define OVERRIDES_MARK                                                                             \
 	VOLUME_APPENDED_MARK "where data is that was taken over.\n" VOLUME_LIST_KEY ":\n"
@@ -84,10 +85,11 @@ static bool volume_is_same_text(struct wire_bin a, struct wire_bin b)
 	return a.n == b.n && (a.n == 0 || memcmp(a.data, b.data, a.n) == 0);
 }
 
-bool volume_has_same_files(const struct wire_revision *a, const struct wire_revision *b,
+bool volume_is_same_release(const struct wire_revision *a, const struct wire_revision *b,
 			   struct jaco_arena *arena)
 {
-	return a->pooled == b->pooled && volume_is_same_text(a->jaco, b->jaco) &&
+	return a->pooled == b->pooled && jaco_pins_have_same_updates(a, b) &&
+	       volume_is_same_text(a->jaco, b->jaco) &&
 	       volume_is_same_text(volume_strip_list(a->compose, arena),
 				   volume_strip_list(b->compose, arena));
 }

@@ -30,8 +30,8 @@ struct wire_bin volume_append(struct wire_bin compose, const char *mark,
 /* Append @revision->volumes to its compose document, where older versions read them. */
 void volume_append_list(struct wire_revision *revision, struct jaco_arena *arena);
 
-/* Do both revisions have the same files, whatever their volumes? */
-bool volume_has_same_files(const struct wire_revision *a, const struct wire_revision *b,
+/* Do both revisions have the same files and images, whatever their volumes? */
+bool volume_is_same_release(const struct wire_revision *a, const struct wire_revision *b,
 			   struct jaco_arena *arena);
 
 /* Check that @volumes maps volumes of @manifest to valid names.  Errors: VALIDATION_FAILED. */

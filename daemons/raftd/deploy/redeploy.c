@@ -25,7 +25,7 @@ static int redeploy_find_release(const struct api_facts *facts, const struct wir
 		return jaco_err_pass(err);
 	for (*out = now->previous; *out > 0; *out = JACO_MIN(earlier->previous, *out - 1)) {
 		earlier = deploy_find_revision(facts, now->name, *out);
-		if (!earlier || !volume_has_same_files(&current, earlier, facts->arena))
+		if (!earlier || !volume_is_same_release(&current, earlier, facts->arena))
 			break;
 	}
 	return 0;

@@ -145,6 +145,7 @@ static void switch_write(struct switching *sw, bool is_common)
 				     .compose = sw->revision.compose,
 				     .volumes = sw->revision.volumes,
 				     .specs = sw->revision.specs,
+				     .images = sw->revision.images,
 				     .networks = sw->revision.networks,
 				     .pooled = sw->revision.pooled,
 				     .author = change->who,

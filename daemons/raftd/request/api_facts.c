@@ -68,8 +68,8 @@ static void api_facts_add_levels(struct api_facts *facts, struct raftd *raftd)
 	}
 }
 
-static int api_facts_add_revisions(struct api_facts *facts, struct store *store,
-				   const char *deployment, struct jaco_err *err)
+int api_facts_add_revisions(struct api_facts *facts, struct store *store,
+			    const char *deployment, struct jaco_err *err)
 {
 	struct jaco_arena *arena = facts->arena;
 	const char *prefix = jaco_keys_revision(arena, jaco_arena_printf(arena, "%s/", deployment));

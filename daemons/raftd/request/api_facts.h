@@ -65,3 +65,9 @@ static inline struct jaco_copies api_facts_get_copies(const struct api_facts *fa
 	jaco_copies_read_members(&copies);
 	return copies;
 }
+
+struct store;
+
+/* Add the revisions of another @deployment.  Errors: one of them cannot be read. */
+int api_facts_add_revisions(struct api_facts *facts, struct store *store, const char *deployment,
+			    struct jaco_err *err);

@@ -89,8 +89,6 @@ static void put_labels(struct create_out *o)
 	json_out_str(labels, "jaco.replica_id", o->in->replica_id);
 	json_out_str(labels, "jaco.replica_index", o->in->replica_index);
 	json_out_str(labels, "jaco.spec_hash", o->in->spec_hash);
-	if (o->in->named)
-		json_out_str(labels, "jaco.image_named", o->in->named);
 	json_object_set_new(labels, "jaco.revision",
 			    json_sprintf("%llu", (unsigned long long)o->in->revision));
 	json_object_set_new(labels, "jaco.generation",

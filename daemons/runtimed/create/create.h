@@ -44,7 +44,6 @@ struct create_input {
 	bool (*is_file)(const char *path); /* on this node; NULL: every path is one */
 	const struct engine_image *image;
 	const char *image_name; /* to make it from; NULL: as the service says */
-	const char *named; /* id of what the service's name for it means here; NULL: the same */
 
 	/* Container of this node that runs a replica of @service, for network_mode, ipc and pid
 	 * "service:<x>"; NULL when there is none. */

@@ -31,7 +31,6 @@ static void parse_labels(const struct json_cursor *labels, struct engine_labels 
 	json_cursor_name(labels, "jaco.service", out->service, sizeof(out->service));
 	json_cursor_name(labels, "jaco.replica_id", out->replica_id, sizeof(out->replica_id));
 	json_cursor_name(labels, "jaco.spec_hash", out->spec_hash, sizeof(out->spec_hash));
-	json_cursor_name(labels, "jaco.image_named", out->image_named, sizeof(out->image_named));
 	out->revision = parse_number_label(labels, "jaco.revision");
 	out->generation = parse_number_label(labels, "jaco.generation");
 }

@@ -58,6 +58,9 @@ int engine_json_image(const char *data, size_t n, bool is_podman, struct engine_
 /* True if that reply lists @name, such as "web:1@sha256:...", among the image's digests. */
 bool engine_json_image_has_digest(const char *data, size_t n, const char *name);
 
+/* Is @listed, an entry of RepoDigests, in the repository of the image name @name? */
+bool engine_json_digest_is_of(const char *listed, const char *name);
+
 /* {"Descriptor": {"digest": ...}}: what a tag means in its registry. */
 int engine_json_descriptor(const char *data, size_t n, char out_digest[static ENGINE_ID_BYTES],
 			   struct jaco_err *err);

@@ -6,6 +6,8 @@
 #include <string.h>
 
 #include "daemons/runtimed/engine/json_cursor.h"
+#include "daemons/runtimed/engine/json_out.h"
+#include "libjaco/base/digest.h"
 #include "libjaco/base/str.h"
 #include "libjaco/model/imageref.h"
 
@@ -149,6 +151,55 @@ struct engine_postgres engine_json_postgres(const json_t *config)
 	return out;
 }
 
+/* Engines write an unset value as null, as an empty one, or not at all. */
+static void parse_image_sum(const json_t *root, char out[static JACO_HASH_MAX + 1])
+{
+	static const char *const keys[] = {
+		"Cmd",    "Entrypoint", "Env",  "ExposedPorts", "Healthcheck",
+		"Labels", "StopSignal", "User", "Volumes",      "WorkingDir"};
+	json_t *layers = json_object_get(json_object_get(root, "RootFS"), "Layers");
+	jaco_auto(jaco_buf) struct jaco_buf text = JACO_BUF_INIT;
+	json_auto_t *parts = json_object();
+
+	if (json_array_size(layers) == 0)
+		return;
+	json_object_set(parts, "Layers", layers);
+	json_object_set(parts, "Architecture", json_object_get(root, "Architecture"));
+	for (size_t i = 0; i < JACO_ARRAY_SIZE(keys); i++) {
+		json_t *value = json_object_get(json_object_get(root, "Config"), keys[i]);
+
+		if (json_array_size(value) + json_object_size(value) + json_string_length(value))
+			json_object_set(parts, keys[i], value);
+	}
+	json_out_dump(parts, true, &text);
+	jaco_sha256_text(text.data, text.n, out);
+}
+
+static void parse_image_identity(const json_t *root, struct engine_image *image)
+{
+	static const char *const keys[] = {"org.opencontainers.image.version",
+					   "org.label-schema.version", "version"};
+	const json_t *labels = json_object_get(json_object_get(root, "Config"), "Labels");
+	const json_t *digests = json_object_get(root, "RepoDigests");
+
+	for (size_t i = 0; i < json_array_size(digests); i++) {
+		const char *text = json_string_value(json_array_get(digests, i));
+
+		if (text && strchr(text, '@') && image->n_digests < ENGINE_DIGESTS_MAX &&
+		    jaco_str_copy(image->digests[image->n_digests], JACO_IMAGE_MAX + 1, text))
+			image->n_digests++;
+	}
+	for (size_t i = 0; i < JACO_ARRAY_SIZE(keys) && !image->version[0]; i++) {
+		const char *text = json_string_value(json_object_get(labels, keys[i]));
+
+		if (text)
+			json_cursor_copy_line(image->version, sizeof(image->version), text,
+					      strlen(text));
+	}
+	jaco_str_make_utf8(image->version);
+	parse_image_sum(root, image->sum);
+}
+
 int engine_json_image(const char *data, size_t n, bool is_podman, struct engine_image *out_image,
 		      struct jaco_err *err)
 {
@@ -167,6 +218,7 @@ int engine_json_image(const char *data, size_t n, bool is_podman, struct engine_
 	if (!json_cursor_is_ok(&at))
 		return -(int)err->code;
 	parse_image_details(root, &image);
+	parse_image_identity(root, &image);
 	image.postgres = engine_json_postgres(config.object);
 	image.is_named = json_array_size(json_object_get(root, "RepoTags")) > 0;
 	image.has_ports = json_object_size(json_object_get(config.object, "ExposedPorts")) > 0;
@@ -185,13 +237,12 @@ int engine_json_image(const char *data, size_t n, bool is_podman, struct engine_
 }
 
 /* Podman completes a name without a host with localhost, or with a registry of its settings. */
-static bool digest_has_name(const char *listed, const char *name)
+bool engine_json_digest_is_of(const char *listed, const char *name)
 {
 	char has[JACO_REGKEY_BYTES], wanted[JACO_REGKEY_BYTES];
 	const char *path = strchr(listed, '/');
 
-	if (!strchr(listed, '@') || !jaco_str_eq(strchr(listed, '@'), strchr(name, '@')) ||
-	    !jaco_imageref_repository(listed, has) || !jaco_imageref_repository(name, wanted))
+	if (!jaco_imageref_repository(listed, has) || !jaco_imageref_repository(name, wanted))
 		return false;
 	if (jaco_str_eq(has, wanted))
 		return true;
@@ -208,7 +259,9 @@ bool engine_json_image_has_digest(const char *data, size_t n, const char *name)
 	for (size_t i = 0; i < json_array_size(digests); i++) {
 		const char *listed = json_string_value(json_array_get(digests, i));
 
-		if (listed && digest_has_name(listed, name))
+		if (listed && strchr(listed, '@') &&
+		    jaco_str_eq(strchr(listed, '@'), strchr(name, '@')) &&
+		    engine_json_digest_is_of(listed, name))
 			return true;
 	}
 	return false;

@@ -22,6 +22,7 @@
 #define ENGINE_CONTAINERS_MAX 8192 /* more on one node is refused, not truncated */
 #define ENGINE_CLUSTER_BYTES  72
 #define ENGINE_LAYERS_MAX     128 /* of an image; engines have 127 */
+#define ENGINE_DIGESTS_MAX 8
 #define ENGINE_TAGS_MAX       16  /* of an image; those beyond are not told */
 #define ENGINE_PORTS_MAX      16  /* exposed by a container; those beyond are not checked */
 #define ENGINE_VOLUMES_MAX    16 /* of an image; those beyond are made and named by the engine */
@@ -51,7 +52,6 @@ struct engine_labels {
 	char service[JACO_NAME_MAX + 1];
 	char replica_id[JACO_REPLICA_ID_BYTES];
 	char spec_hash[JACO_HASH_MAX + 1];
-	char image_named[ENGINE_ID_BYTES]; /* of another image, which its name meant here then */
 	uint64_t revision;
 	uint64_t generation;
 };
@@ -116,6 +116,10 @@ struct engine_container {
 struct engine_image {
 	char id[ENGINE_ID_BYTES];
 	char digest[JACO_IMAGE_MAX + 1]; /* "web@sha256:..."; "": the engine has none for it */
+	size_t n_digests;
+	char digests[ENGINE_DIGESTS_MAX][JACO_IMAGE_MAX + 1]; /* the same, for each repository */
+	char sum[JACO_HASH_MAX + 1]; /* of its layers and settings; "": not said */
+	char version[64];            /* from its labels; "": not said */
 	bool is_from_registry;           /* and a registry gave it */
 	char platform[64];               /* "linux/arm64", "linux/arm/v7"; "": not said */
 	uint64_t bytes;

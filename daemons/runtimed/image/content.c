@@ -1,36 +1,87 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "daemons/runtimed/image/content.h"
 
+#include <string.h>
+
+#include "daemons/runtimed/image/pin.h"
 #include "daemons/runtimed/image/pull.h"
 #include "daemons/runtimed/slot/budget.h"
 #include "daemons/runtimed/slot/memory.h"
 #include "libjaco/base/skew.h"
 #include "libjaco/base/str.h"
+#include "libjaco/wire/pins.h"
 
-static struct image *content_get_image(const struct slot *slot, const char *name)
+#define PIN_MS 10000 /* for raftd's answer, and until a later pass tries again */
+
+/* --- the next container --- */
+
+static struct image *content_get_image(struct runtimed *rt, const struct jaco_service *service,
+				       const char *name)
 {
-	const char *platform = slot->service->platform;
-
-	return image_get(slot->rt, name, platform ? platform : "");
+	return image_get(rt, name, service->platform ? service->platform : "");
 }
 
-static const char *content_exact_name(const struct engine_image *info)
+static const struct wire_pin *content_find_pin(const struct slot *slot)
 {
-	return info->digest[0] ? info->digest : info->id;
+	return jaco_pins_find(&slot->spec->pins, slot->service);
 }
 
-struct image *content_choose(const struct slot *slot)
+/* A user who builds an image on each node has released all of these builds. */
+static bool content_is_own_build(const struct wire_pin *pin, const struct image *named)
 {
-	struct image *named = content_get_image(slot, slot->service->image), *exact;
+	struct wire_pin own = pin_describe(named->rt, named->name, &named->info);
 
-	if (!slot->content[0] || slot->has_container || named->presence == PLAN_IMAGE_UNKNOWN ||
-	    jaco_str_eq(named->info.id, slot->content) ||
-	    jaco_str_eq(named->info.digest, slot->content))
+	return pin->given && named->presence == PLAN_IMAGE_PRESENT &&
+	       !named->info.is_from_registry && own.given && own.time <= pin->time;
+}
+
+static struct image *content_find_pinned(struct runtimed *rt, const struct jaco_service *service,
+					 const struct wire_pin *pin)
+{
+	struct image *named = content_get_image(rt, service, service->image), *exact;
+
+	if (!pin || named->presence == PLAN_IMAGE_UNKNOWN)
 		return named;
-	exact = content_get_image(slot, slot->content);
+	if (named->presence == PLAN_IMAGE_PRESENT && pin_matches(pin, &named->info) &&
+	    !named->is_pulling)
+		return named;
+	exact = content_get_image(rt, service, pin->content);
+	image_set_id(exact, pin->id);
+	if (exact->foreign[0] ||
+	    (exact->error[0] && exact->error_fault == JACO_FAULTS_OTHER_PLATFORM))
+		return named;
 	if (exact->presence != PLAN_IMAGE_ABSENT)
 		return exact;
-	return exact->error[0] && !exact->lacks_room ? named : exact;
+	/* a copy by name keeps its tag, and is usually the right one */
+	if (named->presence == PLAN_IMAGE_ABSENT && !named->error[0] &&
+	    (pin->given || named->is_pulling))
+		return named;
+	return exact->error[0] && !exact->lacks_room && content_is_own_build(pin, named) ? named
+											 : exact;
+}
+
+struct image *content_find(struct runtimed *rt, const struct spec *spec,
+			   const struct jaco_service *service)
+{
+	return content_find_pinned(rt, service, jaco_pins_find(&spec->pins, service));
+}
+
+/* Until the revision has a pin, a replica gets the image of its peers, if that is available. */
+struct image *content_choose(const struct slot *slot)
+{
+	const struct wire_pin *pin = content_find_pin(slot);
+	struct image *named = content_get_image(slot->rt, slot->service, slot->service->image);
+	struct image *peers;
+
+	if (slot->has_container)
+		return named;
+	if (pin || !slot->content[0])
+		return content_find_pinned(slot->rt, slot->service, pin);
+	peers = content_find_pinned(slot->rt, slot->service,
+				    &(struct wire_pin){.content = slot->content});
+	return peers->presence == PLAN_IMAGE_ABSENT && peers->error[0] && !peers->lacks_room
+		       ? named
+		       : peers;
 }
 
 struct image *content_next_needed(const struct slot *slot)
@@ -42,63 +93,96 @@ struct image *content_next_needed(const struct slot *slot)
 
 		if (service->mounts[i].type != JACO_MOUNT_IMAGE || service->mounts[i].is_sent)
 			continue;
-		image = content_get_image(slot, service->mounts[i].source);
+		image = content_get_image(slot->rt, service, service->mounts[i].source);
 		if (image->presence != PLAN_IMAGE_PRESENT)
 			return image;
 	}
 	return content_choose(slot);
 }
 
-const char *content_named_id(const struct slot *slot)
+enum jaco_pull_policy content_get_policy(const struct slot *slot)
 {
-	const struct image *named = content_get_image(slot, slot->service->image);
+	enum jaco_pull_policy policy = slot->service->pull_policy;
 
-	return named->presence == PLAN_IMAGE_PRESENT &&
-			       !jaco_str_eq(named->info.id, content_choose(slot)->info.id)
-		       ? named->info.id
-		       : NULL;
+	return policy == JACO_PULL_ALWAYS && content_find_pin(slot) ? JACO_PULL_MISSING : policy;
 }
 
-/* True if the name was moved to another image after the container was created. */
-static bool content_is_newer(const struct slot *slot, const struct image *image)
+bool content_needs_recorded(const struct slot *slot)
 {
-	return image->presence == PLAN_IMAGE_PRESENT &&
-	       !jaco_str_eq(image->info.id, slot->c.image_id) &&
-	       !jaco_str_eq(image->info.id, slot->c.labels.image_named);
+	const struct wire_pin *pin = content_find_pin(slot);
+
+	return pin && !pin->given && jaco_str_eq(content_next_needed(slot)->name, pin->content);
 }
 
-/* Inspect or pull once per apply for all local replicas; a result for a later apply also counts. */
-static bool content_refresh(const struct slot *slot, struct image *image)
+/* --- the present container --- */
+
+static void content_on_pinned(void *ctx, const void *reply, const struct jaco_err *err)
 {
-	if (image->asked < slot->asked) {
-		image->asked = slot->asked;
-		image->missed[0] = '\0';
-		image->has_moved = false;
-		image->is_tag_due = slot->service->pull_policy == JACO_PULL_MISSING &&
-				    !slot->service->follow_ms;
-		if (slot->service->pull_policy == JACO_PULL_ALWAYS)
-			image_pull(image, JACO_PULL_ALWAYS);
-		else
-			image->presence = PLAN_IMAGE_UNKNOWN;
+	if (err)
+		JACO_LOG_FAILURE(JACO_LOG_INFO, "cannot record an image yet", err);
+}
+
+static void content_send_pin(struct slot *slot, const struct image *named,
+			     const struct engine_image *info)
+{
+	struct wire_pin pin = pin_describe(slot->rt, named->name, info);
+	struct wire_deploy_pin req = {.deployment = slot->deployment,
+				      .revision = slot->revision,
+				      .time = (uint64_t)slot->spec->time_ms,
+				      .pin = &pin};
+
+	if (!slot->rt->view->is_current || runtimed_now(slot->rt) < slot->pin_due_ms)
+		return;
+	slot->pin_due_ms = runtimed_now(slot->rt) + PIN_MS;
+	pin.service = slot->service_name;
+	pin.platform = slot->service->platform;
+	pin.time = JACO_MAX(pin.time, (uint64_t)JACO_MAX(slot->c.started_ms, 0));
+	if (!jaco_str_eq(named->info.id, info->id)) {
+		pin.node = NULL;
+		pin.given = !strchr(pin.content, '@');
 	}
-	if (image->presence == PLAN_IMAGE_UNKNOWN)
-		image_inspect(image);
-	return !image_is_busy(image) && image->presence != PLAN_IMAGE_UNKNOWN;
+	(void)jaco_client_call(&slot->rt->daemon->raftd, &wire_raftd_deploy_pin, &req, PIN_MS,
+			       content_on_pinned, NULL);
 }
 
-/* The image for a new container as of the last apply; "": unchanged.  An image that could not be
- * fetched counts as newer, so that the rollout reports the error. */
-static const char *content_find_newer(const struct slot *slot, const struct image *image)
+/* The container's image; NULL until the engine has described it, and what its tag refers to. */
+static const struct image *content_inspect(const struct slot *slot, struct image *named)
 {
-	bool has_failed = slot->service->pull_policy == JACO_PULL_ALWAYS && image->error[0];
+	struct image *image = named;
 
-	if (image->missed[0])
-		return image->missed;
-	return content_is_newer(slot, image) || has_failed ? content_exact_name(&image->info) : "";
+	if (named->presence != PLAN_IMAGE_UNKNOWN && !jaco_str_eq(named->info.id, slot->c.image_id))
+		image = content_get_image(slot->rt, slot->service, slot->c.image_id);
+	if (image->presence != PLAN_IMAGE_UNKNOWN)
+		return image;
+	if (image->error[0]) /* the engine has failed, and a pass follows each failure */
+		return image;
+	image_inspect(image);
+	return NULL;
 }
+
+/* Replicas with the recorded image report the same name for it, whatever their engines call it. */
+static void content_identify(struct slot *slot, const struct image *named, const struct image *own)
+{
+	const struct wire_pin *pin = content_find_pin(slot);
+	const char *content = slot->c.image_id;
+
+	if (own->presence == PLAN_IMAGE_PRESENT && own->info.id[0]) {
+		content = pin && pin_matches(pin, &own->info)
+				  ? pin->content
+				  : pin_describe(slot->rt, named->name, &own->info).content;
+		if (jaco_pins_applies(slot->service) &&
+		    !jaco_pins_find_own(&slot->spec->pins, slot->service_name))
+			content_send_pin(slot, named, &own->info);
+	} else if (slot->made_of[0]) {
+		return;
+	}
+	(void)jaco_str_copy(slot->made_of, sizeof(slot->made_of), content);
+}
+
+/* --- applies --- */
 
 /* Applies are ordered by their wall times.  One made while the clock was ahead must not count as
- * later than the new apply @asked, or no image would be checked until that time. */
+ * later than the new apply @asked, or no tag would be checked until that time. */
 static void content_forget_later_applies(struct runtimed *rt, uint64_t asked)
 {
 	struct image *image;
@@ -108,8 +192,6 @@ static void content_forget_later_applies(struct runtimed *rt, uint64_t asked)
 			image->asked = 0;
 		if (jaco_skew_is_future((int64_t)image->follow.asked, (int64_t)asked))
 			image->follow.asked = 0;
-		if (jaco_skew_is_future((int64_t)image->compared, (int64_t)asked))
-			image->compared = 0;
 	}
 }
 
@@ -122,63 +204,92 @@ void content_set_apply(struct slot *slot, uint64_t asked)
 		slot->answered = asked;
 }
 
-/* This answers an apply.  A container that it will replace must not run again meanwhile. */
-static void content_set_newer(struct slot *slot, const char *newer)
+static void content_answer(struct slot *slot)
 {
-	if (slot->answered != slot->asked && !*newer && slot->may_retry)
+	if (slot->answered == slot->asked)
+		return;
+	if (slot->may_retry)
 		budget_renew(slot);
-	if (slot->answered != slot->asked || !jaco_str_eq(slot->newer, newer))
-		memory_note(slot);
 	slot->answered = slot->asked;
-	jaco_str_copy(slot->newer, sizeof(slot->newer), newer);
+	memory_note(slot);
 }
 
 /* Wait for a current view: a saved one may have an older apply than the last one handled.  Also
  * wait for the applied revision, whose pull policy decides whether a registry is queried.  The
  * apply ends with this answer, so a changed health check must have its first result. */
-static bool content_is_check_due(const struct slot *slot)
+static bool content_is_answer_due(const struct slot *slot)
 {
 	if (slot->r.health.is_unproven && slot->r.health.verdict == HEALTH_GOOD)
 		return false;
 	return slot->answered != slot->asked && slot->rt->view->is_current && !slot->is_behind;
 }
 
+static bool content_may_fall_behind(const struct jaco_service *service)
+{
+	return jaco_pins_applies(service) && service->pull_policy == JACO_PULL_MISSING &&
+	       !service->follow_ms;
+}
+
+/* Query the registry once per apply for all local replicas.  True when it has answered. */
+static bool content_check_tag(const struct slot *slot, struct image *named, const struct image *own)
+{
+	if (!own->info.is_from_registry || !content_may_fall_behind(slot->service))
+		return true;
+	if (named->asked < slot->asked && !image_is_busy(named)) {
+		named->asked = slot->asked;
+		image_check_tag(named);
+	}
+	return !image_is_busy(named) || named->is_pulling;
+}
+
 void content_check(struct slot *slot)
 {
-	struct image *image;
+	const struct image *own;
+	struct image *named;
 
-	if (!slot->service || slot->is_once || slot->intent != PLAN_RUN)
+	if (!slot->service || slot->intent != PLAN_RUN)
 		return;
 	if (!slot->rt->is_engine_up || slot->is_listed)
 		return; /* a container from a previous runtimed may exist */
+	named = content_get_image(slot->rt, slot->service, slot->service->image);
+	/* a container is created by name, which a user may have moved since the last look */
+	if (!slot->has_container && !slot->is_tag_fresh && named->presence == PLAN_IMAGE_PRESENT &&
+	    !named->is_pulling && content_find_pin(slot))
+		named->presence = PLAN_IMAGE_UNKNOWN;
+	slot->is_tag_fresh = !slot->has_container;
+	if (slot->is_once)
+		return;
 	if (!slot->has_container || !slot->c.image_id[0]) { /* not created yet */
-		content_set_newer(slot, "");
+		content_answer(slot);
 		slot->made_of[0] = '\0';
 		return;
 	}
-	image = content_get_image(slot, slot->service->image);
-	if (jaco_str_eq(image->info.id, slot->c.image_id))
-		jaco_str_copy(slot->made_of, sizeof(slot->made_of),
-			      content_exact_name(&image->info));
-	else if (!slot->made_of[0])
-		jaco_str_copy(slot->made_of, sizeof(slot->made_of), slot->c.image_id);
-	if (content_is_check_due(slot) && content_refresh(slot, image))
-		content_set_newer(slot, content_find_newer(slot, image));
+	own = content_inspect(slot, named);
+	slot->is_image_pending = !own;
+	if (!own)
+		return;
+	content_identify(slot, named, own);
+	if (content_is_answer_due(slot) && content_check_tag(slot, named, own))
+		content_answer(slot);
+}
+
+static bool content_has_tag_moved(const struct slot *slot)
+{
+	const struct image *named =
+		content_get_image(slot->rt, slot->service, slot->service->image);
+
+	return content_may_fall_behind(slot->service) && named->asked >= slot->asked &&
+	       named->tag_digest[0] && slot->made_of[0] &&
+	       !jaco_str_ends(slot->made_of, named->tag_digest) &&
+	       !jaco_str_eq(slot->c.image_id, named->tag_id);
 }
 
 void content_fill(const struct slot *slot, struct wire_obs_gen *gen)
 {
-	const struct image *image =
-		slot->service ? content_get_image(slot, slot->service->image) : NULL;
-	/* a running container has its image, so any pull was for the last apply */
-	bool is_asked_for = image && slot->service->pull_policy == JACO_PULL_ALWAYS;
-
 	/* do not pin other nodes to this image if they may need another architecture */
 	bool is_for_others = !slot->service || slot->service->images.n == 0;
 
 	gen->content = slot->made_of[0] && is_for_others ? slot->made_of : NULL;
-	gen->newer = slot->newer[0] ? slot->newer : NULL;
-	gen->tag_moved = image && image->has_moved;
-	gen->not_pulled = is_asked_for && image->error[0] ? image->error : NULL;
+	gen->tag_moved = slot->service && content_has_tag_moved(slot);
 	JACO_SET(gen, obs_gen, asked, slot->answered);
 }

@@ -5,6 +5,7 @@
 #include "daemons/runtimed/image/export.h"
 
 #include "daemons/runtimed/image/lookup.h"
+#include "daemons/runtimed/image/pin.h"
 #include "daemons/runtimed/image/prune.h"
 #include "daemons/runtimed/image/resume.h"
 #include "daemons/runtimed/slot/state.h"
@@ -30,6 +31,7 @@ struct image_export {
 	struct engine_call *engine;
 	struct jaco_timer poll;
 	bool is_list, is_paused;
+	const char *name; /* of the single image to list; owned by the call */
 	bool is_removing; /* was being removed when a caller with `expect` asked for it */
 	struct jaco_image_filter *thin;   /* omits the layers that the reader has */
 	struct jaco_image_archive survey; /* the first of two passes, on the containerd store */
@@ -119,6 +121,7 @@ static void image_list_on_inspected(void *ctx, const struct engine_image *image,
 	struct image_export *export = ctx;
 	struct wire_image_row row = {.node = export->rt->daemon->host};
 	const char *layers[ENGINE_LAYERS_MAX];
+	struct wire_pin pin;
 
 	if ((err && err->code == JACO_IMAGE_NOT_FOUND) || export->is_removing) {
 		image_export_reply(export, NULL);
@@ -129,6 +132,9 @@ static void image_list_on_inspected(void *ctx, const struct engine_image *image,
 	} else {
 		for (size_t i = 0; i < image->n_layers; i++)
 			layers[i] = image->layers[i];
+		pin = pin_describe(export->rt, export->name, image);
+		row.pin = &pin;
+		row.brought = prune_is_tracked(export->rt, export->name);
 		row.id = image->id;
 		row.digest = image->is_from_registry ? image->digest : NULL;
 		row.platform = image->platform;
@@ -170,7 +176,9 @@ int runtimed_on_image_list(struct runtimed *rt, struct jaco_call *call,
 		export->is_removing = prune_is_removing(rt, req->image);
 		prune_expect(rt, req->image);
 	}
-	export->engine = req->image ? lookup_image(rt, req->image, image_list_on_inspected, export)
+	export->name = req->image;
+	export->engine = req->image ? lookup_image(rt, prune_local_name(rt, req->image),
+						   image_list_on_inspected, export)
 				    : engine_image_list(rt->engine, image_list_on_image,
 							image_export_reply, export);
 	return 0;
@@ -229,8 +237,9 @@ static void image_export_open(struct image_export *export, uint64_t skip)
 	resume_begin(&export->rest, skip, req->skip_digest ? req->skip_digest : "");
 	jaco_image_filter_begin(export->thin, req->have.v, req->have.n, req->has_all,
 				&export->survey, image_export_send, export);
-	export->engine = engine_image_save(export->rt->engine, req->image, image_export_on_data,
-					   image_export_on_saved, export);
+	export->engine = engine_image_save(export->rt->engine,
+					   prune_local_name(export->rt, req->image),
+					   image_export_on_data, image_export_on_saved, export);
 }
 
 static void image_export_restart(struct image_export *export)
@@ -289,8 +298,7 @@ static void image_export_on_surveyed(void *ctx, const struct jaco_err *why)
 	jaco_image_archive_end(&export->survey);
 	if (!why && jaco_image_archive_lacks_layer(&export->survey))
 		jaco_err_set(&err, JACO_IMAGE_PULL_FAILED,
-			     "the engine lacks a layer to copy; pull %s again from its registry",
-			     export->req->image);
+			     "the engine lacks a layer to copy; pull the image there again");
 	if (err.code)
 		image_export_reply(export, &err);
 	else
@@ -311,7 +319,8 @@ int runtimed_on_image_get(struct runtimed *rt, struct jaco_call *call,
 		image_export_open(export, req->skip);
 	else
 		export->engine =
-			engine_image_save(rt->engine, req->image, image_export_on_survey_data,
+			engine_image_save(rt->engine, prune_local_name(rt, req->image),
+					  image_export_on_survey_data,
 					  image_export_on_surveyed, export);
 	return 0;
 }

@@ -22,7 +22,6 @@
 #include "libjaco/model/imageref.h"
 
 #define LIST_MS         10000
-#define QUICK_LIST_MS   2000       /* replaces LIST_MS if a usable image is present */
 #define IDLE_MS         60000      /* idle timeout of a transfer */
 #define BUSY_MS         2000       /* before busy or unreachable nodes are queried again */
 #define RESUME_MS       300000     /* how long an interrupted transfer waits to resume */
@@ -34,10 +33,9 @@ struct image_fetch {
 	char image[JACO_IMAGE_MAX + 1];
 	char platform[64];
 	bool only_built;
-	uint64_t newer_than_ms;
 	struct jaco_client client; /* dedicated: it is paused while the engine is slow */
 	struct jaco_pending *rpc;
-	struct engine_call *engine;       /* inspect or tag */
+	struct engine_call *engine;       /* inspect */
 	struct loader *load;              /* receives the archive */
 	char load_id[ENGINE_ID_BYTES];    /* the image being loaded */
 	char loaded[ENGINE_ID_BYTES];     /* local id of an untagged image, or "" */
@@ -115,8 +113,7 @@ static void fetch_on_row(void *ctx, const void *event)
 	struct image_fetch *fetch = ctx;
 
 	if (!jaco_str_eq(row->node, fetch->rt->daemon->host))
-		holders_add(&fetch->holders, row, fetch->platform, fetch->only_built,
-			    fetch->newer_than_ms);
+		holders_add(&fetch->holders, row, fetch->platform, fetch->only_built);
 }
 
 static void fetch_fail_not_found(struct image_fetch *fetch)
@@ -361,16 +358,7 @@ static void fetch_on_layers(void *ctx, size_t n, const char *base)
 	fetch_next(fetch);
 }
 
-static void fetch_on_tagged(void *ctx, const struct jaco_err *err)
-{
-	struct image_fetch *fetch = ctx;
-
-	fetch->engine = NULL;
-	fetch_finish(fetch, err ? NULL : fetch->holders.items[0].id, err);
-}
-
-/* The image may be present under another name, so no transfer is needed.  If the name refers to an
- * older image, move the tag as a load would; else the old image would return after a restart. */
+/* The image may be present under another name, so no transfer is needed. */
 static void fetch_on_local_inspected(void *ctx, const struct engine_image *image,
 				     const struct jaco_err *err)
 {
@@ -386,9 +374,6 @@ static void fetch_on_local_inspected(void *ctx, const struct engine_image *image
 		fetch->scan = layers_scan_begin(fetch->rt, fetch->holders.layers,
 						fetch->holders.n_layers, NULL, fetch_on_layers,
 						fetch);
-	else if (fetch->newer_than_ms)
-		fetch->engine = engine_image_tag(fetch->rt->engine, image->id, fetch->image,
-						 fetch_on_tagged, fetch);
 	else
 		fetch_finish(fetch, image->id, NULL);
 }
@@ -428,7 +413,7 @@ static void fetch_query_nodes(struct image_fetch *fetch)
 	jaco_err_clear(&fetch->failure);
 	fetch_reconnect(fetch);
 	jaco_client_listen(&fetch->client, true);
-	jaco_timer_arm(&fetch->timer, fetch->newer_than_ms ? QUICK_LIST_MS : LIST_MS);
+	jaco_timer_arm(&fetch->timer, LIST_MS);
 	fetch->rpc = jaco_client_stream(&fetch->client, &wire_runtimed_image_list, &req,
 					fetch_on_row, fetch_on_listed, fetch);
 }
@@ -473,7 +458,6 @@ struct image_fetch *image_fetch(struct runtimed *rt, const struct image_fetch_sp
 	if (jaco_imageref_sent(spec->image)) /* files fit every platform */
 		fetch->platform[0] = '\0';
 	fetch->only_built = spec->only_built;
-	fetch->newer_than_ms = (uint64_t)JACO_MAX(spec->newer_than_ms, 0);
 	fetch->on_progress = on_progress;
 	fetch->done = done;
 	fetch->ctx = ctx;

@@ -19,8 +19,6 @@ struct image_fetch_spec {
 	const char *image;    /* name, digest or id */
 	const char *platform; /* "os/arch"; "": the engine's own */
 	bool only_built;      /* ignore pulled images: the registry may have a newer one */
-	/* build time of the local image; 0: none.  If set, slow nodes get less time */
-	int64_t newer_than_ms;
 };
 
 /* @id: the local id of the image, valid even if the engine does not have the requested name.

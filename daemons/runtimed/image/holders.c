@@ -47,7 +47,7 @@ static bool holders_is_newest(const struct holders *holders, uint64_t created)
 }
 
 void holders_add(struct holders *holders, const struct wire_image_row *row, const char *platform,
-		 bool only_built, uint64_t newer_than_ms)
+		 bool only_built)
 {
 	struct holder *holder = &holders->items[holders->n];
 
@@ -55,7 +55,7 @@ void holders_add(struct holders *holders, const struct wire_image_row *row, cons
 		holders->is_silent = true;
 		return;
 	}
-	if ((row->digest && only_built) || (newer_than_ms && row->created <= newer_than_ms))
+	if (row->digest && only_built)
 		return;
 	if (!platform_fits(row->platform ? row->platform : "", platform)) {
 		jaco_str_format(holders->other_platform, sizeof(holders->other_platform),

@@ -32,10 +32,9 @@ void holders_clear(struct holders *holders);
 /* Add the reply of one node.
  *
  * @platform       the platform that the image must run on
- * @only_built     ignore images that came from a registry
- * @newer_than_ms  ignore images created until then; 0: no limit */
+ * @only_built     ignore images that came from a registry */
 void holders_add(struct holders *holders, const struct wire_image_row *row, const char *platform,
-		 bool only_built, uint64_t newer_than_ms);
+		 bool only_built);
 
 /* Keep only the holders of the newest image; needs at least one.  @host decides which is first. */
 void holders_choose(struct holders *holders, const char *host);

@@ -13,7 +13,7 @@ const char *image_reference(const struct image *image)
 /* The fields that content_check() and content_fill() read for a running container. */
 static uint64_t image_hash_reported(const struct image *image)
 {
-	uint64_t hash = jaco_hash(JACO_HASH_START, &image->has_moved, sizeof(image->has_moved));
+	uint64_t hash = jaco_hash_text(JACO_HASH_START, image->tag_digest);
 
 	hash = jaco_hash_text(jaco_hash_text(hash, image->info.id), image->info.digest);
 	return jaco_hash_text(hash, image->error);
@@ -72,7 +72,8 @@ void image_retry_now(struct runtimed *rt, const char *name)
 	struct image *image;
 
 	TAILQ_FOREACH(image, &rt->images, entry) {
-		if (!jaco_str_eq(image->name, name))
+		/* the name of a recorded image does not show its tag */
+		if (!jaco_str_eq(image->name, name) && !(image->id[0] && image->error[0]))
 			continue;
 		image->is_retry_wanted = image->is_pulling;
 		if (image->is_pulling)

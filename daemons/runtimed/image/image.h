@@ -46,8 +46,8 @@ struct image {
 	struct tag_query *tag;    /* tag check for an apply */
 	struct image_follow follow;
 	struct image_fetch *fetch; /* copy from another node */
-	uint64_t compared; /* last apply for which other nodes were checked for a newer image */
-	bool is_comparing; /* @fetch is such a check */
+	char id[ENGINE_ID_BYTES];   /* of a digest, on some node; "": unknown */
+	bool is_by_id;              /* @fetch asks for that */
 	char here[ENGINE_ID_BYTES]; /* local reference; "": use @name */
 	bool was_absent;            /* when the current pull began */
 	bool may_ask_registry;      /* the current pull may still try the registry */
@@ -55,8 +55,7 @@ struct image {
 	struct jaco_pending *rpc;   /* fetches credentials */
 	bool is_pulling;
 	uint64_t asked;       /* last apply for which it was checked */
-	bool is_tag_due;      /* an apply needs to know whether the tag has moved */
-	bool has_moved;       /* the tag refers to another image in the registry */
+	char tag_digest[ENGINE_ID_BYTES], tag_id[ENGINE_ID_BYTES]; /* its answer; tag.h */
 	bool is_fresh;        /* pulled, and not inspected since */
 	bool is_retry_wanted; /* requested again during the pull: retry at once on failure */
 	int64_t pulled_ms;    /* monotonic; 0: not pulled by this process */
@@ -65,7 +64,6 @@ struct image {
 	enum jaco_code error_code;
 	enum jaco_faults_id error_fault;
 	bool lacks_room;              /* the last pull ran out of disk space */
-	char missed[ENGINE_ID_BYTES]; /* newer image on another node that did not fit, or "" */
 	char credential[JACO_IMAGE_MAX + 1]; /* key used for the last pull */
 	uint64_t credential_hash;            /* of the whole credential */
 	struct jaco_timer login;             /* polls for new credentials after a failed pull */

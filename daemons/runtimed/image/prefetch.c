@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "daemons/runtimed/image/prefetch.h"
 
+#include "daemons/runtimed/image/content.h"
 #include "daemons/runtimed/image/pull.h"
 #include "daemons/runtimed/image/sent.h"
 #include "daemons/runtimed/slot/state.h"
@@ -8,11 +9,10 @@
 #include "libjaco/daemon/keys.h"
 
 /* Returns 1 if the image is present. */
-static int prefetch_image(struct runtimed *rt, const struct jaco_service *service,
-			  struct jaco_err *err)
+static int prefetch_image(struct runtimed *rt, const struct spec *spec,
+			  const struct jaco_service *service, struct jaco_err *err)
 {
-	struct image *image =
-		image_get(rt, service->image, service->platform ? service->platform : "");
+	struct image *image = content_find(rt, spec, service);
 
 	if (image_is_busy(image))
 		return 0;
@@ -45,22 +45,17 @@ static int prefetch_files(struct runtimed *rt, const struct jaco_service *servic
 }
 
 /* The service of @seen if it runs on the old node of @move and uses its volumes, else NULL. */
-static const struct jaco_service *prefetch_find_service(struct runtimed *rt,
+static const struct jaco_service *prefetch_find_service(const struct spec *spec,
 							const struct wire_operation *move,
 							const struct wire_obs_replica *seen)
 {
-	const struct wire_deployment *deployment;
 	const struct jaco_service *service;
-	const struct spec *spec;
 
 	if (!jaco_str_eq(seen->deployment, move->deployment) ||
 	    !jaco_str_eq(seen->host, move->from_node) ||
 	    !wire_strs_has(&move->services, seen->service) || seen->generations.n == 0 ||
 	    seen->generations.v[seen->generations.n - 1].state != JACO_REPLICA_RUNNING)
 		return NULL;
-	deployment = jaco_keys_find_deployment(rt->view, move->deployment);
-	spec = deployment ? spec_get(&rt->specs, rt->view, deployment->name, deployment->revision)
-			  : NULL;
 	service = spec && spec->manifest ? jaco_manifest_service(spec->manifest, seen->service)
 					 : NULL;
 	return service && !service->job && service->image ? service : NULL;
@@ -69,11 +64,15 @@ static const struct jaco_service *prefetch_find_service(struct runtimed *rt,
 int prefetch_for_move(struct runtimed *rt, const struct wire_operation *move,
 		      const char **out_image, struct jaco_err *err)
 {
+	const struct wire_deployment *record =
+		jaco_keys_find_deployment(rt->view, move->deployment);
+	const struct spec *spec =
+		record ? spec_get(&rt->specs, rt->view, record->name, record->revision) : NULL;
 	int is_complete = 1;
 
 	JACO_VIEW_FOREACH_RECORD(rt->view, "/obs/replica/", wire_obs_replica, seen) {
-		const struct jaco_service *service = prefetch_find_service(rt, move, seen);
-		int rc = service ? prefetch_image(rt, service, err) : 1;
+		const struct jaco_service *service = prefetch_find_service(spec, move, seen);
+		int rc = service ? prefetch_image(rt, spec, service, err) : 1;
 
 		if (service && rc > 0)
 			rc = prefetch_files(rt, service, err);

@@ -18,6 +18,7 @@
 #include "libjaco/daemon/keys.h"
 #include "libjaco/io/fs.h"
 #include "libjaco/io/life.h"
+#include "libjaco/model/imageref.h"
 
 #define ITEMS_MAX   4096
 #define FILE_MAX    (4u << 20)
@@ -31,6 +32,8 @@ struct prune_item {
 	char id[ENGINE_ID_BYTES]; /* the image we added, even if the tag has moved; "": unknown */
 	int64_t idle_ms;          /* wall: unused since; 0: in use */
 	int64_t expected_ms;      /* wall: when a user sent it for an apply; 0: in use since then */
+	int64_t named_ms;         /* wall: when @id was last set; 0: unknown */
+	bool is_sent;             /* by a user */
 };
 
 struct prune {
@@ -69,11 +72,15 @@ static void prune_save(struct runtimed *rt)
 	struct jaco_err err = JACO_ERR_INIT;
 	json_auto_t *root = json_array();
 
-	for (size_t i = 0; i < rt->prune->n; i++)
-		json_array_append_new(root, json_pack("{s:s, s:s, s:I}", "image",
-						      rt->prune->items[i].name, "id",
-						      rt->prune->items[i].id, "idle_ms",
-						      (json_int_t)rt->prune->items[i].idle_ms));
+	for (size_t i = 0; i < rt->prune->n; i++) {
+		const struct prune_item *item = &rt->prune->items[i];
+
+		json_array_append_new(root,
+				      json_pack("{s:s, s:s, s:I, s:I, s:b}", "image", item->name,
+						"id", item->id, "idle_ms",
+						(json_int_t)item->idle_ms, "named_ms",
+						(json_int_t)item->named_ms, "sent", item->is_sent));
+	}
 	json_out_dump(root, false, &text);
 	if (jaco_fs_replace_cache(rt->prune->path, text.data, text.n, 0600, &err) < 0)
 		JACO_LOG_FAILURE(JACO_LOG_WARNING, "cannot save the list of images", &err);
@@ -101,19 +108,35 @@ void prune_track(struct runtimed *rt, const char *image)
 	prune_save(rt);
 }
 
-void prune_set_id(struct runtimed *rt, const char *image, const char *id)
+void prune_set_id(struct runtimed *rt, const char *image, const char *id, bool is_sent)
 {
 	struct prune_item *item = prune_find(rt, image);
 	char before[ENGINE_ID_BYTES];
 
-	if (!item || jaco_str_eq(item->id, id))
+	if (!item)
 		return;
+	item->named_ms = jaco_time_wall_ms();
+	item->is_sent = is_sent;
 	(void)jaco_str_copy(before, sizeof(before), item->id);
 	(void)jaco_str_copy(item->id, sizeof(item->id), id);
-	if (before[0] &&
+	if (before[0] && !jaco_str_eq(before, id) &&
 	    !prune_find(rt, before)) /* the old image is untagged now: track it by id */
 		prune_append(rt->prune, before, 0);
 	prune_save(rt);
+}
+
+int64_t prune_find_given_ms(const struct runtimed *rt, const char *image,
+			    const struct engine_image *info)
+{
+	for (size_t i = 0; i < rt->prune->n; i++) {
+		const struct prune_item *item = &rt->prune->items[i];
+		bool is_tagged_since = item->named_ms && info->named_ms > item->named_ms;
+
+		if (jaco_str_eq(item->id, info->id) && !is_tagged_since &&
+		    !strchr(item->name, '@') && jaco_imageref_is_same_tag(item->name, image))
+			return item->is_sent ? item->named_ms : -1;
+	}
+	return info->named_ms;
 }
 
 const char *prune_local_name(const struct runtimed *rt, const char *image)
@@ -164,8 +187,11 @@ static void prune_load(struct prune *prune)
 		if (image)
 			prune_append(prune, image,
 				     json_integer_value(json_object_get(entry, "idle_ms")));
-		if (id && prune->n > n)
-			(void)jaco_str_copy(prune->items[n].id, sizeof(prune->items[n].id), id);
+		if (!id || prune->n == n)
+			continue;
+		(void)jaco_str_copy(prune->items[n].id, sizeof(prune->items[n].id), id);
+		prune->items[n].named_ms = json_integer_value(json_object_get(entry, "named_ms"));
+		prune->items[n].is_sent = json_is_true(json_object_get(entry, "sent"));
 	}
 	json_decref(root);
 }
@@ -196,8 +222,8 @@ static bool prune_is_old_revision(const struct runtimed *rt, const struct wire_r
 	       revision->number != deployment->previous;
 }
 
-/* Match @image anywhere in a compose document, or as "<deployment>-<service>", which no document
- * contains.  A false match only keeps an image longer. */
+/* Match @image in a pin, anywhere in a compose document, or as "<deployment>-<service>", which no
+ * document contains.  A false match only keeps an image longer. */
 static bool prune_is_used_by_revision(const struct runtimed *rt, const char *image)
 {
 	JACO_VIEW_FOREACH_RECORD(rt->view, "/revision/", wire_revision, revision) {
@@ -205,7 +231,9 @@ static bool prune_is_used_by_revision(const struct runtimed *rt, const char *ima
 
 		if (rt->prune->is_aggressive && prune_is_old_revision(rt, revision))
 			continue;
-		if (memmem(revision->compose.data, revision->compose.n, image, strlen(image)) ||
+		if (JACO_FIND(revision->images.v, revision->images.n, .content, image) ||
+		    JACO_FIND(revision->images.v, revision->images.n, .id, image) ||
+		    memmem(revision->compose.data, revision->compose.n, image, strlen(image)) ||
 		    (jaco_str_starts(image, revision->deployment) && image[n] == '-'))
 			return true;
 	}

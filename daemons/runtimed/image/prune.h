@@ -21,8 +21,12 @@ void prune_close(struct runtimed *rt);
 /* Track @image, which the engine did not have before JACO added it. */
 void prune_track(struct runtimed *rt, const char *image);
 
-/* Record that the tracked @image has the id @id. */
-void prune_set_id(struct runtimed *rt, const char *image, const char *id);
+/* Record that the tracked @image has the id @id.  @is_sent: by a user, instead of being fetched. */
+void prune_set_id(struct runtimed *rt, const char *image, const char *id, bool is_sent);
+
+/* When a user has made the tag @image refer to @info; 0: at an unknown time; -1: JACO has. */
+int64_t prune_find_given_ms(const struct runtimed *rt, const char *image,
+			    const struct engine_image *info);
 
 /* The local reference for @image: an id from an engine with another image store may differ here. */
 const char *prune_local_name(const struct runtimed *rt, const char *image);

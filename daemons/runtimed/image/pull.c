@@ -21,7 +21,6 @@
 
 #define CREDENTIALS_DEADLINE_MS 3000
 #define LOGIN_MS                5000
-#define APPLY_MS                60000 /* how long after an apply its images are compared */
 
 /* Cancel all pending operations; no callback follows. */
 static void image_cancel_all(struct image *image)
@@ -104,25 +103,15 @@ static bool image_is_tag(const struct image *image)
 	return !strchr(image->name, '@') && !jaco_str_starts(image->name, "sha256:");
 }
 
-/* After an apply, check other nodes for a newer build: the user may have built it on a node without
- * a replica.  A plain container restart skips this, since it would wait for unreachable nodes. */
-static bool image_is_compare_due(const struct image *image)
+void image_set_id(struct image *image, const char *id)
 {
-	uint64_t applied = image->rt->applied;
-
-	return image->presence == PLAN_IMAGE_PRESENT && !image->info.is_from_registry &&
-	       image->info.created_ms > 0 && image_is_tag(image) && image->compared < applied &&
-	       jaco_time_wall_ms() - (int64_t)applied < APPLY_MS &&
-	       !jaco_imageref_sent(image->name) && image_fetch_is_possible(image->rt);
-}
-
-static bool image_is_tag_check_due(struct image *image)
-{
-	bool is_due = image->is_tag_due;
-
-	image->is_tag_due = false;
-	return is_due && image->presence == PLAN_IMAGE_PRESENT && image->info.is_from_registry &&
-	       image_is_tag(image);
+	if (!id || image->id[0] || image_is_busy(image))
+		return;
+	(void)jaco_str_copy(image->id, sizeof(image->id), id);
+	if (image->presence == PLAN_IMAGE_PRESENT || jaco_str_eq(image->name, id))
+		return;
+	(void)jaco_str_copy(image->here, sizeof(image->here), prune_local_name(image->rt, id));
+	image->presence = PLAN_IMAGE_UNKNOWN;
 }
 
 static void image_on_tag(void *ctx, const char *digest, const char *id, const struct jaco_err *err)
@@ -130,11 +119,24 @@ static void image_on_tag(void *ctx, const char *digest, const char *id, const st
 	struct image *image = ctx;
 
 	image->tag = NULL;
-	image->has_moved = !err && !jaco_str_eq(id, image->info.id);
+	(void)jaco_str_copy(image->tag_digest, sizeof(image->tag_digest), err ? "" : digest);
+	(void)jaco_str_copy(image->tag_id, sizeof(image->tag_id), id);
 	image_poke(image);
 }
 
-static void image_compare(struct image *image);
+void image_check_tag(struct image *image)
+{
+	image->tag_digest[0] = '\0';
+	image->tag = tag_resolve(image->rt, image->name, image_on_tag, image);
+}
+
+/* The engine knows a copy from another node only by its id. */
+static const char *pull_get_tracked_name(const struct image *image)
+{
+	if (!strchr(image->name, '@') || !image->here[0])
+		return image->name;
+	return image->id[0] ? image->id : image->here;
+}
 
 static void image_on_inspected(void *ctx, const struct engine_image *info,
 			       const struct jaco_err *err)
@@ -142,6 +144,8 @@ static void image_on_inspected(void *ctx, const struct engine_image *info,
 	struct image *image = ctx;
 
 	image->call = NULL;
+	if (info && image->is_fresh && image->info.id[0] && !jaco_str_eq(image->info.id, info->id))
+		prune_track(image->rt, image->name); /* a pull has moved the user's tag */
 	image->info = info ? *info : (struct engine_image){.n_volumes = 0};
 	image_check_platform(image);
 	if (!err || (err->code == JACO_IMAGE_NOT_FOUND && image->is_fresh))
@@ -153,16 +157,11 @@ static void image_on_inspected(void *ctx, const struct engine_image *info,
 	if (image->presence == PLAN_IMAGE_PRESENT)
 		image->error[0] = '\0';
 	if (info && image->is_fresh)
-		prune_set_id(image->rt, image->name, info->id);
+		prune_set_id(image->rt, pull_get_tracked_name(image), info->id, false);
 	if (err || !jaco_str_eq(image->info.id, image->here))
 		image->here[0] = '\0';
 	image->is_fresh = false;
-	if (image_is_compare_due(image))
-		image_compare(image);
-	else if (image_is_tag_check_due(image))
-		image->tag = tag_resolve(image->rt, image->name, image_on_tag, image);
-	else
-		image_poke(image);
+	image_poke(image);
 }
 
 /* Inspect by name: the tag may have moved since the image was copied from another node. */
@@ -283,13 +282,12 @@ static void pull_finish(struct image *image, const struct jaco_err *err, bool is
 			prune_make_room(rt);
 	} else {
 		if (image->was_absent)
-			prune_track(rt, strchr(image->name, '@') && image->here[0] ? image->here
-										   : image->name);
+			prune_track(rt, pull_get_tracked_name(image));
 		image->backoff = BACKOFF_INIT;
 		image->error[0] = '\0';
 		image->presence = PLAN_IMAGE_UNKNOWN; /* inspect it for its volumes */
 		image->is_fresh = true;
-		image->has_moved = false;
+		image->tag_digest[0] = '\0';
 		image->pulled_ms = runtimed_now(rt);
 		jaco_log_info("image pulled", KV_STR(image, image->name));
 	}
@@ -298,68 +296,32 @@ static void pull_finish(struct image *image, const struct jaco_err *err, bool is
 }
 
 static void pull_from_registry(struct image *image);
-
-static void image_on_compared(struct image *image, const char *id, const struct jaco_err *err)
-{
-	image->is_comparing = false;
-	image->progress[0] = '\0';
-	/* if another apply came meanwhile, the image may have been rebuilt here */
-	image->presence = err && image->compared == image->rt->applied ? PLAN_IMAGE_PRESENT
-								       : PLAN_IMAGE_UNKNOWN;
-	image->is_fresh = !err;
-	if (!err)
-		jaco_str_copy(image->here, sizeof(image->here), id);
-	else if (err->code != JACO_IMAGE_NOT_FOUND)
-		jaco_log_warning("cannot fetch a newer image from other nodes",
-				 KV_STR(image, image->name), KV_STR(error, err->text));
-	(void)jaco_str_copy(image->missed, sizeof(image->missed),
-			    err && disk_is_no_space_error(err) && id ? id : "");
-	if (image->missed[0])
-		prune_make_room(image->rt);
-	image_poke(image);
-}
+static void pull_from_nodes(struct image *image, bool only_built);
 
 static void pull_on_fetched(void *ctx, const char *id, const struct jaco_err *err)
 {
 	struct image *image = ctx;
 
 	image->fetch = NULL;
-	if (image->is_comparing) {
-		image_on_compared(image, id, err);
-		return;
-	}
 	if (!err)
 		jaco_str_copy(image->here, sizeof(image->here), id);
 	if (!err && image->done_bytes == 0)
 		image->was_absent = false; /* it was present under another name */
+	image->is_by_id = err && !id && !image->may_ask_registry && !image->is_by_id &&
+			  image->id[0] && !jaco_str_eq(image->id, image->name);
 	if (err && image->may_ask_registry)
 		pull_from_registry(image);
+	else if (image->is_by_id)
+		pull_from_nodes(image, false);
 	else
 		pull_finish(image, err, id != NULL);
 }
 
-/* Also compare the tag time: a user who re-tags an older image, or rebuilds it from the cache,
- * wants that image.  Not for a copied image, which JACO tagged itself. */
-static void image_compare(struct image *image)
-{
-	int64_t named_ms = image->here[0] ? 0 : image->info.named_ms;
-	struct image_fetch_spec spec = {.image = image->name,
-					.platform = image->platform,
-					.only_built = true,
-					.newer_than_ms =
-						JACO_MAX(image->info.created_ms, named_ms)};
-
-	image->compared = image->rt->applied;
-	image->is_comparing = true;
-	image->presence = PLAN_IMAGE_UNKNOWN;
-	image->fetch =
-		image_fetch(image->rt, &spec, pull_on_fetch_progress, pull_on_fetched, image);
-}
-
 static void pull_from_nodes(struct image *image, bool only_built)
 {
-	struct image_fetch_spec spec = {
-		.image = image->name, .platform = image->platform, .only_built = only_built};
+	struct image_fetch_spec spec = {.image = image->is_by_id ? image->id : image->name,
+					.platform = image->platform,
+					.only_built = only_built};
 
 	image->fetch =
 		image_fetch(image->rt, &spec, pull_on_fetch_progress, pull_on_fetched, image);
@@ -371,6 +333,7 @@ static void pull_on_registry_done(void *ctx, const struct jaco_err *err)
 
 	image->call = NULL;
 	if (!err) {
+		image->here[0] = '\0';
 		pull_finish(image, NULL, true);
 		return;
 	}
@@ -471,7 +434,8 @@ void image_pull(struct image *image, enum jaco_pull_policy policy)
 	} else {
 		jaco_err_set(&alone, JACO_IMAGE_NOT_FOUND, "%s",
 			     jaco_imageref_sent(image->name) ? "they were removed"
-							     : "pull_policy is never");
+			     : policy == JACO_PULL_NEVER     ? "pull_policy is never"
+							     : "it was removed");
 		pull_finish(image, &alone, true);
 	}
 }

@@ -11,7 +11,14 @@
 /* Never NULL; borrowed.  The image is freed by the second image_sweep() after its last use. */
 struct image *image_get(struct runtimed *rt, const char *name, const char *platform);
 
+/* Also find @image by @id, here and on other nodes: an image loses its digest when it is copied,
+ * and in some stores when its tag moves.  Accepts NULL. */
+void image_set_id(struct image *image, const char *id);
+
 void image_inspect(struct image *image);
+
+/* Ask the registry what the tag refers to now.  @image must not be busy. */
+void image_check_tag(struct image *image);
 
 /* Pull from the registry if @policy allows it; otherwise, or on failure, copy from another node. */
 void image_pull(struct image *image, enum jaco_pull_policy policy);

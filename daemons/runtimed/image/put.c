@@ -122,7 +122,7 @@ static void upload_on_complete(void *ctx, const struct engine_image *image,
 	/* track images that are new here or were built by JACO */
 	if (upload->bytes || jaco_str_starts(upload->image, JACO_BUILT))
 		prune_track(upload->rt, upload->image);
-	prune_set_id(upload->rt, upload->image, image->id);
+	prune_set_id(upload->rt, upload->image, image->id, true);
 	prune_expect(upload->rt, upload->image);
 	image_retry_now(upload->rt, upload->image);
 	upload->rt->last_upload_ms = jaco_time_wall_ms(); /* makes other nodes retry their pulls */

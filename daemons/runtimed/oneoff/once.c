@@ -235,8 +235,6 @@ const struct slot *once_find_service(struct runtimed *rt, const char *deployment
 {
 	const struct wire_deployment *record = jaco_keys_find_deployment(rt->view, deployment);
 	const struct wire_service *service = jaco_records_service(record, name);
-	const char *prefix =
-		jaco_keys_replica(arena, jaco_arena_printf(arena, "%s/%s/", deployment, name));
 	struct slot *slot;
 
 	if (!record || !service)
@@ -249,18 +247,6 @@ const struct slot *once_find_service(struct runtimed *rt, const char *deployment
 	(void)jaco_str_copy(slot->service_name, sizeof(slot->service_name), name);
 	(void)jaco_str_copy(slot->spec_hash, sizeof(slot->spec_hash), service->spec_hash);
 	(void)jaco_str_copy(slot->image, sizeof(slot->image), service->image ? service->image : "");
-	if (service->job)
-		return slot;
-	/* its tag may have moved to another version */
-	JACO_VIEW_FOREACH_RECORD(rt->view, prefix, wire_replica, replica) {
-		for (size_t i = 0; i < replica->generations.n; i++) {
-			const struct wire_replica_gen *gen = &replica->generations.v[i];
-
-			if (gen->content && jaco_str_eq(gen->spec_hash, slot->spec_hash))
-				(void)jaco_str_copy(slot->content, sizeof(slot->content),
-						    gen->content);
-		}
-	}
 	return slot;
 }
 

@@ -252,7 +252,6 @@ static const struct jaco_service *upgrade_find_service(struct upgrade *upgrade, 
 	*out = *of;
 	if (revision) {
 		out->revision = revision;
-		out->content[0] = '\0';
 		(void)jaco_str_copy(out->image, sizeof(out->image), service->image);
 	}
 	return service;

@@ -110,7 +110,8 @@ static bool agenda_is_steady(const struct slot *slot)
 {
 	return (slot->r.state == JACO_REPLICA_RUNNING || slot->r.state == JACO_REPLICA_COMPLETED) &&
 	       slot->intent == PLAN_RUN && !slot->is_held && !slot->is_once && slot->is_planned &&
-	       slot->r.restart.count == 0 && slot->answered == slot->asked && !slot->diagnose;
+	       slot->r.restart.count == 0 && slot->answered == slot->asked && !slot->diagnose &&
+	       !slot->is_image_pending;
 }
 
 void agenda_try_rest(struct slot *slot)

@@ -73,7 +73,6 @@ static void container_fill_input(struct slot *slot, struct create_network *netwo
 				    .engine = engine_info(slot->rt->engine),
 				    .image = &content_choose(slot)->info,
 				    .image_name = image_reference(content_choose(slot)),
-				    .named = content_named_id(slot),
 				    .is_file = container_is_host_file,
 				    .container_of = container_id_of_service,
 				    .ctx = slot};

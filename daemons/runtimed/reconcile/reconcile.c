@@ -4,6 +4,7 @@
  * facts, plan_next() says what to do, and the step is begun.  Harmless to repeat. */
 #include "daemons/runtimed/reconcile/reconcile.h"
 #include "daemons/runtimed/backup/questions.h"
+#include "daemons/runtimed/image/update.h"
 #include "daemons/runtimed/session/feed.h"
 #include "daemons/runtimed/slot/port_watch.h"
 #include "daemons/runtimed/telemetry/log_export.h"
@@ -77,7 +78,6 @@ static void want(struct runtimed *rt, const struct wire_replica *replica,
 	record = deployment ? deployment->msg : NULL;
 	service = record ? jaco_records_service(record, replica->service) : NULL;
 	applied = record ? record->asked : 0;
-	rt->applied = JACO_MAX(rt->applied, applied);
 	if (gen->image && (!slot || asked_at > slot->asked_at))
 		image_retry_now(rt, gen->image);
 	if (!slot)
@@ -301,11 +301,13 @@ static void add_image_facts(struct slot *slot, int64_t now, struct plan_facts *f
 		slot->image_wanted_ms = now;
 	f->image = image->presence;
 	f->image_foreign = image->foreign[0] ? image->foreign : NULL;
-	f->pull_policy = slot->service->pull_policy;
+	f->pull_policy = content_get_policy(slot);
 	f->is_pulled = image->pulled_ms > 0 && image->pulled_ms >= slot->image_wanted_ms;
 	f->pull_error = image->error[0] ? image->error : NULL;
 	f->pull_code = image->error[0] ? image->error_code : JACO_OK;
 	f->pull_fault = image->error[0] ? image->error_fault : JACO_FAULTS_NONE;
+	if (image->error[0] && !image->lacks_room && content_needs_recorded(slot))
+		f->pull_fault = JACO_FAULTS_IMAGE_RECORDED;
 	f->disk_full = disk_full(slot->rt) && image->lacks_room ? image->error
 								: disk_full(slot->rt);
 	f->is_room_made = image->lacks_room && prune_is_running(slot->rt);
@@ -686,6 +688,7 @@ void reconcile(struct runtimed *rt)
 	wake = JACO_MIN(wake, due);
 	due = sent_keep_copies(rt, !jaco_changes_is_empty(&changes));
 	wake = JACO_MIN(wake, due);
+	update_sweep(rt);
 	seed_sweep(rt, false);
 	unpack_sweep(rt);
 	files_sweep(rt);

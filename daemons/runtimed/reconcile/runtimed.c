@@ -3,6 +3,7 @@
  * runtimed.c - ties the parts together: opens and closes them, and turns pokes into passes. */
 #include "daemons/runtimed/reconcile/runtimed.h"
 #include "daemons/runtimed/backup/questions.h"
+#include "daemons/runtimed/image/update.h"
 #include "daemons/runtimed/session/feed.h"
 
 #include "daemons/runtimed/backup/archive.h"
@@ -81,6 +82,7 @@ static void end_sessions(struct runtimed *rt, const struct jaco_err *why)
 	sizes_end(rt, why);
 	survey_close(rt, why);
 	image_export_stop_all(rt, why);
+	update_stop_all(rt, why);
 	image_put_stop_all(rt, why);
 }
 
@@ -143,6 +145,7 @@ int runtimed_open(struct runtimed *rt, struct jaco_daemon *daemon, struct jaco_e
 	TAILQ_INIT(&rt->seeds);
 	TAILQ_INIT(&rt->move_sends);
 	TAILQ_INIT(&rt->exports);
+	TAILQ_INIT(&rt->updates);
 	TAILQ_INIT(&rt->uploads);
 	volumes_open(rt);
 	jaco_timer_init(rt->loop, &rt->pass, on_pass, rt);

@@ -368,7 +368,7 @@ bool steps_begin(struct slot *slot, enum plan_step step)
 		break;
 	case PLAN_PULL:
 		slot->busy = PLAN_NOTHING;
-		image_pull(content_next_needed(slot), slot->service->pull_policy);
+		image_pull(content_next_needed(slot), content_get_policy(slot));
 		break;
 	case PLAN_UNPACK:
 		slot->busy = PLAN_NOTHING;

@@ -14,9 +14,11 @@
 #include "daemons/runtimed/volume/transfer.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
+#include "libjaco/daemon/keys.h"
 #include "libjaco/io/fs.h"
 #include "libjaco/io/sock.h"
 #include "libjaco/rules/expected.h"
+#include "libjaco/wire/pins.h"
 #include "libjaco/wire/records.h"
 #include "libjaco/wire/state_file.h"
 
@@ -49,6 +51,7 @@ struct feed {
 		char name[JACO_IMAGE_MAX + 1], id[ENGINE_ID_BYTES], node[JACO_HOST_MAX + 1];
 		uint64_t created;
 		bool is_from_registry;
+		bool is_by_id; /* the nodes are asked for the image that its revision records */
 	} image;
 	char owner[JACO_DEPLOYMENT_MAX + 1]; /* the deployment whose images are being listed */
 	size_t n_listed;                     /* of these, so far */
@@ -458,6 +461,7 @@ static void feed_on_holder(void *ctx, const void *event)
 }
 
 static void feed_list_images(struct feed *feed);
+static void feed_ask_holders(struct feed *feed, const char *id);
 
 static void feed_on_holders_end(void *ctx, const void *reply, const struct jaco_err *why)
 {
@@ -465,6 +469,10 @@ static void feed_on_holders_end(void *ctx, const void *reply, const struct jaco_
 	struct feed *feed = ctx;
 
 	feed->rpc = NULL;
+	if (!why && !feed->image.id[0] && feed->image.is_by_id) {
+		feed_ask_holders(feed, NULL);
+		return;
+	}
 	if (!why && feed->image.id[0] && !feed->image.is_from_registry)
 		(void)feed_offer_image(feed, &err);
 	if (err.code != JACO_OK)
@@ -503,18 +511,32 @@ static const char *feed_next_image(struct feed *feed)
 	return NULL;
 }
 
+static void feed_ask_holders(struct feed *feed, const char *id)
+{
+	struct wire_image_query query = {.image = id ? id : feed->image.name};
+
+	feed->image.is_by_id = id != NULL;
+	feed->rpc = jaco_client_stream(&feed->slot->rt->daemon->raftd, &wire_runtimed_image_list,
+				       &query, feed_on_holder, feed_on_holders_end, feed);
+}
+
 static void feed_list_images(struct feed *feed)
 {
-	struct wire_image_query query = {.image = feed_next_image(feed)};
+	const char *name = feed_next_image(feed);
+	struct runtimed *rt = feed->slot->rt;
+	const struct wire_pin *pin;
+	const struct spec *spec;
 
-	if (!query.image) {
+	if (!name) {
 		feed_flush(feed);
 		return;
 	}
+	spec = spec_get(&rt->specs, rt->view, feed->owner,
+			jaco_keys_find_deployment(rt->view, feed->owner)->revision);
+	pin = spec ? jaco_pins_find_tag(&spec->pins, name) : NULL;
 	feed->image = (struct feed_image){.created = 0};
-	(void)jaco_str_copy(feed->image.name, sizeof(feed->image.name), query.image);
-	feed->rpc = jaco_client_stream(&feed->slot->rt->daemon->raftd, &wire_runtimed_image_list,
-				       &query, feed_on_holder, feed_on_holders_end, feed);
+	(void)jaco_str_copy(feed->image.name, sizeof(feed->image.name), name);
+	feed_ask_holders(feed, pin ? pin->id : NULL);
 }
 
 /* After runtimed has restarted, tell the job that its image feeds have failed. */

@@ -166,8 +166,7 @@ static struct memory_item memory_item_of(const struct slot *slot)
 				   .restarts = slot->r.restarts,
 				   .backoff_count = slot->r.restart.count,
 				   .logged_ns = slot->logged_ns,
-				   /* what was built anew is found again */
-				   .answered = slot->newer[0] ? 0 : slot->answered};
+				   .answered = slot->answered};
 
 	if (known && jaco_str_eq(known->container, slot->c.id))
 		return *known;

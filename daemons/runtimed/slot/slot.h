@@ -124,7 +124,7 @@ struct slot {
 	uint64_t asked_at;   /* store revision of the last change to the deployment */
 	char spec_hash[JACO_HASH_MAX + 1];
 	char image[JACO_IMAGE_MAX + 1];
-	char content[JACO_IMAGE_MAX + 1]; /* pinned image, image/content.h; "": use the name */
+	char content[JACO_IMAGE_MAX + 1]; /* image of its peers, image/content.h; or "" */
 	uint64_t asked;                   /* wall time of the last apply */
 	bool may_retry;                   /* that apply starts it again if it has failed */
 	/* a new revision keeps this container, but schedd or its dependencies lag behind that */
@@ -150,8 +150,10 @@ struct slot {
 	bool was_exited; /* before the start; saved because the start event may precede the reply */
 	struct engine_container c;
 	char made_of[JACO_IMAGE_MAX + 1]; /* digest or id of the container's image */
-	char newer[JACO_IMAGE_MAX + 1];   /* newer image found at the last handled apply */
-	uint64_t answered;                /* wall time of that apply */
+	bool is_image_pending;            /* the engine is being asked for that */
+	bool is_tag_fresh;                /* it is looked up anew for the next container */
+	int64_t pin_due_ms;               /* earliest next deploy.pin */
+	uint64_t answered;                /* wall time of the last handled apply */
 	uint64_t follow_skipped;          /* identifies a change of its tag that needs no rollout */
 	struct engine_call *inspect;
 	bool inspect_again;

@@ -30,6 +30,16 @@ static void choose_images(const struct jaco_manifest *manifest)
 	}
 }
 
+static void spec_copy_pins(struct spec *spec, const struct wire_revision *record)
+{
+	spec->pins.images.v =
+		jaco_arena_alloc_n(&spec->arena, record->images.n + 1, sizeof(struct wire_pin));
+	for (size_t i = 0; i < record->images.n; i++)
+		if (jaco_copy_msg(&wire_pin_desc, &record->images.v[i], &spec->arena,
+				  &spec->pins.images.v[spec->pins.images.n], NULL) >= 0)
+			spec->pins.images.n++;
+}
+
 static void parse(struct spec *spec, const struct wire_revision *record)
 {
 	struct jaco_findings findings = JACO_FINDINGS_INIT(&spec->arena);
@@ -37,6 +47,7 @@ static void parse(struct spec *spec, const struct wire_revision *record)
 	struct jaco_err err = JACO_ERR_INIT;
 
 	spec->time_ms = (int64_t)record->time;
+	spec_copy_pins(spec, record);
 	/* The texts of a manifest point into its documents, and the view may drop the record. */
 	own.jaco.data = jaco_arena_strndup(&spec->arena, record->jaco.data, record->jaco.n);
 	own.compose.data =

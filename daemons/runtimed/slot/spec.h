@@ -19,6 +19,7 @@ struct spec {
 	int64_t time_ms; /* when it was applied */
 	struct jaco_arena arena;
 	const struct jaco_manifest *manifest; /* NULL: @error says why */
+	struct wire_revision pins;            /* only the images of its record */
 	char error[JACO_ERR_TEXT_MAX];
 	bool is_used;  /* since the last sweep */
 	bool is_stale; /* another took its place: kept for what borrowed it before the sweep */

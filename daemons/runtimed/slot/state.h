@@ -102,12 +102,12 @@ struct runtimed {
 	struct disk *disk;
 	struct shortage shortage;
 	struct prune *prune;
-	uint64_t applied; /* wall: last apply of a deployment with replicas here */
 	bool may_have_sent_files; /* some deployment, image/sent.h */
 	struct layers_refusals *refusals;
 	int64_t last_upload_ms;    /* wall: last image upload to this node */
 	uint64_t upload_times_sum; /* of those and of liveness times, to detect changes */
 	TAILQ_HEAD(, image_export) exports;
+	TAILQ_HEAD(, update) updates;
 	TAILQ_HEAD(, image_upload) uploads;
 
 	struct volumes *volumes;

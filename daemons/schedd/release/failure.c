@@ -114,15 +114,12 @@ static bool failure_pins_replica(const struct plan_pass *pass, const struct worl
 	bool was_healthy = (replica->phase != WORLD_STARTING && replica->phase != WORLD_GATING &&
 			    replica->phase != WORLD_PREPARING) ||
 			   (seen && seen->state == JACO_REPLICA_RUNNING);
-	/* a rebuilt image has no revision of its own that could count as migrated */
-	bool had_time = replica->phase == WORLD_GATING && pass->migrated == own->revision &&
-			pass->world->now_ms >= replica->since_ms + own->timeout_ms;
 
 	if (!replica->old.generation || own->is_job || failure_is_rollback(own, replica) ||
 	    (pass_is_current(pass, &replica->old) && !content_is_new(replica, seen)))
 		return false;
 	if (pass->migrated > replica->old.revision ||
-	    ((was_healthy || had_time) && failure_is_upgrade(pass->world, own, replica)))
+	    (was_healthy && failure_is_upgrade(pass->world, own, replica)))
 		return true;
 	ORDER_FOREACH(pass, service)
 		if (service->is_job && failure_last_migration(pass, service) >

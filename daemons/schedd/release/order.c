@@ -35,9 +35,6 @@ static enum dependency_state order_dependency_state(const struct world *world,
 		return DEPENDENCY_FAILED;
 	if (strcmp(replica->now.spec_hash, service->spec_hash) != 0)
 		return DEPENDENCY_PENDING;
-	if (is_job &&
-	    (content_has_newer(world, replica) || content_must_rerun(world, service, replica)))
-		return DEPENDENCY_PENDING;
 	if (need != JACO_DEPEND_HEALTHY && replica->is_done)
 		return DEPENDENCY_MET;
 	if (!observed)

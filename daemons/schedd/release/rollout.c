@@ -96,9 +96,7 @@ static bool is_candidate(const struct plan_pass *pass, size_t i, const char **ou
 	} else if (replica_is_outdated(pass, replica)) {
 		bool is_restart = pass_is_current(pass, &replica->now);
 
-		*out_why = !is_restart				   ? "spec changed"
-			   : replica->nonce != pass->service->nonce ? "restart"
-								    : "image rebuilt";
+		*out_why = is_restart ? "restart" : "spec changed";
 		if (!pass->has_rollout || pass->rollout.state == JACO_ROLLOUT_IN_PROGRESS)
 			return !has_failed(pass, replica) || is_retry_due(pass, replica);
 		if (!is_restart)
@@ -140,14 +138,6 @@ static bool is_change(const struct plan_pass *pass)
 {
 	for (size_t i = 0; i < pass->n_work; i++)
 		if (pass->work[i].now.generation && !pass_is_current(pass, &pass->work[i].now))
-			return true;
-	return false;
-}
-
-static bool rollout_has_new_image(const struct plan_pass *pass)
-{
-	for (size_t i = 0; i < pass->n_work; i++)
-		if (content_has_newer(pass->world, &pass->work[i]))
 			return true;
 	return false;
 }
@@ -272,7 +262,7 @@ static void begin_steps(struct plan_pass *pass, unsigned in_flight)
 	bool *is_tried = jaco_arena_alloc_n(pass->plan->arena, pass->n_work + 1, sizeof(bool));
 	int64_t due =
 		progress_is_active(pass) ? pass->rollout.since_ms + pass->service->delay_ms : 0;
-	bool is_release = is_change(pass) || rollout_has_new_image(pass);
+	bool is_release = is_change(pass);
 	const char *why = NULL;
 
 	if (!plan_is_due(pass->plan, pass->world, due))
@@ -286,8 +276,7 @@ static void begin_steps(struct plan_pass *pass, unsigned in_flight)
 			pass, "depends_on_unmet",
 			what ? jaco_arena_printf(pass->plan->arena, "waits for %s", what) : NULL);
 		/* after a failed migration, replicas still move and restart with their release */
-		if (what &&
-		    (!is_change(pass) || rollout_has_new_image(pass) || !order_is_paused(pass)))
+		if (what && (!is_release || !order_is_paused(pass)))
 			return;
 	}
 	/* replicas that share their data leave a replaced copy at once: writes to it are lost */

@@ -28,9 +28,7 @@ static bool serving_is_new_release(const struct plan_pass *pass,
 
 	if (!old->generation || data_is_replaced(pass->service, old))
 		return false;
-	return strcmp(old->spec_hash, now->spec_hash) != 0 ||
-	       (old->content && *old->content && now->content && *now->content &&
-		strcmp(old->content, now->content) != 0);
+	return strcmp(old->spec_hash, now->spec_hash) != 0;
 }
 
 /* The running container of @replica, if its requests decide the rollout; else NULL. */

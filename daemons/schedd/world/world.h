@@ -235,8 +235,6 @@ struct world_observed {
 	const char *code, *message;
 	bool keeps_data; /* on its node, in volumes that nobody named */
 	const char *content; /* its image by digest or id; "" unknown */
-	const char *newer;   /* its name meant this one there at the last apply; "": the same */
-	bool is_unchecked;   /* its node has not compared its image since that apply */
 	int exit_code;       /* of the last run */
 	int64_t fence_ms;    /* that its node goes by; 0: none */
 	unsigned failures;   /* by itself, without 60 s of running in between */
@@ -390,7 +388,6 @@ struct world {
 	size_t n_replicas;
 	struct world_observed *observed; /* by (id, generation) */
 	size_t n_observed;
-	bool has_newer; /* one of them tells of an image that was built anew */
 	struct world_rollout *rollouts; /* by (deployment, service) */
 	size_t n_rollouts;
 	struct world_counter *counters; /* by (deployment, service) */

@@ -429,6 +429,7 @@ struct jaco_service {
 	struct jaco_pairs images; /* by platform, when it was built for several; else empty */
 	const char *platform; /* "linux/arm64" */
 	bool is_followed;     /* image ends in the digest that the cluster found for its tag */
+	const char *update; /* the digest to which a release has updated its tag; wire/pins.h */
 	int64_t sleep_ms;     /* it stops after so long without requests; 0: never */
 	bool sleeps_with_dependents; /* with sleep_ms: the ingress has no requests for it */
 	int64_t follow_ms;    /* how often the registry is checked for a new one; 0: never */

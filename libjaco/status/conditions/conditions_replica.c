@@ -5,10 +5,12 @@
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"
 #include "libjaco/daemon/keys.h"
+#include "libjaco/model/feature.h"
 #include "libjaco/rules/copies.h"
 #include "libjaco/rules/liveness.h"
 #include "libjaco/status/conditions/conditions.h"
 #include "libjaco/status/report/report.h"
+#include "libjaco/wire/pins.h"
 #include "libjaco/wire/records.h"
 
 #define RECENT_MS (60 * 60 * 1000) /* how long an OOM kill is reported */
@@ -87,8 +89,50 @@ static const struct wire_obs_gen *replica_find_seen(const struct jaco_view *view
 	return gen && !jaco_liveness_is_lost(view, gen->host) ? seen : NULL;
 }
 
+/* Nodes report the recorded name of an image if they have that image, but older ones do not. */
+static bool replica_can_compare(const struct wire_node *a, const struct wire_node *b)
+{
+	return a && b && jaco_str_eq(a->arch, b->arch) &&
+	       jaco_feature_is_supported(JACO_FEATURE_PINS, JACO_MIN(a->knows, b->knows));
+}
+
+static void replica_compare_images(struct jaco_conditions *list, const char *deployment,
+				   const struct wire_service *service)
+{
+	const char *name = jaco_arena_printf(list->arena, "%s/%s", deployment, service->name);
+	const char *prefix =
+		jaco_keys_replica(list->arena, jaco_arena_printf(list->arena, "%s/", name));
+	const struct wire_node *first_node = NULL, *node;
+	const char *first = NULL, *first_id = NULL;
+
+	JACO_VIEW_FOREACH_RECORD(list->view, prefix, wire_replica, replica) {
+		const struct wire_obs_gen *seen = replica_find_seen(list->view, replica);
+
+		if (!seen || seen->state != JACO_REPLICA_RUNNING || !seen->content ||
+		    replica->generations.n != 1 ||
+		    !jaco_str_eq(seen->spec_hash, service->spec_hash))
+			continue;
+		node = jaco_keys_find_node(list->view, replica->generations.v[0].host);
+		if (!first) {
+			first = seen->content;
+			first_id = replica->id;
+			first_node = node;
+		}
+		if (jaco_str_eq(first, seen->content) || !replica_can_compare(first_node, node))
+			continue;
+		jaco_conditions_item_add(list, JACO_CONDITIONS_IMAGE_DIFFERS, NULL, name,
+					 jaco_arena_printf(list->arena,
+							   "%s has another %s than %s",
+							   replica->id, service->image, first_id),
+					 0)
+			->deployment = deployment;
+		return;
+	}
+}
+
 void jaco_conditions_replica_add(struct jaco_conditions *list, const char *deployment)
 {
+	const struct wire_deployment *record = jaco_keys_find_deployment(list->view, deployment);
 	const char *prefix =
 		jaco_keys_replica(list->arena, jaco_arena_printf(list->arena, "%s/", deployment));
 
@@ -101,6 +145,9 @@ void jaco_conditions_replica_add(struct jaco_conditions *list, const char *deplo
 				list, replica,
 				replica->generations.v[replica->generations.n - 1].image, seen);
 	}
+	for (size_t i = 0; record && i < record->services.n; i++)
+		if (jaco_pins_is_tag(record->services.v[i].image))
+			replica_compare_images(list, deployment, &record->services.v[i]);
 }
 
 /* An apply that changes a port or a health path replaces no container, and so has no rollout. */

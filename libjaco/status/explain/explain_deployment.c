@@ -55,63 +55,6 @@ static bool chain_closed_port(struct chain *chain, const struct wire_deployment 
 	return false;
 }
 
-/* Returns the observed state of the newest generation of @replica, or NULL if it is not running. */
-static const struct wire_obs_gen *chain_running_gen(const struct jaco_view *view,
-						    const struct wire_replica *replica,
-						    const char **out_host)
-{
-	const struct wire_replica_gen *gen =
-		replica->generations.n ? &replica->generations.v[replica->generations.n - 1] : NULL;
-	const struct wire_obs_gen *seen = gen ? jaco_view_seen(view, replica->id, gen) : NULL;
-
-	if (!seen || seen->state != JACO_REPLICA_RUNNING)
-		return NULL;
-	*out_host = gen->host;
-	return seen;
-}
-
-/* Digests are comparable across platforms, but image IDs are not. */
-static bool chain_can_compare(const struct jaco_view *view, const char *a, const char *host_a,
-			      const char *b, const char *host_b)
-{
-	const struct wire_node *x = jaco_keys_find_node(view, host_a);
-	const struct wire_node *y = jaco_keys_find_node(view, host_b);
-
-	if ((strchr(a, '@') == NULL) != (strchr(b, '@') == NULL))
-		return false;
-	return strchr(a, '@') || (x && y && jaco_str_eq(x->arch, y->arch));
-}
-
-/* Explain replicas of one service that run different images under the same tag. */
-static bool chain_mixed_images(struct chain *chain, const char *deployment,
-			       const struct wire_service *service)
-{
-	const char *prefix =
-		jaco_arena_printf(chain->arena, "/replica/%s/%s/", deployment, service->name);
-	const char *first = NULL, *first_host = NULL, *host = NULL;
-
-	JACO_VIEW_FOREACH_RECORD(chain->view, prefix, wire_replica, replica) {
-		const struct wire_obs_gen *gen = chain_running_gen(chain->view, replica, &host);
-
-		if (!gen || !gen->content)
-			continue;
-		if (!first) {
-			first = gen->content;
-			first_host = host;
-		} else if (!jaco_str_eq(first, gen->content) &&
-			   chain_can_compare(chain->view, first, first_host, gen->content, host)) {
-			chain_add(chain, 0, "%s/%s runs different images of %s on %s and %s",
-				  deployment, service->name, service->image, first_host, host);
-			chain_remedy(chain, "image_differs",
-				     "push the image to a registry, or run `jaco image push %s`, "
-				     "then run `jaco apply`",
-				     service->image);
-			return true;
-		}
-	}
-	return false;
-}
-
 /* Explain a route whose certificate is missing or expires soon. */
 static bool chain_route_certs(struct chain *chain, const struct wire_deployment *deployment)
 {
@@ -266,8 +209,7 @@ static bool chain_other_problem(struct chain *chain, const struct wire_deploymen
 		return true;
 	}
 	for (size_t i = 0; i < deployment->services.n; i++)
-		if ((!n_old && chain_mixed_images(chain, deployment->name, &services[i])) ||
-		    (services[i].job && chain_job(chain, deployment->name, services[i].name)))
+		if (services[i].job && chain_job(chain, deployment->name, services[i].name))
 			return true;
 	return chain_route_certs(chain, deployment);
 }

@@ -32,7 +32,7 @@ def docker(host, *argv):
     return sh("docker", "-H", "unix://" + host.socket, *argv).strip()
 
 
-def change(host, image, name, *changes, base="jaco/test:1"):
+def change(host, image, *changes, base="jaco/test:1"):
     """Another image, made of @base by @changes of a Dockerfile, that only @host has."""
     made = docker(host, "create", base)
     docker(host, "commit", *[x for c in changes for x in ("--change", c)], made, image)
@@ -72,7 +72,6 @@ def test_most_recently_tagged_image_wins_over_builds_on_other_nodes(cluster):
        % (cluster.n1.socket, cluster.n2.socket))
     cluster.n1.apply(path)
     assert running(cluster, "back") == {"n2": newest}
-    assert docker(cluster.n2, "image", "inspect", "-f", "{{.Id}}", "shop/back:1") == newest
     cluster.n1.delete("back")
 
     rebuilt = change(cluster.n1, "shop/back:1", "ENV NAME=fifth")  # while nothing runs
@@ -89,7 +88,7 @@ def test_fixed_image_replaces_a_broken_one_with_the_same_tag(cluster):
                           APP % "mended" +
                           "services: [{name: web, placement: hosts, hosts: [n2], rollout: {timeout: 25s}}]\n")
     cluster.n1.apply(path)
-    change(cluster.n1, "shop/mended:1", "bad", 'CMD ["exit", "3", "100"]')
+    change(cluster.n1, "shop/mended:1", 'CMD ["exit", "3", "100"]')
     assert "exiting with 3" in cluster.n1.try_apply(path).stderr
     good = change(cluster.n1, "shop/mended:1", "ENV NAME=third")
     cluster.n1.apply(path)

@@ -279,54 +279,82 @@ void store_forget(struct store *store, void *ctx)
 
 /* --- calls to the nodes --- */
 
-struct leg {
+struct gathering {
+	struct jaco_life life;
 	struct jaco_call *call;
-	bool is_done;
-	struct jaco_err err;
+	struct jaco_client clients[SIM_NODES];
+	size_t n_asked, n_ended;
 };
+
+static void control_free_gathering(struct jaco_life *life)
+{
+	struct gathering *gathering = (struct gathering *)life;
+
+	for (size_t i = 0; i < gathering->n_asked; i++)
+		jaco_client_close(&gathering->clients[i]);
+	jaco_free(gathering);
+}
 
 static void control_on_leg_event(void *ctx, const void *packed, size_t n,
 				 const struct jaco_err *why)
 {
-	SIM_MUST(jaco_call_event_raw(((struct leg *)ctx)->call, packed, n, &err));
+	struct gathering *gathering = ctx;
+
+	if (!jaco_life_is_over(&gathering->life))
+		SIM_MUST(jaco_call_event_raw(gathering->call, packed, n, &err));
 }
 
 static void control_on_leg_end(void *ctx, const void *packed, size_t n, const struct jaco_err *err)
 {
-	*(struct leg *)ctx = (struct leg){.is_done = true, .err = err ? *err : JACO_ERR_INIT};
+	struct gathering *gathering = ctx;
+	bool has_failed = err && err->code;
+
+	if (jaco_life_is_over(&gathering->life) ||
+	    (++gathering->n_ended < gathering->n_asked && !has_failed))
+		return;
+	jaco_life_end(&gathering->life);
+	if (has_failed)
+		jaco_call_fail(gathering->call, err);
+	else
+		jaco_call_end(gathering->call);
 }
 
-/* Asks one node after the other, and runs the loop meanwhile.  The answers are all events. */
+static void control_on_cancel(struct jaco_call *call, void *gathering)
+{
+	jaco_life_end(gathering);
+}
+
+/* The answers are all events. */
 int spread_call(struct spread *spread, struct jaco_call *call, const char *daemon,
 		const void *params, size_t n, struct jaco_err *err)
 {
 	struct wire_at_node at = {.node = NULL};
+	struct gathering *gathering;
 
 	if (spread_takes_one(call->method_name) &&
 	    jaco_unpack(&wire_at_node_desc, params, n, call->arena, &at, err) < 0)
 		return jaco_err_pass(err);
+	if (at.node && !network_reaches(node_find(at.node)))
+		return jaco_err_set(err, JACO_UNAVAILABLE, "%s is not responding", at.node);
+	gathering = jaco_alloc(sizeof(*gathering));
+	gathering->call = call;
+	jaco_life_begin(&gathering->life, &raftd_daemon.loop, control_free_gathering);
+	jaco_call_on_cancel(call, control_on_cancel, gathering);
 	for (struct sim_node *node = sim_nodes; node < sim_nodes + SIM_NODES; node++) {
-		struct leg leg = {.call = call};
-		struct jaco_client client;
+		struct jaco_client *client = &gathering->clients[gathering->n_asked];
 		char path[108];
 
-		if (at.node && jaco_str_eq(at.node, node->name) && !network_reaches(node))
-			return jaco_err_set(err, JACO_UNAVAILABLE, "%s is not responding", at.node);
 		if (!network_reaches(node) || (at.node && !jaco_str_eq(at.node, node->name)))
 			continue;
+		gathering->n_asked++;
 		jaco_daemon_peer_path(&node->daemon, daemon, path);
-		jaco_client_open(&client, &raftd_daemon.loop, path, NULL, NULL);
-		(void)jaco_client_call_raw(&client, call->method_name, params, n, call->identity,
-					   10000, control_on_leg_event, control_on_leg_end, &leg);
-		while (!leg.is_done)
-			jaco_loop_once(&raftd_daemon.loop, 1000);
-		jaco_client_close(&client);
-		if (leg.err.code) {
-			*err = leg.err;
-			return jaco_err_pass(err);
-		}
+		jaco_client_open(client, &raftd_daemon.loop, path, NULL, NULL);
+		(void)jaco_client_call_raw(client, call->method_name, params, n, call->identity,
+					   10000, control_on_leg_event, control_on_leg_end,
+					   gathering);
 	}
-	jaco_call_end(call);
+	if (gathering->n_asked == 0)
+		control_on_leg_end(gathering, NULL, 0, NULL);
 	return 0;
 }
 

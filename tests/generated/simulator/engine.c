@@ -127,7 +127,6 @@ static void container_describe(const json_t *container, struct engine_container 
 	COPY(id, container, "id");
 	COPY(image, container, "image");
 	COPY(image_id, container, "image_id");
-	COPY(labels.image_named, labels, "jaco.image_named");
 	COPY(labels.cluster_id, labels, "jaco.cluster_id");
 	COPY(labels.deployment, labels, "jaco.deployment");
 	COPY(labels.service, labels, "jaco.service");

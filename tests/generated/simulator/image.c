@@ -83,6 +83,9 @@ static void image_model_on_inspect(struct request *request)
 	image.is_from_registry = image_model_is_pulled(image.id);
 	(void)jaco_str_copy(image.digest, sizeof(image.digest),
 			    sim_text(request->node->images, image.id));
+	image.n_digests = image.is_from_registry;
+	memcpy(image.digests[0], image.digest, sizeof(image.digest));
+	image.created_ms = image_model_version(image.id);
 	request->call.done.image(request->call.ctx, &image, NULL);
 }
 

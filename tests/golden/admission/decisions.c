@@ -4,6 +4,7 @@
  *
  *     node NAME            a live member of this version
  *     put KEY JSON         any other record or report
+ *     tag NODE JSON        the pin that NODE has under a tag; the node "registry" answers pulls
  *     jaco.yaml:           the indented lines that follow are that file; also compose.yaml:
  *     apply [JSON]         JSON: further fields of the request
  *     rollback N [discard]
@@ -32,6 +33,8 @@ static struct {
 	struct api_facts facts;
 	struct jaco_buf jaco, compose;
 	const char *deployment; /* of the last apply */
+	struct wire_pin *tags;
+	size_t n_tags;
 	struct jaco_err err;
 } world;
 
@@ -81,6 +84,37 @@ static void add_node(const char *host)
 	put_json(jaco_arena_printf(arena, "/obs/node/%s/volumes", host), "{}");
 }
 
+static void put_tag(const char *node, const char *text)
+{
+	json_t *json = json_loads(text, 0, NULL);
+	struct wire_pin *pin;
+
+	(void)json_object_set_new(json, "service", json_string(""));
+	pin = read_json(&wire_pin_desc, json);
+	pin->node = node;
+	for (size_t i = 0; i < world.n_tags; i++)
+		if (jaco_str_eq(world.tags[i].node, node) &&
+		    jaco_str_eq(world.tags[i].image, pin->image))
+			world.tags[i] = world.tags[--world.n_tags];
+	*JACO_ARENA_APPEND(&world.arena, world.tags, world.n_tags) = *pin;
+}
+
+static void answer_tag(struct admission_tag *tag)
+{
+	tag->problem = "manifest unknown";
+	for (size_t i = 0; i < world.n_tags; i++) {
+		struct wire_pin *pin = &world.tags[i];
+
+		if (!jaco_str_eq(pin->image, tag->image))
+			continue;
+		if (!jaco_str_eq(pin->node, "registry"))
+			*JACO_ARENA_APPEND(&world.arena, tag->rows, tag->n_rows) =
+				(struct wire_image_row){.node = pin->node, .pin = pin};
+		else if (tag->puller)
+			tag->pulled = pin;
+	}
+}
+
 static void print_plan(const struct wire_applied *plan)
 {
 	jaco_auto(jaco_buf) struct jaco_buf text = JACO_BUF_INIT;
@@ -118,14 +152,23 @@ static void decide(const struct wire_apply *req, const struct deploy_cause *caus
 		.files = documents_parse(req->jaco, req->compose, &world.arena),
 		.options = req,
 		.cause = cause,
-		.caller = &caller};
+		.caller = &caller,
+		.tags = &(struct admission_tags){.n = 0}};
 	struct draft txn = {.arena = &world.arena};
 	struct jaco_err refusal = JACO_ERR_INIT;
 	struct wire_applied plan;
+	int rc;
 
 	world.deployment = request.files.deployment;
 	world.facts.now_ms += 60000;
-	if (admission_decide(&request, &world.facts, &plan, &txn, &refusal) < 0) {
+	while ((rc = admission_decide(&request, &world.facts, &plan, &txn, &refusal)) ==
+	       ADMISSION_INQUIRE) {
+		for (size_t i = 0; i < request.tags->n; i++)
+			answer_tag(&request.tags->v[i]);
+		request.tags->is_answered = true;
+		request.files = documents_parse(req->jaco, req->compose, &world.arena);
+	}
+	if (rc < 0) {
 		printf("refused, %s: %s\n\n", jaco_code_name(refusal.code), refusal.text);
 		return;
 	}
@@ -196,13 +239,15 @@ static struct jaco_buf *play(char *line)
 		file->n = 0;
 		return file;
 	}
-	if (!jaco_str_eq(verb, "node") && !jaco_str_eq(verb, "put"))
+	if (!jaco_str_eq(verb, "node") && !jaco_str_eq(verb, "put") && !jaco_str_eq(verb, "tag"))
 		printf("> %s\n", whole);
 	first = jaco_str_eq(verb, "apply") ? line : strsep(&line, " ");
 	if (jaco_str_eq(verb, "node"))
 		add_node(first);
 	else if (jaco_str_eq(verb, "put"))
 		put_json(first, line);
+	else if (jaco_str_eq(verb, "tag"))
+		put_tag(first, line);
 	else if (jaco_str_eq(verb, "apply"))
 		play_apply(first);
 	else if (jaco_str_eq(verb, "rollback"))

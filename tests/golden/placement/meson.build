@@ -87,7 +87,6 @@ foreach t : ['01-spread', '02-scale-down-and-up', '03-why-pending', '04-pack', '
              '158-scale-and-drain-while-paused', '159-failed-migration-blocks-no-restart',
              '156-listens-on-localhost', '160-restart-while-paused',
              '161-restart-of-two-releases', '162-interrupted-backup',
-             '140-migration-for-a-new-image',
              '141-waiting-for-a-certificate',
              '210-blockers-of-a-drain', '211-a-chain-of-volumes',
              '212-completed-replica-follows-its-data', '213-readers-follow-a-new-mount',

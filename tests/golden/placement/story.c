@@ -20,7 +20,7 @@
  *   fence shop-web-0 1 60s                  its node knows of that
  *   listens shop-web-0 1 127.0.0.1:80       its node has found that
  *   gone shop-web-0 1                       its engine is away, and no process of it is left
- *   content shop-web-0 1 x [y]              it runs image x, whose name meant y at the last apply
+ *   content shop-web-0 1 x                  it runs image x
  *   requests shop-web-0 1 ok=5 failed=3 for=10s    the failures lasted that long, until now;
  *                                           or: recovered waiting hung closed=80 status=503
  *                                           one-client never-served: who failed, and which pages
@@ -235,11 +235,9 @@ static void do_fence(char **save)
 static void do_content(char **save)
 {
 	struct world_observed *o = get_observed(save);
-	const char *content = strtok_r(NULL, " ", save), *newer = strtok_r(NULL, " ", save);
+	const char *content = strtok_r(NULL, " ", save);
 
 	o->content = jaco_arena_strdup(&scene.store, content);
-	o->newer = jaco_arena_strdup(&scene.store, newer ? newer : "");
-	scene.world.has_newer |= newer != NULL;
 }
 
 static void do_requests(char **save)

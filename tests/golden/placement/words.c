@@ -297,8 +297,6 @@ static void service_option(struct world_service *service, char *word)
 		needs_option(service, value);
 	} else if (strcmp(word, "certified") == 0) {
 		service->certified_ms = scene.world.now_ms;
-	} else if (strcmp(word, "applied") == 0) {
-		service->applied_ms = scene.world.now_ms;
 	} else if (strcmp(word, "nonce") == 0) {
 		service->nonce = words_number(value);
 	} else if (!job_option(service, word, value)) {

@@ -133,6 +133,7 @@ NAMES = {
     "image_put.image": IMAGES,
     "image_query.image": IMAGES,
     "image_get.image": nothing(*IMAGES.own, DIGEST),
+    "image_pull.image": nothing(*IMAGES.own, DIGEST),
     "image_get.have": nothing([DIGEST]),
     "network_ref.name": nothing("shared"),
     "service_network.name": nothing("default"),

@@ -359,54 +359,20 @@ def test_runtimed_restart_keeps_complete_imports_and_removes_partial_ones(lab, t
     lab.api.call("DELETE", "/volumes/jaco_shop_new")
 
 
-def test_restarted_runtimed_checks_for_rebuilt_images_after_a_missed_apply(lab):
-    """Whether the name of an image means another one by now, which nobody asked who merely built it."""
-    def tag(version):
-        lab.api.call("POST", "/images/jaco%%2Ftest:%d/tag?repo=built-here&tag=latest" % version)
-        return lab.api.call("GET", "/images/built-here:latest/json")["Id"]
-
+def test_applies_are_answered_after_a_restart_and_after_a_clock_that_was_ahead(lab):
     def ask(when):
         lab.store.put("/deployment/shop", dict(lab.store.get("/deployment/shop"), asked=when))
 
-    old = tag(1)
-    lab.apply(WEB.replace("jaco/test:1", "built-here"))
-    ask(1000)
-    rid = lab.want("web", image="built-here")
-    lab.wait_healthy(rid)
-    lab.runtimed.stop()
-    new = tag(2)
-    told = len(lab.history(rid))
-    lab.runtimed.start()
-    lab.want("web", 1, image="built-here")      # something else happens meanwhile
-    lab.wait_healthy("shop-web-1")
-    assert lab.seen(rid)["asked"] == 1000 and not any(r["generations"][0].get("newer") for r in lab.history(rid)[told:])
-    lab.runtimed.stop()
-    ask(2000)
-    for _ in range(2):      # the first answer may have gone unread
-        told = len(lab.history(rid))
-        lab.runtimed.start()
-        assert lab.wait_told(rid, lambda g: g["asked"] == 2000, "answers", since=told)["newer"] == new != old
-        lab.runtimed.stop()
-    lab.runtimed.start()
-
-
-def test_apply_after_one_with_a_clock_ahead_finds_a_rebuilt_image(lab):
-    def apply_at(when):
-        lab.store.put("/deployment/shop", dict(lab.store.get("/deployment/shop"), asked=when))
-        return lab.wait_told(rid, lambda g: g.get("asked") == when, "answers")
-
-    def tag(version):
-        lab.api.call("POST", "/images/jaco%%2Ftest:%d/tag?repo=built-twice&tag=latest" % version)
-        return lab.api.call("GET", "/images/built-twice:latest/json")["Id"]
-
-    tag(1)
-    lab.apply(WEB.replace("jaco/test:1", "built-twice"))
-    rid = lab.want("web", image="built-twice")
-    lab.wait_healthy(rid)
     now = 1800000000000
-    assert not apply_at(now + 86400000).get("newer")
-    new = tag(2)
-    assert apply_at(now).get("newer") == new
+    lab.apply(WEB)
+    rid = lab.want("web")
+    lab.wait_healthy(rid)
+    lab.runtimed.stop()
+    ask(now + 86400000)
+    lab.runtimed.start()
+    lab.wait_told(rid, lambda g: g.get("asked") == now + 86400000, "answers")
+    ask(now)
+    lab.wait_told(rid, lambda g: g.get("asked") == now, "answers")
 
 
 def test_existing_volume_is_reported_at_startup(lab):

@@ -28,7 +28,7 @@ JT_CASE(only_holders_of_the_newest_image_are_kept)
 	struct engine_image image = {.id = "other-store", .n_layers = 2};
 
 	for (size_t i = 0; i < JACO_ARRAY_SIZE(rows); i++)
-		holders_add(&holders, &rows[i], HERE, false, 0);
+		holders_add(&holders, &rows[i], HERE, false);
 	holders_choose(&holders, "n4");
 	JT_EQ(holders.n, 2);
 	JT_STR(holders.items[0].id, "new");
@@ -52,14 +52,13 @@ JT_CASE(unsuitable_holders_are_skipped)
 
 	pulled.digest = "web@sha256:cc";
 	foreign.platform = "linux/s390x";
-	holders_add(&holders, &pulled, HERE, true, 0);
-	holders_add(&holders, &pulled, HERE, false, 2000);
-	holders_add(&holders, &foreign, HERE, false, 0);
-	holders_add(&holders, &silent, HERE, false, 0);
+	holders_add(&holders, &pulled, HERE, true);
+	holders_add(&holders, &foreign, HERE, false);
+	holders_add(&holders, &silent, HERE, false);
 	JT_EQ(holders.n, 0);
 	JT_STR(holders.other_platform, "n2 has it for linux/s390x");
 	JT_TRUE(holders.is_silent);
-	holders_add(&holders, &pulled, HERE, false, 1999);
+	holders_add(&holders, &pulled, HERE, false);
 	JT_EQ(holders.n, 1);
 	holders_clear(&holders);
 }

@@ -170,6 +170,8 @@ static void compare_service(struct differ *differ, const struct jaco_service *be
 	struct jaco_pairs place_after = jaco_service_canon_place(after, differ->arena);
 
 	item.recreates = strcmp(before->spec_hash, after->spec_hash) != 0;
+	if (jaco_str_eq(before->image, after->image) && !jaco_str_eq(before->update, after->update))
+		add_field(differ->arena, &item, "image", before->update, after->update);
 	walk_pairs(differ->arena, &item, &canon_before, &canon_after);
 	walk_pairs(differ->arena, &item, &place_before, &place_after);
 	diff_find_unhashed(differ, &item, before, after);
