@@ -24,6 +24,11 @@ int deploy_history(struct cli *cli, struct jaco_err *err)
 		revision->skips = i ? got.revisions.v[i - 1].skips : NULL;
 		if (!revision->skips && revision->traffic)
 			revision->skips = traffic_text(revision->traffic, &cli->arena);
+		if (revision->last)
+			revision->skips = jaco_arena_printf(
+				&cli->arena, "%s%srevision %llu since a switch of its data",
+				revision->skips ? revision->skips : "", revision->skips ? "; " : "",
+				(unsigned long long)revision->last);
 	}
 	out_rows(cli, &wire_revision_desc, got.revisions.v, got.revisions.n, history_columns);
 	return 0;

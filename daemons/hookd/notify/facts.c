@@ -9,6 +9,7 @@
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/keys.h"
 #include "libjaco/status/conditions/conditions.h"
+#include "libjaco/status/report/report_operation.h"
 
 struct facts {
 	const struct jaco_view *view;
@@ -42,13 +43,13 @@ static const struct wire_rollout *facts_find_rollout(const struct facts *facts,
 	return newest;
 }
 
-/* Report a completed rollout, once per revision. */
+/* Report a completed rollout, once per release. */
 static void facts_add_rollout_done(struct facts *facts, const struct wire_deployment *deployment)
 {
 	const struct wire_rollout *rollout = facts_find_rollout(facts, deployment);
 	unsigned long long revision = deployment->revision;
 
-	if (!rollout || rollout->state != JACO_ROLLOUT_COMPLETED)
+	if (!rollout || rollout->state != JACO_ROLLOUT_COMPLETED || deployment->release)
 		return;
 	facts_add(facts,
 		  (struct decide_fact){
@@ -59,6 +60,22 @@ static void facts_add_rollout_done(struct facts *facts, const struct wire_deploy
 						    deployment->name, revision),
 			  .since_ms = (int64_t)rollout->updated,
 			  .is_once = true});
+}
+
+/* The upgrade of a database is a release. */
+static void facts_add_switch(struct facts *facts, const struct wire_operation *operation)
+{
+	if (operation->phase != JACO_PHASE_DONE || !operation->switched ||
+	    operation->kind == JACO_OPERATION_UPGRADE)
+		return;
+	facts_add(facts, (struct decide_fact){
+				 .about = jaco_arena_printf(facts->arena, "switch of %s %llu",
+							    operation->deployment,
+							    (unsigned long long)operation->id),
+				 .event = "rollout",
+				 .text = jaco_report_operation_outcome(operation, facts->arena),
+				 .since_ms = (int64_t)operation->since,
+				 .is_once = true});
 }
 
 static const char *facts_event_type(const struct facts *facts,
@@ -131,6 +148,8 @@ struct decide_fact *facts_list(const struct jaco_conditions *list, const char *r
 		if (is_healthy)
 			facts_add_rollout_done(&facts, entry->msg);
 	}
+	JACO_VIEW_FOREACH_RECORD(list->view, "/operation/", wire_operation, operation)
+		facts_add_switch(&facts, operation);
 	*out_n = facts.n;
 	return facts.v;
 }

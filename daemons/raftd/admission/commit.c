@@ -23,6 +23,7 @@ static void put_revision(struct draft *txn, const struct apply *apply,
 	struct wire_revision revision = {.deployment = now->name,
 					 .number = now->revision,
 					 .previous = now->previous,
+					 .release = now->release,
 					 .skips = apply->next.skips,
 					 .jaco = apply->files.jaco,
 					 .compose = apply->stored,
@@ -39,7 +40,7 @@ static void put_revision(struct draft *txn, const struct apply *apply,
 		volume_append_list(&revision, txn->arena);
 	draft_put(txn, deploy_revision_key(txn->arena, now->name, now->revision),
 		  &wire_revision_desc, &revision);
-	revision_prune(txn, apply->facts, apply->had_old ? apply->old.previous : 0, now);
+	revision_prune(txn, apply->facts, now);
 }
 
 /* Names of services that needed the right to be privileged, for the audit record. */

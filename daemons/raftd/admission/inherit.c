@@ -84,8 +84,10 @@ void inherit_revision(struct apply *apply, struct wire_deployment *deployment, s
 	inherit_overrides(apply, deployment);
 	keep_retired(apply, deployment);
 	revision_previous(apply->facts, old, restored, &apply->next);
-	if (apply->may_record && apply->req->volumes.n > 0 && is_same_release(apply))
+	if (apply->may_record && apply->req->volumes.n > 0 && is_same_release(apply)) {
 		apply->next.previous = apply->old.previous;
+		deployment->release = old->release ? old->release : old->revision;
+	}
 	if (apply->cause->upgrade) { /* it has stopped the database, which looks like a failure */
 		apply->next.previous = apply->old.revision;
 		apply->next.skips = NULL;

@@ -8,6 +8,7 @@
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/keys.h"
 #include "libjaco/model/recipe/recipe.h"
+#include "libjaco/rules/operation.h"
 
 #define REVISIONS_MAX 100 /* of the list in rolled_back */
 
@@ -132,6 +133,8 @@ void revision_skipped(const struct api_facts *facts, const struct wire_deploymen
 
 		if (!next) /* those before it are not kept either */
 			break;
+		if (next->release)
+			continue;
 		out->skipped.v[out->skipped.n++] = (struct wire_skipped_revision){
 			.revision = n - 1, .reason = revision_explain_skip(facts, next)};
 	}
@@ -221,14 +224,56 @@ void revision_find_crossed(const struct apply *apply, struct wire_rolled_back *o
 		out->before = next->time;
 }
 
-void revision_prune(struct draft *txn, const struct api_facts *facts, uint64_t kept,
-		    const struct wire_deployment *now)
+static const char *revision_prefix(const struct api_facts *facts, const char *deployment)
+{
+	return jaco_keys_revision(facts->arena, jaco_arena_printf(facts->arena, "%s/", deployment));
+}
+
+uint64_t revision_find_last(const struct api_facts *facts, const char *deployment, uint64_t release)
+{
+	const char *prefix = revision_prefix(facts, deployment);
+	uint64_t last = release;
+
+	JACO_VIEW_FOREACH_RECORD(facts->view, prefix, wire_revision, one)
+		if (one->release == release)
+			last = JACO_MAX(last, one->number);
+	return last;
+}
+
+/* How many releases follow @release once @now is committed. */
+static uint64_t revision_count_later(const struct api_facts *facts,
+				     const struct wire_deployment *now, uint64_t release)
+{
+	const char *prefix = revision_prefix(facts, now->name);
+	uint64_t n = !now->release;
+
+	JACO_VIEW_FOREACH_RECORD(facts->view, prefix, wire_revision, one)
+		n += !one->release && one->number > release && one->number < now->revision;
+	return n;
+}
+
+/* A release keeps its first record for the history, and its last one for a rollback.  Containers
+ * may still need any recent one. */
+static bool revision_is_kept(const struct api_facts *facts, const struct wire_deployment *now,
+			     const struct wire_revision *one)
 {
 	uint64_t keep = (uint64_t)facts->config->revision_history;
-	uint64_t last = now->revision > keep ? now->revision - keep : 0; /* that goes */
+	uint64_t release = one->release ? one->release : one->number, last;
 
-	if (last && last != now->previous)
-		draft_delete(txn, deploy_revision_key(txn->arena, now->name, last));
-	if (kept && kept < last && kept != now->previous)
-		draft_delete(txn, deploy_revision_key(txn->arena, now->name, kept));
+	if (one->number == JACO_REVISION_STAGED || one->number + keep > now->revision ||
+	    one->number == now->previous)
+		return true;
+	last = revision_find_last(facts, now->name, release);
+	return (one->number == release || one->number == last) &&
+	       (last == now->previous || revision_count_later(facts, now, release) < keep);
+}
+
+void revision_prune(struct draft *txn, const struct api_facts *facts,
+		    const struct wire_deployment *now)
+{
+	const char *prefix = revision_prefix(facts, now->name);
+
+	JACO_VIEW_FOREACH_RECORD(facts->view, prefix, wire_revision, one)
+		if (!revision_is_kept(facts, now, one))
+			draft_delete(txn, deploy_revision_key(txn->arena, now->name, one->number));
 }

@@ -16,12 +16,14 @@ void revision_previous(const struct api_facts *facts, const struct wire_deployme
 void revision_skipped(const struct api_facts *facts, const struct wire_deployment *now,
 		      struct wire_rolled_back *out);
 
-/* Delete the revisions that drop out of the history when @now is committed.  The rollback target
- * always stays, however many revisions have failed since.
- *
- * @kept  the rollback target of the previous revision; 0: none */
-void revision_prune(struct draft *txn, const struct api_facts *facts, uint64_t kept,
+/* Delete the revisions that drop out of the history when @now is committed.  Only releases count,
+ * not switches of data.  The rollback target stays, however many revisions have failed since. */
+void revision_prune(struct draft *txn, const struct api_facts *facts,
 		    const struct wire_deployment *now);
+
+/* The newest switch of data that continues @release, or else @release. */
+uint64_t revision_find_last(const struct api_facts *facts, const char *deployment,
+			    uint64_t release);
 
 /* Did @restored come up, as far as is known?  Then its migrations have completed. */
 bool revision_came_up(const struct api_facts *facts, const struct wire_revision *restored);

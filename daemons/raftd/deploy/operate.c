@@ -8,6 +8,7 @@
 #include "daemons/raftd/admission/feature_gate.h"
 #include "daemons/raftd/admission/foresee.h"
 #include "daemons/raftd/admission/rerun.h"
+#include "daemons/raftd/admission/revision.h"
 #include "daemons/raftd/admission/together.h"
 #include "daemons/raftd/data/directory.h"
 #include "daemons/raftd/data/expected.h"
@@ -301,9 +302,12 @@ int raftd_on_deploy_history(struct raftd *raftd, struct jaco_call *call,
 		jaco_arena_alloc_n(call->arena, HISTORY_MAX, sizeof(*history.revisions.v));
 	JACO_VIEW_FOREACH_RECORD(facts->view, prefix, wire_revision, stored) {
 		struct wire_revision revision = *stored;
+		uint64_t last = revision_find_last(facts, req->deployment, revision.number);
 
 		revision.jaco = revision.compose = (struct wire_bin){.data = "", .n = 0};
-		if (revision.number != JACO_REVISION_STAGED && history.revisions.n < HISTORY_MAX)
+		revision.last = last > revision.number ? last : 0;
+		if (revision.number != JACO_REVISION_STAGED && !revision.release &&
+		    history.revisions.n < HISTORY_MAX)
 			history.revisions.v[history.revisions.n++] = revision;
 	}
 	qsort(history.revisions.v, history.revisions.n, sizeof(*history.revisions.v), newest_first);

@@ -64,10 +64,13 @@ static int redeploy_read_rollback_target(const struct api_facts *facts,
 	if (to == JACO_REVISION_STAGED)
 		return jaco_err_set(err, JACO_REVISION_NOT_FOUND, "%s has no revision %llu",
 				    req->deployment, (unsigned long long)to);
-	answer->revision = to;
+	answer->revision = to = revision_find_last(facts, now.name, to);
 	if (!req->to)
 		revision_skipped(facts, &now, answer);
-	return deploy_read_revision(facts, req->deployment, to, out, err);
+	if (deploy_read_revision(facts, req->deployment, to, out, err) < 0)
+		return jaco_err_pass(err);
+	answer->revision = out->release ? out->release : to;
+	return 0;
 }
 
 int raftd_on_deploy_rollback(struct raftd *raftd, struct jaco_call *call,
@@ -91,7 +94,7 @@ int raftd_on_deploy_rollback(struct raftd *raftd, struct jaco_call *call,
 	apply.jaco = restored.jaco;
 	apply.compose = restored.compose;
 	apply.message = jaco_arena_printf(call->arena, "rollback to revision %llu",
-					  (unsigned long long)restored.number);
+					  (unsigned long long)rolled_back->revision);
 	return deploy_run(raftd, call, &apply, &cause, err);
 }
 

@@ -137,9 +137,9 @@ static void switch_write(struct switching *sw, bool is_common)
 	const struct volume_switch *change = sw->change;
 	struct wire_deployment *now = &sw->deployment;
 	struct draft *txn = sw->txn;
-	uint64_t kept = now->previous;
 	struct wire_revision next = {.deployment = now->name,
 				     .number = now->revision + 1,
+				     .release = now->release ? now->release : now->revision,
 				     .previous = is_common ? now->previous : now->revision,
 				     .jaco = sw->revision.jaco,
 				     .compose = sw->revision.compose,
@@ -157,6 +157,7 @@ static void switch_write(struct switching *sw, bool is_common)
 	if (!now->continues)
 		now->continues = now->revision;
 	now->revision = next.number;
+	now->release = next.release;
 	now->previous = next.previous;
 	now->undoes = 0;
 	now->message = next.message;
@@ -165,7 +166,7 @@ static void switch_write(struct switching *sw, bool is_common)
 		      now);
 	draft_put(txn, deploy_revision_key(txn->arena, now->name, next.number), &wire_revision_desc,
 		  &next);
-	revision_prune(txn, sw->facts, kept, now);
+	revision_prune(txn, sw->facts, now);
 }
 
 static void switch_audit(const struct switching *sw)

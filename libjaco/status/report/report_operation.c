@@ -103,3 +103,26 @@ const char *jaco_report_operation_cancel(const struct wire_operation *operation,
 				 jaco_operation_type(operation)->command, operation->deployment,
 				 operation->part);
 }
+
+const char *jaco_report_operation_outcome(const struct wire_operation *operation,
+					  struct jaco_arena *arena)
+{
+	const char *name =
+		jaco_arena_printf(arena, "%s/%s", operation->deployment, operation->part);
+	const char *node = operation->node ? operation->node : "its node";
+	char time[JACO_RFC3339_BYTES];
+
+	jaco_rfc3339_render(time, (int64_t)(operation->at ? operation->at : operation->copied));
+	if (operation->kind == JACO_OPERATION_RESTORE && operation->at)
+		return jaco_arena_printf(arena, "%s was restored on %s to its state of %s", name,
+					 node, time);
+	if (operation->kind == JACO_OPERATION_RESTORE)
+		return jaco_arena_printf(arena, "%s was restored on %s from backup %s", name, node,
+					 operation->snapshot ? operation->snapshot : "latest");
+	if (operation->kind == JACO_OPERATION_MOVE)
+		return jaco_arena_printf(arena, "%s has moved to %s; nothing was lost", name, node);
+	if (!operation->abandons || operation->lossless)
+		return jaco_arena_printf(arena, "%s now runs on %s; nothing was lost", name, node);
+	return jaco_arena_printf(arena, "%s now runs on %s; changes since %s may be lost", name,
+				 node, operation->copied ? time : "its last copy");
+}

@@ -18,3 +18,7 @@ const char *jaco_report_operation_step(const struct jaco_view *view,
 /* The command that cancels it, or dismisses its failure. */
 const char *jaco_report_operation_cancel(const struct wire_operation *operation,
 					 struct jaco_arena *arena);
+
+/* For a promotion, move or restore that is done: "shop/db now runs on n2; nothing was lost". */
+const char *jaco_report_operation_outcome(const struct wire_operation *operation,
+					  struct jaco_arena *arena);
