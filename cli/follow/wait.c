@@ -34,6 +34,20 @@ static bool are_images_known(struct waiter *waiter, const struct jaco_view *view
 	return true;
 }
 
+static bool wait_are_routes_switched(struct waiter *waiter, const struct jaco_view *view)
+{
+	JACO_VIEW_FOREACH_RECORD(view, "/route/", wire_route, route) {
+		if (!route->pending || !waiter->applied ||
+		    !jaco_str_eq(route->deployment, waiter->deployment))
+			continue;
+		(void)jaco_str_format(waiter->stuck, sizeof(waiter->stuck),
+				      "%s does not answer on port %u yet", route->service,
+				      route->port);
+		return false;
+	}
+	return true;
+}
+
 /* What nobody can ask how it is may run for a moment and end: it has to last, as in an update.
  * Each start is looked at once, so that a node's clock cannot prolong the wait. */
 static void watch_unchecked(struct waiter *waiter, const struct jaco_view *view,
@@ -131,7 +145,8 @@ static void wait_look(struct waiter *waiter, const struct jaco_view *view)
 	}
 	if (waiter->applied && waiter_is_move_blocked(waiter, rows, n))
 		is_done = false;
-	is_done = is_done && are_images_known(waiter, view, deployment, &arena);
+	is_done = is_done && are_images_known(waiter, view, deployment, &arena) &&
+		  wait_are_routes_switched(waiter, view);
 	if (is_done)
 		waiter_print_tags(waiter, view, &arena);
 	if (is_done)

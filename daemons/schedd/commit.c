@@ -6,6 +6,7 @@
 #include "daemons/schedd/world/operation_record.h"
 #include "daemons/schedd/world/record.h"
 #include "libjaco/base/assert.h"
+#include "libjaco/base/str.h"
 #include "libjaco/rules/operation.h"
 #include "libjaco/wire/txn.h"
 
@@ -134,6 +135,21 @@ static void write_operation(struct builder *b, const struct plan_op *op)
 	}
 }
 
+static void commit_switch_route(struct builder *b, const struct world_route *route)
+{
+	const struct jaco_view_entry *entry = jaco_view_entry(b->view, route->key);
+	struct wire_route *record = jaco_view_copy(entry, b->arena);
+	size_t n = 0;
+
+	for (size_t i = 0; !route->is_complete && i < record->former.n; i++)
+		if (jaco_str_eq(record->former.v[i].service, record->service))
+			record->former.v[n++] = record->former.v[i];
+	record->former.n = n;
+	record->pending = !route->is_complete;
+	record->kept = record->pending ? record->kept : 0;
+	put(b, route->key, entry->revision, &wire_route_desc, record);
+}
+
 static void put_counter(struct builder *b, const struct world_counter *counter)
 {
 	struct wire_counter record = {.next = counter->next,
@@ -173,6 +189,9 @@ static void add_op(struct builder *b, const struct plan_op *op)
 	case PLAN_DROP_REPLICA:
 		drop(b, record_replica_key(&op->replica, b->arena), op->replica.mod);
 		compare_replica(b, &op->replica);
+		break;
+	case PLAN_SWITCH_ROUTE:
+		commit_switch_route(b, &op->route);
 		break;
 	case PLAN_PUT_COUNTER:
 		put_counter(b, &op->counter);

@@ -13,6 +13,7 @@
 #include "libjaco/rules/shortage.h"
 #include "libjaco/rules/sites.h"
 #include "libjaco/rules/standby.h"
+#include "libjaco/rules/targets.h"
 #include "libjaco/wire/records.h"
 
 #define RESCHEDULE_MS 60000 /* reschedule_after: auto, which the caller passes as 0 */
@@ -409,6 +410,28 @@ static void fill_replicas(struct world *world, const struct jaco_view *view,
 	}
 }
 
+static void fill_routes(struct world *world, const struct jaco_view *view, struct jaco_arena *arena)
+{
+	const struct jaco_view_entry *entry;
+
+	JACO_VIEW_FOREACH(view, "/route/", entry) {
+		const struct wire_route *route = entry->msg;
+		const char *serving = jaco_targets_get_service(route);
+		const struct world_service *found =
+			route->pending && route->service
+				? world_service(world, route->deployment, route->service)
+				: NULL;
+		struct world_service *service;
+
+		if (!found)
+			continue;
+		service = &world->services[found - world->services];
+		*JACO_ARENA_APPEND(arena, service->routes, service->n_routes) =
+			(struct world_route){entry->key, route->deployment, route->port,
+					     jaco_str_eq(serving, route->service) ? NULL : serving};
+	}
+}
+
 static void fill_observed(struct world *world, const struct jaco_view *view,
 			  struct jaco_arena *arena)
 {
@@ -499,5 +522,6 @@ void fill_world(struct world *world, const struct jaco_view *view, const char *s
 	fill_books(world, view, arena);
 	operation_record_fill(world, view, arena);
 	world_sort(world, arena);
+	fill_routes(world, view, arena);
 	requests_fill(world, view, arena);
 }

@@ -192,6 +192,8 @@ static const char *focus_owner_of(const struct plan_op *op)
 	case PLAN_PUT_REPLICA:
 	case PLAN_DROP_REPLICA:
 		return op->replica.deployment;
+	case PLAN_SWITCH_ROUTE:
+		return op->route.deployment;
 	case PLAN_PUT_COUNTER:
 		return op->counter.deployment;
 	case PLAN_PUT_ROLLOUT:

@@ -194,6 +194,14 @@ enum failure_action {
 enum failure_action failure_decide(const struct plan_pass *pass,
 				   const struct world_replica *replica, bool is_old_up);
 
+/* Must the rollout pause instead of going back, because of a migration? */
+bool failure_forbids_rollback(const struct plan_pass *pass);
+
+/* How long the container @seen may take to open its port: @timeout_ms, or less if it runs, and a
+ * route's new port seems to be wrong. */
+int64_t failure_limit_ms(const struct plan_pass *pass, const struct world_observed *seen,
+			 int64_t timeout_ms);
+
 /* Is the new container of @replica running, as far as is known, but not healthy yet? */
 bool failure_is_starting(const struct plan_pass *pass, const struct world_replica *replica);
 
@@ -240,6 +248,9 @@ bool serving_awaits_requests(const struct plan_pass *pass, const struct world_re
 /* Record in the rollout why it waits, if a verdict has been in doubt for a minute. */
 void serving_note_doubt(struct plan_pass *pass);
 
+/* For a container whose closed_port is set. */
+const char *serving_describe_closed(const struct world_observed *seen, struct jaco_arena *arena);
+
 /* Why the verdict is SERVING_BAD or SERVING_DOUBTED. */
 const char *serving_describe(const struct plan_pass *pass, const struct world_replica *replica);
 
@@ -253,6 +264,26 @@ bool replace_has_ended(const struct plan_pass *pass, const struct world_replica 
 /* Start replacing @pass->work[i]; false if it must wait.  Then advance it once per pass. */
 bool replace_begin(struct plan_pass *pass, size_t i, const char *why);
 void replace_advance(struct plan_pass *pass, size_t i);
+
+/* Why the first container of @replica has not become healthy in time; NULL: it has, or may. */
+const char *replace_find_failure(const struct plan_pass *pass, const struct world_replica *replica);
+
+/* routes.c: routes that get another service or port. */
+
+/* Must the healthy container of @replica keep its revision, since a new port has not answered? */
+bool routes_holds_back(const struct plan_pass *pass, const struct world_replica *replica);
+
+/* Does the rollout wait for such a port? */
+bool routes_are_awaited(const struct plan_pass *pass);
+
+/* Does another service run that has served one of these routes? */
+bool routes_has_predecessor(const struct plan_pass *pass);
+
+/* Must a service that was removed from the files keep running, since it still serves a route? */
+bool routes_keep_removed(const struct plan_pass *pass);
+
+/* Fail the rollout for a port that stays closed, and switch the routes whose target answers. */
+void routes_pass(struct plan_pass *pass);
 
 /* rollout.c: replaces outdated replicas step by step. */
 void rollout_pass(struct plan_pass *pass);

@@ -130,7 +130,7 @@ static void end_service(struct plan_pass *pass)
 {
 	const struct world_counter *counter =
 		world_counter(pass->world, pass->deployment, pass->name);
-	bool is_needed = order_is_needed(pass);
+	bool is_needed = order_is_needed(pass) || routes_keep_removed(pass);
 	bool is_stopped = pass->service && pass->service->is_stopped;
 
 	pass->has_rollout = false;
@@ -397,6 +397,9 @@ static void render_op(struct jaco_buf *out, const struct plan_op *op)
 								 : "drop",
 				op->operation.deployment, op->operation.id,
 				jaco_enum_word(&jaco_operation_phase_enum, op->operation.phase));
+		break;
+	case PLAN_SWITCH_ROUTE:
+		jaco_buf_printf(out, "switch %s", op->route.key);
 		break;
 	case PLAN_PUT_NODE:
 		render_node(out, &op->node);

@@ -28,6 +28,7 @@ enum plan_what {
 	PLAN_DROP_SLEEP,
 	PLAN_PUT_OPERATION,
 	PLAN_DROP_OPERATION,
+	PLAN_SWITCH_ROUTE, /* drop earlier targets */
 	PLAN_SWITCH,   /* ask raftd to switch to the volumes that an operation has filled */
 	PLAN_PUT_NODE, /* intent, drain_* and lost_ms; the rest is not the scheduler's */
 	PLAN_ROLLBACK, /* ask raftd for a new revision with the previous content */
@@ -47,6 +48,7 @@ struct plan_op {
 		struct world_cron cron;
 		struct world_sleep sleep;
 		struct world_operation operation;
+		struct world_route route;
 		struct world_node node;
 		const char *forgotten; /* FORGET: deployment */
 		struct {

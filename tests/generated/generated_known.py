@@ -108,28 +108,6 @@ def crash_after_watch_stays(life, service, facts):
     return service.fault in LATE_CRASHES and service.start_s + LATE_CRASHES[service.fault] >= 20
 
 
-@known("trial")
-def wrong_port_of_route_stays(life, service, facts):
-    return service.fault == "route"
-
-
-@known("requests")
-def route_changes_before_its_replicas(life, service, facts):
-    return facts.how == "timed out" and (
-        service.fault == "route" or (service.is_slow and service.listens != was(life, service).listens))
-
-
-@known("requests")
-def route_of_renamed_service_changes_at_once(life, service, facts):
-    return service.name != was(life, service).name and facts.seconds < 1 + count_start_s(life)
-
-
-@known("requests")
-def site_without_restart_is_not_checked(life, service, facts):
-    return facts.how == "timed out" and service.restart == "no" and (
-        service.fault == "crash" or facts.seconds < service.start_s - HOLD_S + 5)
-
-
 @known("requests")
 def slow_start_with_data_outlasts_hold(life, service, facts):
     return facts.how == "timed out" and bool(service.pieces) and facts.seconds < service.start_s - HOLD_S + 5

@@ -10,6 +10,7 @@
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/keys.h"
 #include "libjaco/rules/liveness.h"
+#include "libjaco/rules/targets.h"
 #include "libjaco/wire/records.h"
 
 #define DRAIN_DEFAULT_MS 10000
@@ -402,6 +403,15 @@ const struct backends_service *backends_get(const struct backends *backends, con
 	const struct backends_service *found = part ? backends_find_service(part, service) : NULL;
 
 	return found ? found : &none;
+}
+
+const char *backends_choose_service(const struct backends *backends, const struct wire_route *route)
+{
+	const char *service = jaco_targets_get_service(route);
+
+	return route->former.n && backends_get(backends, route->deployment, service)->n_serving
+		       ? service
+		       : route->service;
 }
 
 /* Omit unhealthy replicas: they serve only as a fallback, until a healthy one appears. */

@@ -81,6 +81,11 @@ const struct backends_part *backends_find_part(const struct backends *backends,
 const struct backends_service *backends_get(const struct backends *backends, const char *deployment,
 					    const char *service);
 
+/* The service that gets the requests of @route: the one of libjaco/rules/targets.h, unless that has
+ * no container left. */
+const char *backends_choose_service(const struct backends *backends,
+				    const struct wire_route *route);
+
 /* Fill in what obs_ingress says about serving replicas.  If @may_abridge and there are many, it
  * lists only those that somebody may wait for.  Returns whether it did. */
 bool backends_list_serving(const struct backends *backends, bool may_abridge, int64_t now_ms,

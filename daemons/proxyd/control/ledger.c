@@ -173,7 +173,7 @@ static struct ledger_entry *ledger_attach_replica(struct attach *a, struct route
 	entry->generation = endpoint->generation;
 	entry->revision = endpoint->revision;
 	entry->is_healthy = endpoint->is_healthy;
-	entry->is_checked = false;
+	entry->is_checked = endpoint->is_tried;
 	entry->knock.addr = upstream_addr(&ip, endpoint->port);
 	endpoint->outcome = entry->outcome;
 	return entry;

@@ -11,6 +11,7 @@
 #include "libjaco/base/time.h"
 #include "libjaco/daemon/keys.h"
 #include "libjaco/model/ingress.h"
+#include "libjaco/rules/targets.h"
 #include "libjaco/wire/records.h"
 
 static enum route_sleep routing_sleep_state(const struct jaco_view *view, const char *deployment,
@@ -68,38 +69,73 @@ static int64_t routing_pause_end_ms(struct builder *b, const char *deployment, u
 	return left_ms ? jaco_time_now_ms() + left_ms : 0;
 }
 
+static uint32_t routing_add_endpoint(struct builder *b, const struct backend *one, uint16_t port)
+{
+	uint32_t at = route_table_endpoint(b->table, &one->ip, port, one->id);
+	struct route_endpoint *endpoint = &b->table->endpoints[at];
+
+	endpoint->ip4 = one->ip4;
+	endpoint->ip6 = one->ip6;
+	endpoint->sees_clients = one->sees_clients;
+	endpoint->is_near = strcmp(one->host, b->host) == 0;
+	endpoint->host_service = one->host_service;
+	endpoint->is_healthy = one->is_healthy;
+	endpoint->generation = one->generation;
+	endpoint->revision = one->revision;
+	if (!endpoint->service)
+		endpoint->service =
+			jaco_arena_printf(&b->table->arena, "%s/%s", one->deployment, one->service);
+	return at;
+}
+
 static const uint32_t *routing_targets(struct builder *b, const char *deployment,
 				       const char *service, uint16_t port, bool local_only,
 				       uint32_t *out_n)
 {
 	const struct backends_service *found =
 		backends_get(b->tables->backends, deployment, service);
-	const struct backend *list = found->serving;
-	size_t n = found->n_serving;
-	uint32_t *to = jaco_arena_alloc_n(&b->arena, n + 1, sizeof(*to));
+	uint32_t *to = jaco_arena_alloc_n(&b->arena, found->n_serving + 1, sizeof(*to));
 
 	*out_n = 0;
-	for (size_t i = 0; i < n; i++) {
-		bool is_near = strcmp(list[i].host, b->host) == 0;
-		struct route_endpoint *endpoint;
-
-		if (local_only && !is_near)
-			continue;
-		to[*out_n] = route_table_endpoint(b->table, &list[i].ip, port, list[i].id);
-		endpoint = &b->table->endpoints[to[(*out_n)++]];
-		endpoint->ip4 = list[i].ip4;
-		endpoint->ip6 = list[i].ip6;
-		endpoint->sees_clients = list[i].sees_clients;
-		endpoint->is_near = is_near;
-		endpoint->host_service = list[i].host_service;
-		endpoint->is_healthy = list[i].is_healthy;
-		endpoint->generation = list[i].generation;
-		endpoint->revision = list[i].revision;
-		if (!endpoint->service)
-			endpoint->service =
-				jaco_arena_printf(&b->table->arena, "%s/%s", deployment, service);
-	}
+	for (size_t i = 0; i < found->n_serving; i++)
+		if (!local_only || strcmp(found->serving[i].host, b->host) == 0)
+			to[(*out_n)++] = routing_add_endpoint(b, &found->serving[i], port);
 	return to;
+}
+
+/* The replicas of @service, each with the port that @r has for it. */
+static void routing_set_targets(struct builder *b, const struct wire_route *r, const char *service,
+				struct route *route)
+{
+	const struct backends_service *found =
+		backends_get(b->tables->backends, r->deployment, service);
+	uint32_t *to = jaco_arena_alloc_n(&b->arena, found->n_serving + 1, sizeof(*to));
+
+	for (size_t i = 0; i < found->n_serving; i++) {
+		const struct backend *one = &found->serving[i];
+		uint32_t port = jaco_targets_get_port(r, service, one->revision, one->is_healthy);
+
+		to[i] = routing_add_endpoint(b, one, (uint16_t)port);
+	}
+	route->targets = to;
+	route->n_targets = (uint32_t)found->n_serving;
+}
+
+static void routing_add_tried(struct builder *b, const struct wire_route *r)
+{
+	const struct backends_service *found =
+		backends_get(b->tables->backends, r->deployment, r->service);
+
+	for (size_t i = 0; r->pending && i < found->n_serving; i++) {
+		const struct backend *one = &found->serving[i];
+		uint32_t at;
+
+		if (!one->is_healthy || strcmp(one->host, b->host) != 0 ||
+		    !jaco_targets_is_tried(r, one->revision))
+			continue;
+		at = routing_add_endpoint(b, one, (uint16_t)r->port);
+		b->table->endpoints[at].is_tried = true;
+	}
 }
 
 /* Record that part of a route is skipped; the rest of the route still serves. */
@@ -237,7 +273,7 @@ static void routing_add_canaries(struct builder *b, const struct wire_route *r, 
 
 	if (!r->canary_service)
 		return;
-	is_main_healthy = routing_has_healthy(b->tables, r->deployment, r->service);
+	is_main_healthy = route->has_healthy;
 	if (is_main_healthy != routing_has_healthy(b->tables, r->deployment, r->canary_service)) {
 		if (is_main_healthy)
 			return;
@@ -306,15 +342,17 @@ static void routing_add_ask(struct builder *b, const struct wire_route *r, struc
 static void routing_set_service(struct builder *b, const struct wire_route *r, uint32_t hold_ms,
 				struct route *route)
 {
-	route->service = jaco_arena_printf(&b->arena, "%s/%s", r->deployment, r->service);
+	const char *service = backends_choose_service(b->tables->backends, r);
+
+	route->service = jaco_arena_printf(&b->arena, "%s/%s", r->deployment, service);
 	route->port = (uint16_t)r->port;
-	route->targets = routing_targets(b, r->deployment, r->service, route->port, false,
-					 &route->n_targets);
-	route->has_healthy = routing_has_healthy(b->tables, r->deployment, r->service);
-	route->is_stopped = routing_is_stopped(b, r->deployment, r->service);
-	route->is_compared = routing_is_compared(b->tables, r->deployment, r->service);
-	route->sleep = routing_sleep_state(b->view, r->deployment, r->service);
-	route->hold_ms = routing_hold_ms(b, r->deployment, r->service, hold_ms);
+	routing_set_targets(b, r, service, route);
+	routing_add_tried(b, r);
+	route->has_healthy = routing_has_healthy(b->tables, r->deployment, service);
+	route->is_stopped = routing_is_stopped(b, r->deployment, service);
+	route->is_compared = routing_is_compared(b->tables, r->deployment, service);
+	route->sleep = routing_sleep_state(b->view, r->deployment, service);
+	route->hold_ms = routing_hold_ms(b, r->deployment, service, hold_ms);
 	route->paused_until_ms = routing_pause_end_ms(b, r->deployment, route->hold_ms);
 	route->send_proxy = routing_expects_proxy(b->tables, r);
 }

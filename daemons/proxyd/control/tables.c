@@ -209,6 +209,8 @@ static void tables_digest_targets(struct jaco_buf *buf, const struct tables *tab
 	if (entry->desc != &wire_route_desc)
 		return;
 	tables_digest_service(buf, tables, route->deployment, route->service);
+	for (size_t i = 0; i < route->former.n; i++)
+		tables_digest_service(buf, tables, route->deployment, route->former.v[i].service);
 	tables_digest_service(buf, tables, route->deployment, route->canary_service);
 	tables_digest_service(buf, tables, route->deployment, route->ask_service);
 	if (route->forward_auth)

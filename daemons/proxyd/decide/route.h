@@ -53,6 +53,7 @@ struct route_endpoint {
 	uint64_t id;       /* stable across tables and nodes; used in sticky cookies */
 	bool sees_clients; /* supports transparent connections (transparent.h) */
 	bool is_near;      /* on this node */
+	bool is_tried; /* it gets connect checks, even if no route leads to it yet */
 	bool is_healthy;
 	uint64_t host_service; /* on the host's network: identifies its service; else 0 */
 	const char *service; /* "deployment/service"; NULL without a cluster */

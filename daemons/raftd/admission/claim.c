@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "daemons/raftd/admission/claim.h"
 
+#include "daemons/raftd/admission/retarget.h"
 #include "libjaco/base/str.h"
 #include "libjaco/wire/records.h"
 
@@ -89,9 +90,11 @@ void claim_release(struct draft *txn, const struct api_facts *facts, const char 
 			draft_delete(txn, entry->key);
 }
 
-void claim_ingress(struct draft *txn, const struct api_facts *facts,
-		   const struct jaco_manifest *manifest, uint64_t revision)
+void claim_ingress(struct draft *txn, const struct apply *apply,
+		   const struct wire_deployment *deployment)
 {
+	const struct jaco_manifest *manifest = apply->manifest;
+	const struct api_facts *facts = apply->facts;
 	struct jaco_arena *arena = txn->arena;
 	const char **keys = jaco_arena_alloc_n(
 		arena, manifest->n_routes + manifest->n_published + 1, sizeof(*keys));
@@ -109,9 +112,13 @@ void claim_ingress(struct draft *txn, const struct api_facts *facts,
 	if (manifest->n_routes > 0)
 		claim_key(txn, facts, jaco_keys_publishing(arena, JACO_RECORDS_DASHBOARD_MARKER));
 	claim_ports(txn, facts, manifest);
-	for (size_t i = 0; i < manifest->n_routes; i++)
-		draft_put(txn, keys[i], &wire_route_desc,
-			  jaco_records_route(manifest, i, revision, arena));
+	for (size_t i = 0; i < manifest->n_routes; i++) {
+		struct wire_route route =
+			*jaco_records_route(manifest, i, deployment->revision, arena);
+
+		retarget_route(apply, deployment, jaco_view_get(facts->view, keys[i]), &route);
+		draft_put(txn, keys[i], &wire_route_desc, &route);
+	}
 	for (size_t i = 0; i < manifest->n_published; i++)
 		draft_put(txn, keys[manifest->n_routes + i], &wire_tcproute_desc,
 			  jaco_records_tcproute(&manifest->published[i], manifest->deployment,

@@ -169,7 +169,7 @@ int commit_revision(struct apply *apply, struct wire_applied *answer, struct dra
 	put_revision(txn, apply, deployment);
 	if (commit_put_data(apply, deployment, txn, err) < 0)
 		return jaco_err_pass(err);
-	claim_ingress(txn, apply->facts, apply->manifest, deployment->revision);
+	claim_ingress(txn, apply, deployment);
 	upgrade_put(txn, apply, deployment);
 	put_audit(txn, apply, deployment->revision);
 	if (apply->may_seal)

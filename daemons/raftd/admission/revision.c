@@ -9,6 +9,7 @@
 #include "libjaco/daemon/keys.h"
 #include "libjaco/model/recipe/recipe.h"
 #include "libjaco/rules/operation.h"
+#include "libjaco/rules/targets.h"
 
 #define REVISIONS_MAX 100 /* of the list in rolled_back */
 
@@ -57,14 +58,15 @@ static bool is_evidence(const struct api_facts *facts, const struct wire_service
 	return !gen || (node && !node->lost);
 }
 
-/* A failed container stays in place if the old one may be unable to use the data. */
-static bool revision_is_paused(const struct api_facts *facts, const struct wire_deployment *old,
+/* A rollout can fail although all containers have its spec, as after a migration. */
+static bool revision_is_halted(const struct api_facts *facts, const struct wire_deployment *old,
 			       const char *service)
 {
 	const struct wire_rollout *rollout = deploy_find_rollout(facts, old->name, service);
 
-	return rollout && rollout->state == JACO_ROLLOUT_PAUSED &&
-	       rollout->to_revision == old->revision;
+	return rollout && rollout->to_revision == old->revision &&
+	       (rollout->state == JACO_ROLLOUT_PAUSED ||
+		rollout->state == JACO_ROLLOUT_ROLLED_BACK);
 }
 
 /* Why the revision in force has not come up; NULL: it has.  It has not while a replica still has,
@@ -86,10 +88,15 @@ static const char *find_flaw(const struct api_facts *facts, const struct wire_de
 		has_run = (service == last && has_run) || !never_ran(facts, replica);
 		last = service;
 		if ((gen && strcmp(gen->spec_hash, service->spec_hash) != 0) ||
-		    revision_is_paused(facts, old, service->name))
+		    revision_is_halted(facts, old, service->name))
 			flaw = jaco_arena_printf(facts->arena, "the rollout of %s did not finish",
 						 service->name);
 	}
+	JACO_VIEW_FOREACH_RECORD(facts->view, "/route/", wire_route, route)
+		if (!flaw && route->pending && jaco_str_eq(route->deployment, old->name) &&
+		    (route->kept || !jaco_str_eq(jaco_targets_get_service(route), route->service)))
+			flaw = jaco_arena_printf(facts->arena, "%s did not answer on port %u",
+						 route->service, route->port);
 	return has_run ? flaw
 		       : jaco_arena_printf(facts->arena, "no replica of %s came up", last->name);
 }

@@ -12,6 +12,8 @@
 #include "daemons/schedd/place/data.h"
 #include "daemons/schedd/release/verdict.h"
 
+#define WRONG_PORT_MS 45000
+
 /* Does a rollback replace it?  If that fails, the newer release returns. */
 static bool failure_is_rollback(const struct world_service *service,
 				const struct world_replica *replica)
@@ -96,13 +98,43 @@ static bool failure_is_migrating(const struct world *world, const struct world_s
 /* A rollback takes back all services of the deployment, so any of them can forbid it. */
 static bool failure_pins_revision(const struct plan_pass *pass)
 {
-	if (!progress_is_active(pass) || !pass->rollout.from_revision)
+	if (!pass->rollout.from_revision)
 		return false;
 	ORDER_FOREACH(pass, service)
 		if (failure_last_migration(pass, service) > pass->rollout.from_revision ||
 		    (service != pass->service && failure_is_migrating(pass->world, service)))
 			return true;
 	return false;
+}
+
+bool failure_forbids_rollback(const struct plan_pass *pass)
+{
+	return !pass->service->is_on_failure_written && failure_pins_revision(pass);
+}
+
+/* Without a check, a container counts as healthy before its program has opened any port. */
+int64_t failure_limit_ms(const struct plan_pass *pass, const struct world_observed *seen,
+			 int64_t timeout_ms)
+{
+	const struct world_service *service = pass->service;
+	bool is_timeout_written = service->timeout_ms == service->patience_ms;
+	bool has_started = !seen->has_no_check || seen->listener;
+
+	for (size_t i = 0; i < service->n_routes && !service->is_undo && !is_timeout_written; i++)
+		if (seen->listens_elsewhere ||
+		    (has_started && seen->requests.closed_port == service->routes[i].port))
+			return JACO_MIN(timeout_ms, WRONG_PORT_MS);
+	return timeout_ms;
+}
+
+/* With the image that it had, a program that listens is not converting data. */
+static bool failure_has_wrong_port(const struct plan_pass *pass,
+				   const struct world_replica *replica)
+{
+	const struct world_observed *seen = world_seen(pass->world, replica);
+
+	return pass->service->n_routes > 0 && seen && seen->listens_elsewhere &&
+	       !content_is_new(replica, seen);
 }
 
 /* Has the data changed since the predecessor of @replica was current?  Many compose files list a
@@ -194,11 +226,14 @@ enum failure_action failure_decide(const struct plan_pass *pass,
 		return FAILURE_RETURN;
 	is_pinned = failure_pins_replica(pass, replica);
 	if (failure_is_starting(pass, replica) && !is_move &&
+	    (is_pinned || !failure_has_wrong_port(pass, replica)) &&
 	    (service->is_undo || !failure_is_rollback(service, replica)) &&
 	    (is_pinned || service->is_job || absence_has_data(pass->world, service, replica)))
 		return FAILURE_WAIT;
 	if (!is_pinned)
-		return failure_pins_revision(pass) ? FAILURE_RETURN_AND_PAUSE : FAILURE_RETURN;
+		return progress_is_active(pass) && failure_pins_revision(pass)
+			       ? FAILURE_RETURN_AND_PAUSE
+			       : FAILURE_RETURN;
 	if (seen && seen->state == JACO_REPLICA_RUNNING)
 		return failure_weigh_requests(pass, replica, is_old_up);
 	return is_old_up ? FAILURE_RETURN_AND_PAUSE : FAILURE_LEAVE_AND_PAUSE;

@@ -101,7 +101,7 @@ static enum gate gate_of(const struct plan_pass *pass, const struct world_replic
 	case JACO_REPLICA_DRAINING:
 	case JACO_REPLICA_STOPPED:
 		return gate_deadline(pass, JACO_MAX(replica->since_ms, observed->since_ms),
-				     timeout_ms);
+				     failure_limit_ms(pass, observed, timeout_ms));
 	}
 	return GATE_WAITING;
 }
@@ -189,6 +189,15 @@ static const char *reason_text(const struct plan_pass *pass, const struct world_
 					 ? " may have changed part of the data before it failed"
 					 : "",
 				 message);
+}
+
+const char *replace_find_failure(const struct plan_pass *pass, const struct world_replica *replica)
+{
+	const struct world_observed *observed = world_seen(pass->world, replica);
+
+	if (observed && strcmp(observed->code, "depends_on_unmet") == 0)
+		return NULL;
+	return gate_of(pass, replica) == GATE_FAILED ? reason_text(pass, replica) : NULL;
 }
 
 /* The spec of before, as a new generation where it was.  A number is left out, as if there had been

@@ -21,7 +21,8 @@ static void follow_revision(struct plan_pass *pass, size_t i)
 	struct world_replica *replica = &pass->work[i];
 
 	if (replica->phase != WORLD_SETTLED || replica_is_outdated(pass, replica) ||
-	    !replica->now.generation || replica->now.revision == pass->service->revision)
+	    !replica->now.generation || replica->now.revision == pass->service->revision ||
+	    routes_holds_back(pass, replica))
 		return;
 	replica->now.revision = pass->service->revision;
 	replica->now.image = pass->service->image;
@@ -148,14 +149,16 @@ static bool has_run(const struct plan_pass *pass)
 	for (size_t i = 0; i < pass->n_work; i++)
 		if (replica_is_running(pass, &pass->work[i]))
 			return true;
-	return pass->has_woken;
+	return pass->has_woken || routes_has_predecessor(pass);
 }
 
 /* Where a failure leads: to the last revision that came up.  An undo that fails does not go further
  * back, nor does a mere restart or a switch of volumes. */
 static uint64_t revision_to_return_to(const struct plan_pass *pass)
 {
-	return is_change(pass) && has_run(pass) && !pass->service->is_undo &&
+	bool is_release = is_change(pass) || pass->service->n_routes > 0;
+
+	return is_release && has_run(pass) && !pass->service->is_undo &&
 			       pass->service->switched_in != pass->service->revision
 		       ? pass->service->previous_revision
 		       : 0;
@@ -171,8 +174,8 @@ static struct world_baseline rollout_baseline(const struct plan_pass *pass)
 static void begin_rollout(struct plan_pass *pass)
 {
 	const struct world_service *service = pass->service;
-	bool is_undo = service->is_undo && is_change(pass) && pass->has_rollout &&
-		       pass->rollout.state == JACO_ROLLOUT_ROLLED_BACK;
+	bool is_undo = service->is_undo && (is_change(pass) || service->n_routes > 0) &&
+		       pass->has_rollout && pass->rollout.state == JACO_ROLLOUT_ROLLED_BACK;
 	struct world_rollout rollout = {
 		.deployment = pass->deployment,
 		.service = pass->name,
@@ -208,7 +211,7 @@ static bool rollout_doubts_settled(const struct plan_pass *pass,
 
 static struct progress count(struct plan_pass *pass)
 {
-	struct progress progress = {.in_flight = 0};
+	struct progress progress = {.any_differs = routes_are_awaited(pass)};
 	unsigned n_total = 0, n_done = 0;
 
 	for (size_t i = 0; i < pass->n_work; i++) {
@@ -421,6 +424,7 @@ void rollout_pass(struct plan_pass *pass)
 		end_trials(pass, "the rollout is over");
 	else if (!is_any_to_come(pass))
 		end_trials(pass, "no other replica can be updated yet");
+	routes_pass(pass);
 	ask_rollback(pass);
 }
 

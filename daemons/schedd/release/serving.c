@@ -217,8 +217,9 @@ static int64_t serving_start_ms(const struct plan_pass *pass, const struct world
 			strcmp(seen->listener, jaco_arena_printf(pass->plan->arena, "127.0.0.1:%u",
 								 seen->requests.closed_port)) == 0;
 
-	return is_local && !pass->service->is_stateful ? pass->service->patience_ms
-						       : pass->service->timeout_ms;
+	return is_local && !pass->service->is_stateful
+		       ? pass->service->patience_ms
+		       : failure_limit_ms(pass, seen, pass->service->timeout_ms);
 }
 
 static struct verdict_facts serving_gather(const struct plan_pass *pass,
@@ -347,6 +348,14 @@ static const char *serving_describe_failures(const struct verdict_facts *facts,
 					     : "no response");
 }
 
+const char *serving_describe_closed(const struct world_observed *seen, struct jaco_arena *arena)
+{
+	return jaco_arena_printf(arena, "the ingress cannot connect to port %u%s%s",
+				 seen->requests.closed_port,
+				 seen->listener ? "; the program listens on " : "",
+				 seen->listener ? seen->listener : "");
+}
+
 const char *serving_describe(const struct plan_pass *pass, const struct world_replica *replica)
 {
 	const struct world_observed *seen = world_seen(pass->world, replica);
@@ -356,10 +365,7 @@ const char *serving_describe(const struct plan_pass *pass, const struct world_re
 
 	switch (verdict.fault) {
 	case VERDICT_CLOSED_PORT:
-		return jaco_arena_printf(arena, "the ingress cannot connect to port %u%s%s",
-					 facts.own.closed_port,
-					 seen->listener ? "; the program listens on " : "",
-					 seen->listener ? seen->listener : "");
+		return serving_describe_closed(seen, arena);
 	case VERDICT_REFUSING_PORT:
 		return jaco_arena_printf(arena, "port %u/%s is closed, but open in the old release",
 					 verdict.port.number, verdict.port.is_udp ? "udp" : "tcp");

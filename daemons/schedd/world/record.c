@@ -6,6 +6,7 @@
 
 #include "libjaco/base/limits.h"
 #include "libjaco/base/str.h"
+#include "libjaco/model/faults.h"
 #include "libjaco/model/ids.h"
 #include "libjaco/wire/records.h"
 
@@ -343,6 +344,8 @@ struct world_observed record_observed(const struct wire_obs_replica *replica,
 		.failures = gen->failures,
 		.is_gone = gen->gone,
 		.lacks_container = !gen->container_id,
+		.listens_elsewhere =
+			gen->fault && jaco_faults_find(gen->fault->code) == JACO_FAULTS_WRONG_PORT,
 		.has_no_check = gen->unchecked,
 		.listener = gen->diagnosis && gen->diagnosis->listeners.n
 				    ? gen->diagnosis->listeners.v[0]

@@ -78,6 +78,14 @@ struct world_job {
 	size_t n_needs;
 };
 
+/* A route whose service or port is new; release/routes.c. */
+struct world_route {
+	const char *key, *deployment;
+	unsigned port;
+	const char *from_service; /* another one that still serves it; or NULL */
+	bool is_complete;         /* in a plan: no container needs an earlier port either */
+};
+
 #define WORLD_SURVEY_MS 3000 /* that a new path waits for the reports of the nodes */
 
 struct world_service {
@@ -127,6 +135,8 @@ struct world_service {
 	uint64_t previous_revision; /* the last that came up; 0 none */
 	bool is_undo;               /* the revision takes a failed one back */
 	uint64_t restores;          /* by a rollback, of either kind; 0: a forward release */
+	struct world_route *routes; /* those that are pending */
+	size_t n_routes;
 	/* restarts */
 	const char *network_of; /* the service whose network it shares; "": none */
 	const struct world_depend *depends;
@@ -241,6 +251,7 @@ struct world_observed {
 	bool is_gone;        /* no process of it is left, and no engine could start one */
 	bool lacks_container; /* it was not created, or it was removed */
 	bool has_no_check;   /* healthy only means that it runs */
+	bool listens_elsewhere; /* than at the port of its check */
 	const char *listener; /* an address that it listens on, if it fails; NULL: unknown */
 	struct world_requests requests;
 };

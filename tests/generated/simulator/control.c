@@ -75,6 +75,17 @@ int raftd_on_obs_put(struct raftd *self, struct jaco_call *call, const struct wi
 	return 0;
 }
 
+void control_report(const char *host, const char *topic, const struct jaco_desc *desc,
+		    const void *report)
+{
+	jaco_auto(jaco_buf) struct jaco_buf packed = JACO_BUF_INIT;
+	char key[JACO_KEY_MAX];
+
+	SIM_MUST(jaco_pack(&packed, desc, report, &err));
+	(void)jaco_str_format(key, sizeof(key), "/obs/node/%s/%s", host, topic);
+	control_observe(key, (struct kv_bytes){packed.data, packed.n});
+}
+
 #define SILENCE_MS 7000
 #define RETURN_MS  1000
 
@@ -83,13 +94,9 @@ static void control_set_liveness(struct link_peer *peer, enum jaco_liveness stat
 	struct wire_obs_liveness seen = {.state = state,
 					 .since = (uint64_t)jaco_time_wall_ms(),
 					 .down = state == JACO_LIVENESS_UNREACHABLE};
-	jaco_auto(jaco_buf) struct jaco_buf packed = JACO_BUF_INIT;
-	char key[JACO_KEY_MAX];
 
 	peer->liveness = state;
-	SIM_MUST(jaco_pack(&packed, &wire_obs_liveness_desc, &seen, &err));
-	(void)jaco_str_format(key, sizeof(key), "/obs/node/%s/liveness", peer->host);
-	control_observe(key, (struct kv_bytes){packed.data, packed.n});
+	control_report(peer->host, "liveness", &wire_obs_liveness_desc, &seen);
 }
 
 static void control_propose(const char *key, const struct jaco_desc *desc, const void *record)

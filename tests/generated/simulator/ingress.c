@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * ingress.c - reports what a request to each route would get.  proxyd's own code chooses the
- * replicas.  This ingress is beside the leader, and sends no figures to schedd. */
+ * replicas.  This ingress is beside the leader, and reports only the nodes' connect checks. */
 #include "daemons/proxyd/control/backends.h"
 #include "libjaco/base/str.h"
+#include "libjaco/rules/targets.h"
 #include "tests/generated/simulator/simulator.h"
 
 static const char *const topics[] = {"/route/", "/replica/", "/obs/node/*/liveness",
@@ -13,6 +14,7 @@ static const struct jaco_daemon_spec proxyd_spec = {
 static struct jaco_daemon proxyd;
 static struct backends backends;
 static json_t *reported; /* by domain */
+static json_t *closed;   /* since when, by container and port */
 
 static bool ingress_gets_answer(const struct backend *backend, uint32_t port)
 {
@@ -35,13 +37,63 @@ static bool ingress_gets_answer(const struct backend *backend, uint32_t port)
 /* proxyd tries the other replicas, and then holds the request if the service is to run. */
 static const char *ingress_judge(const struct wire_route *route)
 {
-	const struct backends_service *service =
-		backends_get(&backends, route->deployment, route->service);
+	const char *name = backends_choose_service(&backends, route);
+	const struct backends_service *service = backends_get(&backends, route->deployment, name);
 
-	for (size_t i = 0; i < service->n_serving; i++)
-		if (ingress_gets_answer(&service->serving[i], route->port))
+	for (size_t i = 0; i < service->n_serving; i++) {
+		const struct backend *one = &service->serving[i];
+
+		if (ingress_gets_answer(one, jaco_targets_get_port(route, name, one->revision,
+								   one->is_healthy)))
 			return "answered";
+	}
 	return service->is_staying ? "held" : "refused";
+}
+
+static void ingress_knock(const struct backend *one, uint32_t port, struct jaco_arena *arena,
+			  struct wire_obs_requests *report)
+{
+	static struct wire_request_counts none;
+	const char *key = jaco_arena_printf(arena, "%s %u %u", one->id, one->generation, port);
+
+	if (ingress_gets_answer(one, port))
+		json_object_del(closed, key);
+	else if (!json_object_get(closed, key))
+		json_object_set_new(closed, key, json_integer(jaco_time_wall_ms()));
+	*JACO_ARENA_APPEND(arena, report->replicas.v, report->replicas.n) =
+		(struct wire_replica_requests){.deployment = one->deployment,
+					       .service = one->service,
+					       .replica = one->id,
+					       .generation = one->generation,
+					       .revision = one->revision,
+					       .port = port,
+					       .counts = &none,
+					       .connects = !json_object_get(closed, key),
+					       .unreachable = (uint64_t)sim_number(closed, key)};
+}
+
+static void ingress_report(const struct sim_node *node)
+{
+	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
+	struct wire_obs_requests report = {.has = 0};
+
+	JACO_VIEW_FOREACH_RECORD(&proxyd.view, "/route/", wire_route, route) {
+		const struct backends_service *service =
+			backends_get(&backends, route->deployment, route->service);
+
+		for (size_t i = 0; i < service->n_serving; i++) {
+			const struct backend *one = &service->serving[i];
+			uint32_t port =
+				jaco_targets_get_port(route, one->service, one->revision, true);
+
+			if (!one->is_healthy || !jaco_str_eq(one->host, node->name))
+				continue;
+			ingress_knock(one, port, &arena, &report);
+			if (port != route->port && jaco_targets_is_tried(route, one->revision))
+				ingress_knock(one, route->port, &arena, &report);
+		}
+	}
+	control_report(node->name, "requests", &wire_obs_requests_desc, &report);
 }
 
 void ingress_check(void)
@@ -57,6 +109,10 @@ void ingress_check(void)
 				&(struct backends_input){.view = view, .host = proxyd.host});
 		json_object_set_new(routes, route->domain, json_string(ingress_judge(route)));
 	}
+	for (size_t i = 0; i < SIM_NODES; i++)
+		if (json_object_size(routes) + json_object_size(reported) > 0 &&
+		    network_reaches(&sim_nodes[i]))
+			ingress_report(&sim_nodes[i]);
 	if (!json_equal(routes, reported))
 		sim_record("routes", NULL, json_pack("{s:O}", "routes", routes));
 	json_decref(reported);
@@ -71,6 +127,7 @@ static void ingress_on_view(struct jaco_view *view, void *ctx)
 void ingress_open(void)
 {
 	reported = json_object();
+	closed = json_object();
 	proxyd = JACO_DAEMON_INIT(proxyd_spec);
 	sim_begin_daemon(&proxyd, sim_directory, "leader");
 	SIM_MUST(jaco_daemon_subscribe(&proxyd, ingress_on_view, NULL, &err));

@@ -52,6 +52,8 @@ void probe_send(struct slot *slot)
 
 	health_on_probe(&slot->r.health, &slot->rule, is_good ? HEALTH_PASSED : HEALTH_FAILED,
 			"connection refused", runtimed_now(slot->rt));
+	if (!is_good && program_is_ready(container))
+		slot->r.health.fault = JACO_FAULTS_WRONG_PORT;
 	if (is_good)
 		slot->r.health.next_ms = INT64_MAX;
 	slot_poke(slot);

@@ -63,6 +63,8 @@ void control_open(void);
 void control_join(const char *host);
 /* Gossip calls a silent node down, as with the default of unreachable_after. */
 void control_set_heard(const char *host, bool is_heard);
+void control_report(const char *host, const char *topic, const struct jaco_desc *desc,
+		    const void *report);
 /* The node on which the next commands run; NULL: the leader. */
 void control_set_caller(const char *host);
 

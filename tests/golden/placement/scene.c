@@ -187,6 +187,7 @@ void scene_write(const struct plan_op *op)
 	case PLAN_PUT_OPERATION:
 	case PLAN_DROP_OPERATION:
 	case PLAN_SWITCH:
+	case PLAN_SWITCH_ROUTE:
 	case PLAN_ROLLBACK:
 	case PLAN_AUDIT:
 		break;

@@ -48,7 +48,7 @@ JT_CASE(the_writers_are_as_designed)
 		{"/counter/d/s", ROLE_SCHEDD},
 		{"/restart/d-s-1", ROLE_SCHEDD},
 		{"/subnet/d/n/h", ROLE_IPAMD},
-		{"/route/example.com/", 0},
+		{"/route/example.com/", ROLE_SCHEDD},
 		{"/tcproute/6379/tcp", 0},
 		{"/cert/example.com", ROLE_CERTD},
 		{"/acme/account/1", ROLE_CERTD},

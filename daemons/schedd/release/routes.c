@@ -1,0 +1,225 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * routes.c - makes a new service or port of a route part of the rollout.
+ *
+ * The ingress of a container's node tries the new port (libjaco/rules/targets.h).  A container that
+ * stays gets the new revision, and so its port and check, once that port answers.  A route leaves
+ * its earlier service once a replica of the new one answers.  A port that stays closed fails the
+ * rollout.  Without a result from the ingress, the port counts as open. */
+#include <string.h>
+
+#include "daemons/schedd/pass.h"
+#include "libjaco/base/str.h"
+
+#define UNTRIED_MS 10000 /* for the first result */
+#define KEPT_MS    15000 /* for a port of a container that has been healthy all along */
+
+enum routes_answer { ROUTES_OPEN, ROUTES_UNKNOWN, ROUTES_CLOSED };
+
+static bool routes_has_answered(const struct world_requests *requests, unsigned port)
+{
+	for (size_t i = 0; i < WORLD_PORTS_MAX; i++)
+		if (requests->ports[i].number == port && !requests->ports[i].is_udp)
+			return requests->ports[i].has_answered;
+	return false;
+}
+
+static int64_t routes_since_ms(const struct plan_pass *pass, const struct world_observed *seen)
+{
+	return JACO_MAX(seen->since_ms, pass->service->applied_ms);
+}
+
+static enum routes_answer routes_ask(const struct plan_pass *pass,
+				     const struct world_observed *seen)
+{
+	bool is_open = true;
+
+	for (size_t i = 0; i < pass->service->n_routes; i++) {
+		if (seen->requests.closed_port == pass->service->routes[i].port)
+			return ROUTES_CLOSED;
+		is_open &= routes_has_answered(&seen->requests, pass->service->routes[i].port);
+	}
+	return is_open || routes_since_ms(pass, seen) > pass->world->now_ms + UNTRIED_MS ||
+			       plan_is_due(pass->plan, pass->world,
+					   routes_since_ms(pass, seen) + UNTRIED_MS)
+		       ? ROUTES_OPEN
+		       : ROUTES_UNKNOWN;
+}
+
+/* The container of @replica, if it has the current spec and is healthy; else NULL. */
+static const struct world_observed *routes_find_healthy(const struct plan_pass *pass,
+							const struct world_replica *replica)
+{
+	const struct world_observed *seen = world_seen(pass->world, replica);
+
+	return seen && seen->state == JACO_REPLICA_RUNNING && replica->phase != WORLD_LEAVING &&
+			       replica_is_running(pass, replica) &&
+			       pass_is_current(pass, &replica->now)
+		       ? seen
+		       : NULL;
+}
+
+bool routes_holds_back(const struct plan_pass *pass, const struct world_replica *replica)
+{
+	const struct world_observed *seen =
+		pass->service->n_routes ? routes_find_healthy(pass, replica) : NULL;
+
+	return seen && !pass->service->is_undo && routes_ask(pass, seen) != ROUTES_OPEN;
+}
+
+/* --- the earlier service --- */
+
+static bool routes_runs(const struct world *world, const char *deployment, const char *service)
+{
+	size_t n;
+	const struct world_replica *replicas = world_replicas(world, deployment, service, &n);
+
+	for (size_t i = 0; i < n; i++)
+		if (replicas[i].now.generation && !replicas[i].is_done)
+			return true;
+	return false;
+}
+
+bool routes_has_predecessor(const struct plan_pass *pass)
+{
+	for (size_t i = 0; i < pass->service->n_routes; i++) {
+		const char *name = pass->service->routes[i].from_service;
+
+		if (name && routes_runs(pass->world, pass->deployment, name))
+			return true;
+	}
+	return false;
+}
+
+/* Does a service that has found a node wait to take a route from that of @pass? */
+static bool routes_has_successor(const struct plan_pass *pass)
+{
+	size_t n;
+
+	ORDER_FOREACH(pass, other) {
+		if (!JACO_FIND(other->routes, other->n_routes, .from_service, pass->name))
+			continue;
+		(void)world_replicas(pass->world, other->deployment, other->name, &n);
+		if (n == 0 || routes_runs(pass->world, other->deployment, other->name))
+			return true;
+	}
+	return false;
+}
+
+/* The successors of a removed service may need its data or its ports, and it stops only after the
+ * services that depend on it. */
+bool routes_keep_removed(const struct plan_pass *pass)
+{
+	if (!pass->service || !pass->service->is_retired || pass->is_ending ||
+	    !routes_has_successor(pass))
+		return false;
+	ORDER_FOREACH(pass, other)
+		if (other->is_retired &&
+		    (other->is_stop_first || other->is_stateful || other->n_host_ports > 0) &&
+		    routes_runs(pass->world, other->deployment, other->name))
+			return false;
+	return true;
+}
+
+/* --- the rollout --- */
+
+/* Why the settled @replica will not serve the routes; NULL: it does, or still may. */
+static const char *routes_find_failure(const struct plan_pass *pass,
+				       const struct world_replica *replica)
+{
+	const struct world_observed *seen = routes_find_healthy(pass, replica);
+	const struct world_service *service = pass->service;
+	int64_t limit_ms;
+
+	if (!seen)
+		return replica->now.placed_ms >= pass->rollout.started_ms
+			       ? replace_find_failure(pass, replica)
+			       : NULL;
+	if (routes_ask(pass, seen) != ROUTES_CLOSED)
+		return NULL;
+	limit_ms = failure_limit_ms(pass, seen, service->timeout_ms);
+	if (!plan_is_due(pass->plan, pass->world,
+			 JACO_MAX(seen->since_ms + limit_ms, pass->rollout.started_ms + KEPT_MS)))
+		return NULL;
+	return jaco_arena_printf(pass->plan->arena, "%s on %s: %s", replica->id, replica->now.host,
+				 serving_describe_closed(seen, pass->plan->arena));
+}
+
+/* A replica that is being replaced is judged by replace.c. */
+static void routes_judge(struct plan_pass *pass)
+{
+	for (size_t i = 0; i < pass->n_work && progress_is_active(pass); i++) {
+		const struct world_replica *replica = &pass->work[i];
+		const char *reason;
+
+		if (pass->is_dropped[i] || replica->phase != WORLD_SETTLED ||
+		    !pass_is_current(pass, &replica->now) ||
+		    replica->failed_revision == pass->service->revision)
+			continue;
+		reason = routes_find_failure(pass, replica);
+		if (reason)
+			progress_fail(pass, i, replica->now.host, plan_text(pass->plan, reason),
+				      failure_forbids_rollback(pass));
+	}
+}
+
+static bool routes_is_answered(const struct plan_pass *pass)
+{
+	bool has_replica = false;
+
+	for (size_t i = 0; i < pass->n_work; i++) {
+		const struct world_replica *replica = &pass->work[i];
+
+		if (pass->is_dropped[i] || replica->phase == WORLD_LEAVING || replica->is_done)
+			continue;
+		if (routes_find_healthy(pass, replica) && !routes_holds_back(pass, replica))
+			return true;
+		has_replica = true;
+	}
+	return !has_replica;
+}
+
+/* Does a container have an earlier port, or may one get it again? */
+static bool routes_needs_earlier_ports(const struct plan_pass *pass)
+{
+	for (size_t i = 0; i < pass->n_work; i++) {
+		const struct world_replica *replica = &pass->work[i];
+
+		if (pass->is_dropped[i] || replica->phase == WORLD_LEAVING ||
+		    !replica->now.generation)
+			continue;
+		if (replica->now.revision != pass->service->revision || replica->old.generation)
+			return true;
+	}
+	return false;
+}
+
+bool routes_are_awaited(const struct plan_pass *pass)
+{
+	if (pass->service->n_routes == 0)
+		return false;
+	for (size_t i = 0; i < pass->n_work; i++)
+		if (!pass->is_dropped[i] && routes_holds_back(pass, &pass->work[i]))
+			return true;
+	return !routes_is_answered(pass);
+}
+
+void routes_pass(struct plan_pass *pass)
+{
+	const struct world_service *service = pass->service;
+	bool is_complete;
+
+	if (service->n_routes == 0)
+		return;
+	routes_judge(pass);
+	if (!routes_is_answered(pass))
+		return;
+	is_complete = !routes_needs_earlier_ports(pass) && !routes_are_awaited(pass);
+	for (size_t i = 0; i < service->n_routes; i++) {
+		struct world_route route = service->routes[i];
+
+		route.is_complete = is_complete;
+		if (is_complete || route.from_service)
+			plan_op(pass->plan, PLAN_SWITCH_ROUTE, "its target answers")->route = route;
+	}
+}
