@@ -194,6 +194,9 @@ enum failure_action {
 enum failure_action failure_decide(const struct plan_pass *pass,
 				   const struct world_replica *replica, bool is_old_up);
 
+/* May the data be unreadable for @revision by now? */
+bool failure_has_migrated_since(const struct plan_pass *pass, uint64_t revision);
+
 /* Must the rollout pause instead of going back, because of a migration? */
 bool failure_forbids_rollback(const struct plan_pass *pass);
 
@@ -225,6 +228,9 @@ enum serving_verdict {
 	SERVING_DOUBTED, /* it fails; wait until it recovers or has failed for long enough */
 	SERVING_BAD,
 };
+
+/* Since when everything that the service may need has been up; INT64_MAX: something is down. */
+int64_t serving_dependencies_since(const struct plan_pass *pass, bool is_of_proxy);
 
 /* How the replicas that a rollout is about to replace have served. */
 struct world_baseline serving_baseline(const struct plan_pass *pass);
@@ -267,6 +273,13 @@ void replace_advance(struct plan_pass *pass, size_t i);
 
 /* Why the first container of @replica has not become healthy in time; NULL: it has, or may. */
 const char *replace_find_failure(const struct plan_pass *pass, const struct world_replica *replica);
+
+/* trial.c: a release whose rollout has completed. */
+
+/* The trial for a rollout that begins now, and that could return to @from_revision. */
+struct world_trial trial_begin(const struct plan_pass *pass, uint64_t from_revision);
+
+void trial_pass(struct plan_pass *pass);
 
 /* routes.c: routes that get another service or port. */
 

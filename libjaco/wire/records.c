@@ -761,3 +761,22 @@ int jaco_records_manifest(const struct wire_revision *revision, struct jaco_find
 		jaco_pins_hash(revision, *out_manifest, findings->arena);
 	return rc;
 }
+
+bool jaco_records_is_crashing(const struct wire_obs_gen *seen)
+{
+	return seen->crashes || (seen->state == JACO_REPLICA_FAILED && seen->failures) ||
+	       (seen->state == JACO_REPLICA_DEGRADED && seen->failures >= 3);
+}
+
+bool jaco_records_is_migration(const struct wire_deployment *deployment, const char *name)
+{
+	for (size_t i = 0; i < deployment->services.n; i++) {
+		const struct wire_service *other = &deployment->services.v[i];
+
+		for (size_t k = 0; k < other->depends_on.n; k++)
+			if (other->depends_on.v[k].condition == JACO_DEPEND_COMPLETED &&
+			    strcmp(other->depends_on.v[k].service, name) == 0)
+				return true;
+	}
+	return false;
+}

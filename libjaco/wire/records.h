@@ -82,3 +82,9 @@ const char *jaco_records_tcproute_key(const struct jaco_port *port, struct jaco_
 
 /* What all keys of that port, or range, begin with. */
 const char *jaco_records_tcproute_prefix(const struct jaco_port *port, struct jaco_arena *arena);
+
+/* Does the program of @seen keep failing, or has it failed and is not restarted? */
+bool jaco_records_is_crashing(const struct wire_obs_gen *seen);
+
+/* Does another service wait until the service @name has completed? */
+bool jaco_records_is_migration(const struct wire_deployment *deployment, const char *name);

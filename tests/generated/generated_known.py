@@ -7,7 +7,7 @@ import re
 import types
 
 from generated_outage import HOLD_S
-from generated_project import BOUND, DEVICE, LATE_CRASHES, OWN_TARGETS
+from generated_project import BOUND, DEVICE, OWN_TARGETS
 
 KNOWN = {}      # name: (the rules that it breaks, function)
 NEED_REAL_CONTAINERS = set()
@@ -101,11 +101,6 @@ def third_server_gets_no_standby(life, service, facts):
 
 
 # --- releases ---
-
-
-@known("trial")
-def crash_after_watch_stays(life, service, facts):
-    return service.fault in LATE_CRASHES and service.start_s + LATE_CRASHES[service.fault] >= 20
 
 
 @known("requests")

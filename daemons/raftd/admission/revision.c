@@ -10,6 +10,7 @@
 #include "libjaco/model/recipe/recipe.h"
 #include "libjaco/rules/operation.h"
 #include "libjaco/rules/targets.h"
+#include "libjaco/wire/records.h"
 
 #define REVISIONS_MAX 100 /* of the list in rolled_back */
 
@@ -69,6 +70,41 @@ static bool revision_is_halted(const struct api_facts *facts, const struct wire_
 		rollout->state == JACO_ROLLOUT_ROLLED_BACK);
 }
 
+/* Has @replica kept crashing since the current release brought it? */
+static bool revision_is_crashing(const struct api_facts *facts, const struct wire_deployment *old,
+				 const struct wire_replica *replica)
+{
+	const struct wire_rollout *rollout =
+		deploy_find_rollout(facts, old->name, replica->service);
+	const struct wire_replica_gen *gen = settled_gen(replica);
+	const struct wire_obs_gen *seen =
+		gen ? jaco_view_seen(facts->view, replica->id, gen) : NULL;
+
+	return seen && rollout && rollout->trial == (old->release ? old->release : old->revision) &&
+	       jaco_records_is_crashing(seen) &&
+	       rollout->trial_began + (UINT64_C(1) + seen->restarts) * STEADY_MS > seen->since;
+}
+
+/* The port of a route that is closed at @replica, which the current revision added; or 0.  A new
+ * service has no rollout that would say so. */
+static uint32_t revision_find_closed_port(const struct api_facts *facts,
+					  const struct wire_deployment *old,
+					  const struct wire_replica *replica)
+{
+	const struct wire_replica_gen *gen = settled_gen(replica);
+	const struct wire_obs_requests *report =
+		gen && gen->generation == 1 && gen->placed >= old->updated &&
+				facts->now_ms < gen->placed + STEADY_MS
+			? jaco_view_getf(facts->view, "/obs/node/%s/requests", gen->host)
+			: NULL;
+
+	for (size_t i = 0; report && i < report->replicas.n; i++)
+		if (report->replicas.v[i].unreachable &&
+		    jaco_str_eq(report->replicas.v[i].replica, replica->id))
+			return report->replicas.v[i].port;
+	return 0;
+}
+
 /* Why the revision in force has not come up; NULL: it has.  It has not while a replica still has,
  * or has again, another spec, or a rollout is paused, nor when no replica of a service ever ran. */
 static const char *find_flaw(const struct api_facts *facts, const struct wire_deployment *old)
@@ -85,11 +121,16 @@ static const char *find_flaw(const struct api_facts *facts, const struct wire_de
 			continue;
 		if (service != last && !has_run)
 			break;
-		has_run = (service == last && has_run) || !never_ran(facts, replica);
+		has_run = (service == last && has_run) ||
+			  !(never_ran(facts, replica) ||
+			    revision_find_closed_port(facts, old, replica));
 		last = service;
 		if ((gen && strcmp(gen->spec_hash, service->spec_hash) != 0) ||
 		    revision_is_halted(facts, old, service->name))
 			flaw = jaco_arena_printf(facts->arena, "the rollout of %s did not finish",
+						 service->name);
+		if (revision_is_crashing(facts, old, replica))
+			flaw = jaco_arena_printf(facts->arena, "%s did not keep running",
 						 service->name);
 	}
 	JACO_VIEW_FOREACH_RECORD(facts->view, "/route/", wire_route, route)

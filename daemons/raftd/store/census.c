@@ -15,8 +15,8 @@ static const char *const census_prefixes[] = {
 	"/replica/",       "/rollout/",  "/route/",    "/serial/",     "/standby/",
 	"/subnet/",        "/tcproute/", "/upgraded/", "/volume/"};
 
-static const char *const census_topics[] = {"engine", "ingress",  "liveness",
-					    "places", "standbys", "volumes"};
+static const char *const census_topics[] = {"engine",   "ingress",  "liveness", "places",
+					    "requests", "standbys", "volumes"};
 
 /* --- stored records --- */
 

@@ -96,12 +96,12 @@ static bool failure_is_migrating(const struct world *world, const struct world_s
 }
 
 /* A rollback takes back all services of the deployment, so any of them can forbid it. */
-static bool failure_pins_revision(const struct plan_pass *pass)
+bool failure_has_migrated_since(const struct plan_pass *pass, uint64_t revision)
 {
-	if (!pass->rollout.from_revision)
+	if (!revision)
 		return false;
 	ORDER_FOREACH(pass, service)
-		if (failure_last_migration(pass, service) > pass->rollout.from_revision ||
+		if (failure_last_migration(pass, service) > revision ||
 		    (service != pass->service && failure_is_migrating(pass->world, service)))
 			return true;
 	return false;
@@ -109,7 +109,8 @@ static bool failure_pins_revision(const struct plan_pass *pass)
 
 bool failure_forbids_rollback(const struct plan_pass *pass)
 {
-	return !pass->service->is_on_failure_written && failure_pins_revision(pass);
+	return !pass->service->is_on_failure_written &&
+	       failure_has_migrated_since(pass, pass->rollout.from_revision);
 }
 
 /* Without a check, a container counts as healthy before its program has opened any port. */
@@ -231,7 +232,8 @@ enum failure_action failure_decide(const struct plan_pass *pass,
 	    (is_pinned || service->is_job || absence_has_data(pass->world, service, replica)))
 		return FAILURE_WAIT;
 	if (!is_pinned)
-		return progress_is_active(pass) && failure_pins_revision(pass)
+		return progress_is_active(pass) &&
+				       failure_has_migrated_since(pass, pass->rollout.from_revision)
 			       ? FAILURE_RETURN_AND_PAUSE
 			       : FAILURE_RETURN;
 	if (seen && seen->state == JACO_REPLICA_RUNNING)

@@ -187,6 +187,7 @@ static void begin_rollout(struct plan_pass *pass)
 		.message = is_undo ? pass->rollout.message : "",
 		.host = is_undo ? pass->rollout.host : NULL,
 		.baseline = rollout_baseline(pass),
+		.trial = trial_begin(pass, revision_to_return_to(pass)),
 		.mod = pass->has_rollout ? pass->rollout.mod : 0,
 	};
 
@@ -333,6 +334,7 @@ static void supersede(struct plan_pass *pass)
 							  : revision_to_return_to(pass);
 	if (!rollout->baseline.is_set)
 		rollout->baseline = rollout_baseline(pass);
+	rollout->trial = trial_begin(pass, rollout->from_revision);
 	rollout->n_failed = 0;
 	rollout->code = rollout->message = "";
 }
@@ -425,6 +427,7 @@ void rollout_pass(struct plan_pass *pass)
 	else if (!is_any_to_come(pass))
 		end_trials(pass, "no other replica can be updated yet");
 	routes_pass(pass);
+	trial_pass(pass);
 	ask_rollback(pass);
 }
 

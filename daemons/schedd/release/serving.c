@@ -103,7 +103,7 @@ static int64_t serving_up_since(const struct world *world, const struct world_se
 
 /* Many compose files do not list their database in depends_on, so any stateful service counts.  A
  * proxy's own error may be about any service. */
-static int64_t serving_dependencies_since(const struct plan_pass *pass, bool is_of_proxy)
+int64_t serving_dependencies_since(const struct plan_pass *pass, bool is_of_proxy)
 {
 	int64_t since_ms = INT64_MIN;
 

@@ -79,8 +79,10 @@ static void clock_visit_world(struct clock *clock, struct world *world, clock_vi
 	}
 	for (size_t i = 0; i < world->n_observed; i++)
 		visit(clock, world->now_ms, &world->observed[i].since_ms);
-	for (size_t i = 0; i < world->n_rollouts; i++)
+	for (size_t i = 0; i < world->n_rollouts; i++) {
 		visit(clock, world->now_ms, &world->rollouts[i].since_ms);
+		visit(clock, world->now_ms, &world->rollouts[i].trial.began_ms);
+	}
 	clock_visit_nodes(clock, world, visit);
 	clock_visit_runs(clock, world, visit);
 	clock_visit_previews(clock, world, visit);

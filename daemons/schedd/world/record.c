@@ -75,19 +75,6 @@ static bool record_shares_data(const struct wire_deployment *deployment,
 	return false;
 }
 
-static bool is_job(const struct wire_deployment *deployment, const char *name)
-{
-	for (size_t i = 0; i < deployment->services.n; i++) {
-		const struct wire_service *other = &deployment->services.v[i];
-
-		for (size_t k = 0; k < other->depends_on.n; k++)
-			if (other->depends_on.v[k].condition == JACO_DEPEND_COMPLETED &&
-			    strcmp(other->depends_on.v[k].service, name) == 0)
-				return true;
-	}
-	return false;
-}
-
 static void take_depends(struct world_service *out, const struct wire_service *service,
 			 struct jaco_arena *arena)
 {
@@ -150,6 +137,7 @@ struct world_service record_service(const struct wire_deployment *deployment,
 		.certified_ms = deployment->certificates.n ? record_ms(deployment->updated) : 0,
 		.is_deleted = deployment->deleting,
 		.is_stopped = deployment->stopped,
+		.release = deployment->release ? deployment->release : deployment->revision,
 		.previous_revision = deployment->previous,
 		.is_undo = deployment->undoes != 0,
 		.restores = deployment->restores,
@@ -177,7 +165,7 @@ struct world_service record_service(const struct wire_deployment *deployment,
 		.is_single = service->single || service->job,
 		.has_standby = service->standby_of != NULL,
 		.is_one_shot = service->one_shot,
-		.is_job = is_job(deployment, service->name),
+		.is_job = jaco_records_is_migration(deployment, service->name),
 		.volumes = data.v,
 		.n_volumes = data.n,
 		.is_together = service->together,
@@ -321,6 +309,7 @@ struct world_rollout record_rollout(const struct wire_rollout *rollout, uint64_t
 		.host = rollout->host,
 		.baseline = {rollout->judged, rollout->old_ok, rollout->old_failed,
 			     rollout->old_closed},
+		.trial = {rollout->trial, record_ms(rollout->trial_began)},
 		.mod = mod,
 	};
 }
@@ -342,6 +331,7 @@ struct world_observed record_observed(const struct wire_obs_replica *replica,
 		.exit_code = (int)gen->exit_code,
 		.fence_ms = record_ms(gen->fence_ms),
 		.failures = gen->failures,
+		.is_crashing = jaco_records_is_crashing(gen),
 		.is_gone = gen->gone,
 		.lacks_container = !gen->container_id,
 		.listens_elsewhere =
@@ -540,6 +530,8 @@ struct wire_rollout record_from_rollout(const struct world_rollout *rollout, int
 		.old_ok = (uint32_t)JACO_MIN(rollout->baseline.ok, (uint64_t)UINT32_MAX),
 		.old_failed = (uint32_t)JACO_MIN(rollout->baseline.failed, (uint64_t)UINT32_MAX),
 		.old_closed = rollout->baseline.has_closed_port,
+		.trial = rollout->trial.release,
+		.trial_began = (uint64_t)rollout->trial.began_ms,
 	};
 }
 

@@ -132,6 +132,7 @@ struct world_service {
 	enum jaco_on_failure on_failure;
 	bool is_on_failure_written, is_monitor_default;
 	unsigned max_failure_permille;
+	uint64_t release;           /* the revision, not counting switches of data */
 	uint64_t previous_revision; /* the last that came up; 0 none */
 	bool is_undo;               /* the revision takes a failed one back */
 	uint64_t restores;          /* by a rollback, of either kind; 0: a forward release */
@@ -248,6 +249,7 @@ struct world_observed {
 	int exit_code;       /* of the last run */
 	int64_t fence_ms;    /* that its node goes by; 0: none */
 	unsigned failures;   /* by itself, without 60 s of running in between */
+	bool is_crashing;    /* it keeps failing, or has failed and is not restarted */
 	bool is_gone;        /* no process of it is left, and no engine could start one */
 	bool lacks_container; /* it was not created, or it was removed */
 	bool has_no_check;   /* healthy only means that it runs */
@@ -290,6 +292,11 @@ struct world_baseline {
 	bool has_closed_port;
 };
 
+struct world_trial {
+	uint64_t release; /* 0: none is on trial */
+	int64_t began_ms; /* 0: its rollout has not completed */
+};
+
 struct world_rollout {
 	const char *deployment, *service;
 	uint64_t revision;      /* that it brings */
@@ -302,6 +309,7 @@ struct world_rollout {
 	bool is_overdue;            /* paused until a container that is still starting is healthy */
 	bool is_migrated; /* paused because the old release may be unable to use the data */
 	struct world_baseline baseline;
+	struct world_trial trial;
 	uint64_t mod;
 };
 

@@ -9,6 +9,7 @@
 #include "libjaco/rules/copies.h"
 #include "libjaco/rules/liveness.h"
 #include "libjaco/status/conditions/conditions.h"
+#include "libjaco/status/explain/explain_chain.h"
 #include "libjaco/status/report/report.h"
 #include "libjaco/wire/pins.h"
 #include "libjaco/wire/records.h"
@@ -49,26 +50,36 @@ static void replica_add_kept(struct jaco_conditions *list, const struct wire_rep
 			    "service", replica->service));
 }
 
+/* A fault that the program itself may have caused. */
+static void replica_add_fault(struct jaco_conditions *list, enum jaco_conditions_id id,
+			      const struct wire_replica *replica, const char *cause, uint64_t since)
+{
+	struct jaco_conditions_item *one =
+		jaco_conditions_item_add(list, id, NULL, replica->id, cause, since);
+
+	one->deployment = replica->deployment;
+	chain_add_rollback(&one->remedy, list->view,
+			   jaco_keys_find_deployment(list->view, replica->deployment),
+			   replica->service, list->arena);
+}
+
 static void replica_check_generation(struct jaco_conditions *list,
 				     const struct wire_replica *replica, const char *image,
 				     const struct wire_obs_gen *seen)
 {
 	if (seen->crashes)
-		jaco_conditions_item_add(
-			list, JACO_CONDITIONS_CRASHES, NULL, replica->id,
+		replica_add_fault(
+			list, JACO_CONDITIONS_CRASHES, replica,
 			jaco_arena_printf(
 				list->arena,
 				"it exited or became unhealthy %u times, and was restarted",
 				seen->crashes),
-			0)
-			->deployment = replica->deployment;
+			0);
 	if (seen->oom_killed && jaco_time_wall_ms() - (int64_t)seen->oom_killed < RECENT_MS)
-		jaco_conditions_item_add(list, JACO_CONDITIONS_OUT_OF_MEMORY, NULL, replica->id,
-					 jaco_arena_printf(list->arena, "out of memory %u time%s",
-							   seen->oom_kills,
-							   JACO_PLURAL(seen->oom_kills)),
-					 seen->oom_killed)
-			->deployment = replica->deployment;
+		replica_add_fault(list, JACO_CONDITIONS_OUT_OF_MEMORY, replica,
+				  jaco_arena_printf(list->arena, "out of memory %u time%s",
+						    seen->oom_kills, JACO_PLURAL(seen->oom_kills)),
+				  seen->oom_killed);
 	if (seen->kept)
 		replica_add_kept(list, replica, seen->kept);
 	if (seen->not_followed)

@@ -43,6 +43,9 @@ static void silent_add(const struct silent *s, enum jaco_conditions_id id, const
 	one->remedy = chain->remedy;
 	one->deployment = s->record->name;
 	one->is_note = is_note;
+	if (!is_note)
+		chain_add_rollback(&one->remedy, chain->view, s->record, s->service->name,
+				   chain->arena);
 }
 
 static struct chain silent_begin(const struct silent *s)

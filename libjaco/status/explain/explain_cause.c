@@ -357,29 +357,12 @@ static bool cause_service_down(struct chain *chain, const struct jaco_requests_f
 	return true;
 }
 
-static void cause_offer_rollback(struct chain *chain, const struct wire_deployment *record)
-{
-	if (record && chain_is_new_release(chain->view, record))
-		jaco_remedy_add(&chain->remedy, &(struct jaco_remedy_scope){.arena = chain->arena},
-				jaco_arena_printf(chain->arena,
-						  "; if revision %llu is the cause, run `%s`",
-						  (unsigned long long)record->revision,
-						  jaco_report_rollback(record, chain->arena)),
-				NULL);
-}
-
-void chain_requests_fault(struct chain *chain, const struct jaco_requests_fault *fault)
+static void cause_find(struct chain *chain, const struct jaco_requests_fault *fault,
+		       const struct wire_deployment *record)
 {
 	static cause_fn *const causes[] = {cause_does_not_listen, cause_disk, cause_name,
 					   cause_needed_service};
-	const struct wire_deployment *record =
-		jaco_keys_find_deployment(chain->view, fault->deployment);
 
-	chain_add(chain, fault->since, "%s", fault->text);
-	if (chain_ingress_fault(chain, fault)) {
-		cause_offer_rollback(chain, fault->slow ? NULL : fault->finding.release);
-		return;
-	}
 	if (fault->login) {
 		chain_login_fault(chain, fault->login);
 		return;
@@ -403,8 +386,19 @@ void chain_requests_fault(struct chain *chain, const struct jaco_requests_fault 
 	    !cause_try(chain, fault, cause_logged) && !cause_try(chain, fault, cause_crash_loop))
 		chain_remedy(chain, "requests_failing", "`jaco logs %s/%s` may show why",
 			     fault->deployment, fault->service);
-	if (jaco_str_eq(chain->code, "requests_failing"))
-		cause_offer_rollback(chain, record);
+}
+
+void chain_requests_fault(struct chain *chain, const struct jaco_requests_fault *fault)
+{
+	const struct wire_deployment *record =
+		jaco_keys_find_deployment(chain->view, fault->deployment);
+
+	chain_add(chain, fault->since, "%s", fault->text);
+	if (chain_ingress_fault(chain, fault))
+		record = fault->slow ? NULL : fault->finding.release;
+	else
+		cause_find(chain, fault, record);
+	chain_offer_rollback(chain, record, fault->service);
 }
 
 bool chain_requests(struct chain *chain, const char *deployment, const char *service,

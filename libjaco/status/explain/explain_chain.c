@@ -235,22 +235,3 @@ bool chain_is_short(const struct chain *chain, const char *deployment, const cha
 	p = jaco_report_service(chain->view, deployment, wanted, chain->arena);
 	return p.ready < p.wanted;
 }
-
-bool chain_is_new_release(const struct jaco_view *view, const struct wire_deployment *record)
-{
-	bool is_recent = false;
-
-	for (size_t i = 0; i < record->services.n; i++) {
-		const struct wire_service *service = &record->services.v[i];
-		const struct wire_rollout *rollout =
-			jaco_view_getf(view, "/rollout/%s/%s", record->name, service->name);
-
-		if (!rollout || rollout->to_revision != record->revision)
-			continue;
-		if (service->stateful || rollout->state != JACO_ROLLOUT_COMPLETED)
-			return false;
-		is_recent |= rollout->from_revision && rollout->old_failed <= rollout->old_ok &&
-			     jaco_time_wall_ms() - (int64_t)rollout->updated < CHAIN_RELEASE_MS;
-	}
-	return is_recent && record->previous && !record->previous_failed && !record->undoes;
-}

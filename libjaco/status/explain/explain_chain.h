@@ -124,3 +124,13 @@ bool chain_is_short(const struct chain *chain, const char *deployment, const cha
 /* Has the current revision just replaced a release that served?  The old release of a stateful
  * service may not read its data any more, so a rollback is unsafe advice then. */
 bool chain_is_new_release(const struct jaco_view *view, const struct wire_deployment *record);
+
+/* Add the rollback of a recent release of @record to the @remedy for a fault of @service.  @record
+ * and @service may be NULL. */
+void chain_add_rollback(struct jaco_remedy *remedy, const struct jaco_view *view,
+			const struct wire_deployment *record, const char *service,
+			struct jaco_arena *arena);
+
+/* The same for a chain that has ended, unless its cause is outside the deployment. */
+void chain_offer_rollback(struct chain *chain, const struct wire_deployment *record,
+			  const char *service);

@@ -149,6 +149,8 @@ bool chain_service(struct chain *chain, const char *deployment, const char *serv
 	}
 	if (!is_top)
 		return true;
+	chain_offer_rollback(chain, jaco_keys_find_deployment(chain->view, deployment),
+			     chain->row ? chain->row->service : first->name);
 	p = jaco_report_service(chain->view, deployment, first, chain->arena);
 	chain_set_headline(chain, deployment, first, &p);
 	return true;

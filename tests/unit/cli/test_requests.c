@@ -222,7 +222,7 @@ JT_CASE(first_exit_is_no_alarm_unless_the_restart_takes_long)
 	end(&shop.world);
 }
 
-JT_CASE(failures_after_a_stateless_release_suggest_a_rollback)
+JT_CASE(failures_after_a_release_suggest_a_rollback)
 {
 	struct shop shop;
 
@@ -243,7 +243,7 @@ JT_CASE(failures_after_a_stateless_release_suggest_a_rollback)
 	JT_TRUE(!strstr(status(&shop).alarms.v[0], "rollback"));
 	shop.deployment.previous_failed = false;
 	shop.services[0].stateful = true;
-	JT_TRUE(!strstr(status(&shop).alarms.v[0], "rollback"));
+	expect(&shop, "requests_failing", "--to 1`, which undoes no migration");
 	end(&shop.world);
 }
 
@@ -763,7 +763,7 @@ JT_MAIN(JT_RUN(restart_in_a_crash_loop_is_no_recovery),
 	JT_RUN(failures_at_the_login_service_are_blamed_on_it),
 	JT_RUN(resets_and_timeouts_are_described_in_words),
 	JT_RUN(failing_route_without_a_cause_is_the_first_alarm),
-	JT_RUN(failures_after_a_stateless_release_suggest_a_rollback),
+	JT_RUN(failures_after_a_release_suggest_a_rollback),
 	JT_RUN(failures_of_one_client_are_a_note_while_others_are_served),
 	JT_RUN(only_client_or_a_proxy_beside_a_monitor_gets_its_alarm),
 	JT_RUN(failures_on_an_older_node_count_for_the_users),
