@@ -93,7 +93,8 @@ static int64_t serving_up_since(const struct world *world, const struct world_se
 		const struct world_node *node = world_node(world, replica->now.host);
 		const struct world_observed *seen = world_seen(world, replica);
 
-		if (replica->is_done)
+		if (replica->is_done ||
+		    (service->is_one_shot && seen && seen->state == JACO_REPLICA_FAILED))
 			return INT64_MIN;
 		if (node && node->is_reachable && seen && seen->state == JACO_REPLICA_RUNNING)
 			since_ms = JACO_MIN(since_ms, seen->since_ms);
@@ -108,8 +109,7 @@ int64_t serving_dependencies_since(const struct plan_pass *pass, bool is_of_prox
 	int64_t since_ms = INT64_MIN;
 
 	ORDER_FOREACH(pass, other)
-		if (other != pass->service && !other->job && !other->is_one_shot &&
-		    !other->is_retired &&
+		if (other != pass->service && !other->job && !other->is_job && !other->is_retired &&
 		    (is_of_proxy || other->is_stateful || order_needs(pass->service, other->name)))
 			since_ms = JACO_MAX(since_ms, serving_up_since(pass->world, other));
 	return since_ms;
