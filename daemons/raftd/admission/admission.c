@@ -166,6 +166,7 @@ static int admission_read(struct apply *apply, struct jaco_err *err)
 	const char *name = apply->files.deployment;
 
 	facts_gather(apply->facts, apply->call, name, &apply->cluster);
+	apply->cluster.is_renamed = apply->req->renamed;
 	apply->cluster.is_pooled = apply->cause->is_pooled;
 	if (*name && scope_covers(apply->call, name)) {
 		admission_read_old(apply);

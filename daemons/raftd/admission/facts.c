@@ -91,6 +91,14 @@ static bool facts_is_published(const struct facts *facts, const struct jaco_port
 	return false;
 }
 
+static bool facts_is_copy(void *ctx, const char *deployment)
+{
+	const struct facts *facts = ctx;
+	const struct wire_deployment *record = jaco_keys_find_deployment(facts->view, deployment);
+
+	return record && record->renamed;
+}
+
 /* Deployments can share a single port at different addresses, or at one loopback address on
  * different nodes.  schedd keeps only new replicas apart, so a running deployment cannot join. */
 static const char *port_owner(void *ctx, const struct jaco_port *port)
@@ -444,6 +452,7 @@ void facts_gather(const struct api_facts *all, const struct jaco_call *call, con
 	*out_facts = (struct jaco_cluster_facts){
 		.reserved_ports = facts->reserved,
 		.port_owner = port_owner,
+		.is_copy = facts_is_copy,
 		.sshd_host = sshd_host,
 		.route_owner = route_owner,
 		.domain_tls = domain_tls,

@@ -427,6 +427,8 @@ struct jaco_cluster_facts {
 	const struct jaco_node_fact *nodes; /* beside @hosts; those not in it may have any label */
 	size_t n_nodes;
 	const char *(*port_owner)(void *ctx, const struct jaco_port *port); /* of any of a range */
+	bool is_renamed; /* the files also serve a deployment of another name */
+	bool (*is_copy)(void *ctx, const char *deployment); /* the same for the files of another */
 	/* a node whose sshd has @port, or one of its range, which is stored in @out_number */
 	const char *(*sshd_host)(void *ctx, const struct jaco_port *port, uint16_t *out_number);
 	const char *(*route_owner)(void *ctx, const char *domain, const char *path);

@@ -78,7 +78,7 @@ uint16_t jaco_port_shared(const struct jaco_port *a, const struct jaco_port *b);
 bool jaco_port_is_loopback(const struct jaco_port *port);
 
 /* Format of a remedy: the service, the written port, and its new number or "off". */
-#define JACO_PORT_ADVICE "merge into jaco.yaml: services: [{name: %s, publish: {%u: %s}}]"
+#define JACO_PORT_ADVICE "merge into jaco.yaml: services: [{name: %s, publish: {%s%u: %s}}]"
 
 /* "8080", "10000-20000": @more ports follow @first. */
 const char *jaco_port_text(uint16_t first, uint16_t more, struct jaco_arena *arena);

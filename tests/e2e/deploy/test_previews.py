@@ -2,6 +2,7 @@
 """Previews of a deployment: beside it, without its data and ports, and gone when their time is over."""
 import json
 import os
+import re
 import subprocess
 import time
 
@@ -103,6 +104,20 @@ def test_a_preview_and_a_deleted_deployment_of_its_name_keep_their_data_apart(ho
     host.do("delete", "shop-pr-3", "--yes")
     lab.wait_for("the data of the preview to go", lambda: len(volumes(host)) <= 3)
     assert volumes(host) == kept
+
+
+@pytest.mark.parametrize("first, second", [("mall", "mall-staging"), ("mall-staging", "mall")])
+def test_advice_for_a_taken_port_leaves_the_other_user_of_the_files_as_it_is(host, tmp_path, first, second):
+    (tmp_path / "compose.yaml").write_text('services: {web: {image: "jaco/hello:1", ports: ["9190:8080"]}}')
+    (tmp_path / "jaco.yaml").write_text("deployment: mall\n")
+    host.do("apply", str(tmp_path), "--name", first, "--wait")
+    advice = re.search("merge into jaco.yaml: (.*)", host.try_apply(str(tmp_path), "--name", second).stderr)
+    (tmp_path / "jaco.yaml").write_text("deployment: mall\n" + advice[1])
+    host.do("apply", str(tmp_path), "--name", second, "--wait")
+    host.do("diff", str(tmp_path), "--name", first, "--exit-code")
+    for name, port in (first, 9190), (second, 9191):
+        assert json.loads(lab.sh(*host.enter("curl", "-s", "-m", "60", "http://127.0.0.1:%d/" % port)))["path"] == "/"
+        host.delete(name)
 
 
 def read_workflow():

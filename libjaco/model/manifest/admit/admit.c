@@ -325,8 +325,12 @@ static bool is_port_free(const struct admit *admit, uint16_t number)
 }
 
 /* The ports come in ascending order, so no replacement is offered for two numbers. */
-static const char *offer_port(struct admit *admit, const struct jaco_published *p)
+static const char *offer_port(struct admit *admit, const struct jaco_published *p,
+			      const char *owner)
 {
+	const struct jaco_cluster_facts *facts = admit->facts;
+	bool shares_file =
+		facts->is_renamed || (facts->is_copy && facts->is_copy(facts->ctx, owner));
 	struct jaco_arena *arena = admit->findings->arena;
 	unsigned first = p->port.published + (p->port.published < 1024 ? 8000u : 1u);
 
@@ -337,8 +341,10 @@ static const char *offer_port(struct admit *admit, const struct jaco_published *
 		admit->offered++;
 	if (p->port.more || admit->offered > UINT16_MAX)
 		return "choose another port";
-	return jaco_arena_printf(arena, JACO_PORT_ADVICE, p->service, p->port.written,
-				 jaco_arena_printf(arena, "%u", admit->offered));
+	return jaco_arena_printf(
+		arena, JACO_PORT_ADVICE, p->service,
+		shares_file ? jaco_arena_printf(arena, "%s/", admit->manifest->deployment) : "",
+		p->port.written, jaco_arena_printf(arena, "%u", admit->offered));
 }
 
 static void check_ports(struct admit *admit)
@@ -385,7 +391,7 @@ static void check_ports(struct admit *admit)
 			       jaco_port_is_of_ingress(&p->port)
 				       ? "give the service a name of its own in jaco.yaml: "
 					 "routes: [{domain: ..., service: ..., port: ...}]"
-				       : offer_port(admit, p),
+				       : offer_port(admit, p, owner),
 			       "owner", owner);
 	}
 }
