@@ -1,0 +1,88 @@
+# SPDX-License-Identifier: Apache-2.0
+"""A tag moves in a real registry, and each node still runs the image that the revision records."""
+import contextlib
+import json
+import os
+import pathlib
+import shutil
+import subprocess
+
+import pytest
+
+import lab
+from lab_cluster import Cluster
+from test_images import change
+from test_moved_tag import CONFIG, docker
+
+pytestmark = pytest.mark.skipif(os.geteuid() != 0, reason="needs root: network namespaces and engines")
+
+
+@pytest.fixture(scope="module")
+def cluster():
+    """Each host has the registry on its loopback, with one directory for both."""
+    with Cluster(2) as c, contextlib.ExitStack() as stack:
+        settings = pathlib.Path(c.n1.dir, "registry.yml")
+        settings.write_text(CONFIG % c.n1.dir)
+        for host in c:
+            stack.callback(stack.enter_context(subprocess.Popen(
+                host.enter(shutil.which("docker-registry"), "serve", str(settings)), stdout=subprocess.DEVNULL,
+                stderr=subprocess.DEVNULL)).kill)
+            lab.wait_for("the registry", lambda: ":5000 " in lab.sh(*host.enter("ss", "-ltn")))
+        yield c
+
+
+def publish(cluster, name, version, is_only=False):
+    """With @is_only, the registry loses the earlier versions."""
+    image = "localhost:5000/" + name
+    if is_only:
+        shutil.rmtree(cluster.n1.dir + "/registry/docker/registry/v2/repositories/" + name)
+    change(cluster.n1, image, "ENV VERSION=%d" % version, "LABEL org.opencontainers.image.version=%d.0" % version)
+    docker(cluster.n1, "push", image)
+    docker(cluster.n1, "image", "rm", image)
+
+
+def write(cluster, name):
+    compose = {"services": {"web": {"image": "127.0.0.1:5000/" + name, "stop_signal": "KILL", "volumes": ["data:/data"],
+                                    "healthcheck": {"test": "true", "interval": "1s"}}}, "volumes": {"data": {}}}
+    return lab.write_manifest(cluster.n1, name, json.dumps(compose), "deployment: %s\n" % name)
+
+
+def read_version(cluster, name):
+    return int(cluster.n1.do("exec", name + "/web", "--", "sh", "-c", "echo $VERSION"))
+
+
+def move(cluster, name):
+    [replica] = cluster.n1.replicas(name)
+    [other] = {"n1", "n2"} - {replica["node"]}
+    cluster.n1.do("volume", "move", name + "/data", other, "--yes")
+
+
+def test_move_keeps_the_image_and_a_rollback_returns_to_one_that_the_registry_has_lost(cluster):
+    n1, path = cluster.n1, write(cluster, "shop")
+    publish(cluster, "shop", 1)
+    n1.do("apply", path, "--wait")
+    publish(cluster, "shop", 2, is_only=True)
+    move(cluster, "shop")
+    assert read_version(cluster, "shop") == 1
+    plan = n1.do("apply", path, "--pull", "--wait")
+    assert "from 1.0" in plan and "to 2.0" in plan and read_version(cluster, "shop") == 2, plan
+    n1.do("image", "prune")
+    n1.do("rollback", "shop", "--wait")
+    assert "up to date" in n1.do("apply", path, "--wait") and read_version(cluster, "shop") == 1
+    n1.delete("shop")
+
+
+def test_image_that_is_gone_everywhere_is_named_and_the_remedy_cures(cluster):
+    n1, path = cluster.n1, write(cluster, "wiki")
+    publish(cluster, "wiki", 1)
+    n1.do("apply", path, "--wait")
+    n1.do("stop", "wiki", "--wait")
+    publish(cluster, "wiki", 2, is_only=True)
+    for host in cluster:
+        lab.wait_for("the container to go", lambda: not host.containers(deployment="wiki"))
+        for image in set(docker(host, "images", "-q", "127.0.0.1:5000/wiki").split()):
+            docker(host, "image", "rm", "-f", image)
+    n1.do("start", "wiki", "--no-wait")
+    [command] = lab.wait_for("the alarm", lambda: n1.condition("image_not_found"))["commands"]
+    n1.do(*command["words"][1:], path, "--wait")
+    assert read_version(cluster, "wiki") == 2
