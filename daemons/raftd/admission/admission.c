@@ -334,16 +334,13 @@ static int admission_check(struct apply *apply, struct jaco_err *err)
 /* --- 4. decide --- */
 
 /* The hash covers images only with --pull: the diff of a read-only token pulls nothing. */
-static int admission_choose_images(struct apply *apply, const struct admission_tags *tags,
-				   struct jaco_err *err)
+static void admission_hash(struct apply *apply)
 {
 	if (!apply->req->pull)
 		jaco_plan_hash(apply->manifest, apply->old.revision, apply->plan);
-	if (images_decide(apply, tags, err) < 0)
-		return jaco_err_pass(err);
+	jaco_pins_hash(&apply->next, apply->manifest, apply->arena);
 	if (apply->req->pull)
 		jaco_plan_hash(apply->manifest, apply->old.revision, apply->plan);
-	return 0;
 }
 
 /* Stored files that are applied again join nothing: nobody reads that plan. */
@@ -385,6 +382,7 @@ static int admission_place(struct apply *apply, struct jaco_err *err)
 
 	if (admission_share_networks(apply, err) < 0)
 		return jaco_err_pass(err);
+	admission_hash(apply);
 	apply->after = jaco_records_deployment(apply->manifest, apply->arena);
 	if (current)
 		inherit_overrides(apply, apply->after);
@@ -492,7 +490,7 @@ int admission_decide(const struct admission_request *request, const struct api_f
 		if (request->tags->n > 0)
 			return ADMISSION_INQUIRE;
 	}
-	if (admission_choose_images(apply, request->tags, err) < 0 ||
+	if (images_decide(apply, request->tags, err) < 0 ||
 	    admission_place(apply, err) < 0 || admission_plan(apply, out_plan, err) < 0)
 		return jaco_err_pass(err);
 	return admission_write(apply, out_plan, txn, err);

@@ -289,7 +289,6 @@ int images_decide(struct apply *apply, const struct admission_tags *tags, struct
 			*JACO_ARENA_APPEND(apply->arena, apply->next.images.v,
 					   apply->next.images.n) = pin;
 	}
-	jaco_pins_hash(&apply->next, apply->manifest, apply->arena);
 	return 0;
 }
 
