@@ -49,11 +49,29 @@ static const struct wire_pin *images_find_running(const struct apply *apply,
 	return NULL;
 }
 
+/* During a rollout to another tag, containers of an earlier revision still run this one. */
+static const struct wire_pin *images_find_earlier(const struct apply *apply,
+						  const struct jaco_service *service)
+{
+	const char *prefix = images_replicas_prefix(apply, service->name);
+	const struct wire_pin *pin = NULL;
+
+	JACO_VIEW_FOREACH_RECORD(apply->facts->view, prefix, wire_replica, replica)
+		for (size_t i = 0; !pin && i < replica->generations.n; i++)
+			pin = jaco_pins_find(
+				deploy_find_revision(apply->facts, replica->deployment,
+						     replica->generations.v[i].revision),
+				service);
+	return pin;
+}
+
 static const struct wire_pin *images_find_current(const struct apply *apply,
 						  const struct jaco_service *service)
 {
 	const struct wire_pin *pin = jaco_pins_find(&apply->old_text, service), *running;
 
+	if (!pin && apply_find_current(apply))
+		pin = images_find_earlier(apply, service);
 	if (!images_had_tag(apply, service) || jaco_pins_find_own(&apply->old_text, service->name))
 		return pin;
 	running = service->job ? NULL : images_find_running(apply, service);
