@@ -35,6 +35,7 @@ struct admission_tag {
 	const char *image, *platform;
 	bool is_pulled;
 	const char *puller; /* the node for that; NULL: none */
+	const char *second_puller; /* if that one fails, as with a full disk; NULL: none */
 
 	struct wire_image_row *rows; /* of the nodes that have the tag */
 	size_t n_rows;

@@ -122,7 +122,8 @@ static bool images_is_pulled(const struct apply *apply, const struct jaco_servic
 }
 
 /* A node with a replica needs the image anyway.  NULL: no node can pull. */
-static const char *images_choose_puller(const struct apply *apply, const char *service)
+static const char *images_choose_puller(const struct apply *apply, const char *service,
+					const char *except)
 {
 	const struct jaco_view *view = apply->facts->view;
 	const char *first = NULL;
@@ -132,6 +133,7 @@ static const char *images_choose_puller(const struct apply *apply, const char *s
 			jaco_liveness_topic(view, node->host, "engine");
 
 		if (!engine || !jaco_str_eq(engine->state, "ready") ||
+		    jaco_str_eq(node->host, except) ||
 		    !jaco_feature_is_supported(JACO_FEATURE_PINS, node->knows))
 			continue;
 		if (images_has_replica_on(apply, service, node->host))
@@ -164,7 +166,8 @@ void images_list_questions(const struct apply *apply, struct admission_tags *out
 		if (tag->is_pulled || !images_is_pulled(apply, service))
 			continue;
 		tag->is_pulled = true;
-		tag->puller = images_choose_puller(apply, service->name);
+		tag->puller = images_choose_puller(apply, service->name, NULL);
+		tag->second_puller = images_choose_puller(apply, service->name, tag->puller);
 	}
 }
 

@@ -99,6 +99,12 @@ static void inquiry_on_reply(void *ctx, const void *reply, const struct jaco_err
 		inquiry_pull(lane);
 		return;
 	}
+	if (lane->is_pulling && err && lane->tag->second_puller) {
+		lane->tag->puller = lane->tag->second_puller;
+		lane->tag->second_puller = NULL;
+		inquiry_pull(lane);
+		return;
+	}
 	if (lane->is_pulling && err)
 		lane->tag->problem = jaco_arena_strdup(inquiry->call->arena, err->text);
 	if (inquiry->n_begun < inquiry->tags->n)
