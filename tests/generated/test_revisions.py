@@ -80,6 +80,29 @@ def test_crashes_while_the_database_is_down_are_not_blamed_on_the_release(life):
     apply(life, WEB, DB)
 
 
+@pytest.mark.parametrize("old, new", [
+    (DB, replace(DB, name="store")),
+    (DB, replace(DB, writes=("v1", "v2"))),
+    (Service("init", role="task"), Service("init", role="task", release=2))], ids=["writer", "mount", "task"])
+def test_release_that_may_have_changed_data_stays(life, old, new):
+    apply(life, WEB, old)
+    release_crash(life, WEB, new)
+    life.wait(TRIAL_S)
+    assert life.find_current().find("web").fault and "`jaco rollback gen --to 1`" in explain(life)
+    apply(life, WEB, new)
+
+
+def test_failed_release_returns_to_one_that_has_served_despite_a_failed_task(life):
+    side = Service("queue", restart="no")
+    apply(life, side, WEB)
+    release_crash(life, side, replace(WEB, release=2))
+    life.wait(3600)
+    life.apply(Project((side, replace(WEB, fault="crash"))), may_fail=True)
+    life.wait(SETTLE_S)
+    assert life.find_current().find("web").release == 2
+    apply(life, side, WEB)
+
+
 # --- routes ---
 
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "daemons/raftd/admission/inherit.h"
 
+#include "daemons/raftd/admission/converts.h"
 #include "daemons/raftd/admission/revision.h"
 #include "libjaco/base/str.h"
 #include "libjaco/model/imageref.h"
@@ -93,6 +94,8 @@ void inherit_revision(struct apply *apply, struct wire_deployment *deployment, s
 		apply->next.skips = NULL;
 	}
 	deployment->previous = apply->next.previous;
+	deployment->converts = (deployment->previous != old->revision && old->converts) ||
+			       (!deployment->release && converts_data(apply));
 	deployment->previous_failed =
 		deployment->previous == old->revision
 			? apply->cause->is_failing

@@ -70,7 +70,8 @@ static bool revision_is_halted(const struct api_facts *facts, const struct wire_
 		rollout->state == JACO_ROLLOUT_ROLLED_BACK);
 }
 
-/* Has @replica kept crashing since the current release brought it? */
+/* Has @replica kept crashing since the current release brought it?  A release that has served
+ * for a while, or may have converted data, is still the best one to return to. */
 static bool revision_is_crashing(const struct api_facts *facts, const struct wire_deployment *old,
 				 const struct wire_replica *replica)
 {
@@ -81,8 +82,8 @@ static bool revision_is_crashing(const struct api_facts *facts, const struct wir
 		gen ? jaco_view_seen(facts->view, replica->id, gen) : NULL;
 
 	return seen && rollout && rollout->trial == (old->release ? old->release : old->revision) &&
-	       jaco_records_is_crashing(seen) &&
-	       rollout->trial_began + (UINT64_C(1) + seen->restarts) * STEADY_MS > seen->since;
+	       jaco_records_is_crashing(seen) && !old->converts &&
+	       facts->now_ms < rollout->trial_began + STEADY_MS;
 }
 
 /* The port of a route that is closed at @replica, which the current revision added; or 0.  A new

@@ -25,13 +25,17 @@ static bool content_is_current(const struct plan_pass *pass, const struct world_
 	       pass_is_current(pass, &replica->now);
 }
 
-/* Compare digests only with digests and ids with ids: a pulled image has both. */
+/* Compare digests only with digests and ids with ids: a pulled image has both.  Where that is not
+ * possible, a release may have changed the image. */
 bool content_is_new(const struct world_replica *replica, const struct world_observed *seen)
 {
 	const char *old = replica->old.content, *now = seen ? seen->content : NULL;
 
 	if (old && *old && now && *now && !strchr(old, '@') == !strchr(now, '@'))
 		return strcmp(old, now) != 0;
+	if (old && *old && now && *now &&
+	    strcmp(replica->old.spec_hash, replica->now.spec_hash) != 0)
+		return true;
 	return replica->old.image && strcmp(replica->old.image, replica->now.image) != 0;
 }
 

@@ -133,6 +133,7 @@ struct world_service {
 	bool is_on_failure_written, is_monitor_default;
 	unsigned max_failure_permille;
 	uint64_t release;           /* the revision, not counting switches of data */
+	bool converts;              /* see deployment.converts */
 	uint64_t previous_revision; /* the last that came up; 0 none */
 	bool is_undo;               /* the revision takes a failed one back */
 	uint64_t restores;          /* by a rollback, of either kind; 0: a forward release */

@@ -28,7 +28,7 @@ static struct release release_find(const struct jaco_view *view,
 				   int64_t limit_ms)
 {
 	struct release found = {record->release ? record->release : record->revision,
-				record->previous, false};
+				record->previous, record->converts};
 	const struct wire_rollout *own =
 		subject ? jaco_view_getf(view, "/rollout/%s/%s", record->name, subject) : NULL;
 	bool is_recent = false;
