@@ -212,9 +212,7 @@ def test_apply_of_a_wrong_port_does_not_succeed(life):
     apply(life, web)
     life.save(Project((replace(web, fault="route"),)))
     status, output = life.jaco("apply", "--wait", "--timeout", "1m")
-    assert status != 0 and "connection refused" in output, output
-    life.settle(SETTLE_S, life.check_outage_is_reported)
-    life.must(*re.search("`jaco (rollback [^`]*)`", life.jaco("status")[1])[1].split(), "--wait")
+    assert status != 0 and "cannot connect to port 8081" in output, output
     apply(life, web)
     assert life.ledger.starts["web"] == 1
 

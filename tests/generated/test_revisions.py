@@ -9,6 +9,7 @@ from generated_failures import cut_power
 from generated_life import LOSS_S, NODES, SETTLE_S
 from generated_project import LATE_CRASHES, Project, Service
 from test_generated_fixed import DB, MIGRATION, WEB, apply, life, move, roll_back  # noqa: F401 - the fixture
+from test_remedies import constrain
 
 SITE = replace(WEB, port="route", replicas=2)
 TRIAL_S = 300
@@ -81,7 +82,7 @@ def test_crashes_while_the_database_is_down_are_not_blamed_on_the_release(life):
 
 
 @pytest.mark.parametrize("old, new", [
-    (DB, replace(DB, name="store")),
+    (DB, replace(DB, name="cache")),
     (DB, replace(DB, writes=("v1", "v2"))),
     (Service("init", role="task"), Service("init", role="task", release=2))], ids=["writer", "mount", "task"])
 def test_release_that_may_have_changed_data_stays(life, old, new):
@@ -136,6 +137,25 @@ def test_rollback_skips_a_new_service_whose_route_never_answered(life):
     apply(life, DB, site)
     roll_back(life)
     assert life.project.services == (DB,)
+
+
+def test_renamed_service_that_fits_no_node_is_rolled_back_and_fails_no_request(life):
+    apply(life, SITE)
+    life.begin_step("rename")
+    life.save(Project((replace(SITE, name="front", former_name="web", replicas=1),)))
+    constrain(life, "node.labels.disk == none")
+    life.wait(SETTLE_S)
+    life.check_requests([SITE.domain])
+    assert life.find_current().services == (SITE,) and life.get("get", "deployment", "gen")["revision"] == 3
+    apply(life, SITE)
+
+
+def test_removed_database_does_not_stop_a_renamed_site_early(life):
+    site = replace(SITE, is_slow=True)
+    apply(life, site, DB)
+    life.begin_step("rename")
+    apply(life, replace(site, name="front", former_name="web"))
+    life.check_requests([site.domain])
 
 
 # --- images ---

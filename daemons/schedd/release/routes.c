@@ -13,6 +13,7 @@
 
 #define UNTRIED_MS 10000 /* for the first result */
 #define KEPT_MS    15000 /* for a port of a container that has been healthy all along */
+#define ABSENT_MS  45000 /* for a service that has no container to try */
 
 enum routes_answer { ROUTES_OPEN, ROUTES_UNKNOWN, ROUTES_CLOSED };
 
@@ -64,7 +65,9 @@ bool routes_holds_back(const struct plan_pass *pass, const struct world_replica 
 	const struct world_observed *seen =
 		pass->service->n_routes ? routes_find_healthy(pass, replica) : NULL;
 
-	return seen && !pass->service->is_undo && routes_ask(pass, seen) != ROUTES_OPEN;
+	return seen && !pass->service->is_undo &&
+	       pass->service->on_failure != JACO_ON_FAILURE_CONTINUE &&
+	       routes_ask(pass, seen) != ROUTES_OPEN;
 }
 
 /* --- the earlier service --- */
@@ -91,16 +94,17 @@ bool routes_has_predecessor(const struct plan_pass *pass)
 	return false;
 }
 
-/* Does a service that has found a node wait to take a route from that of @pass? */
+/* Does a service wait to take a route from that of @pass, and not for its reservations? */
 static bool routes_has_successor(const struct plan_pass *pass)
 {
+	bool reserves = pass->service->cpu_milli || pass->service->memory_bytes;
 	size_t n;
 
 	ORDER_FOREACH(pass, other) {
 		if (!JACO_FIND(other->routes, other->n_routes, .from_service, pass->name))
 			continue;
 		(void)world_replicas(pass->world, other->deployment, other->name, &n);
-		if (n == 0 || routes_runs(pass->world, other->deployment, other->name))
+		if (n == 0 || !reserves || routes_runs(pass->world, other->deployment, other->name))
 			return true;
 	}
 	return false;
@@ -114,7 +118,7 @@ bool routes_keep_removed(const struct plan_pass *pass)
 	    !routes_has_successor(pass))
 		return false;
 	ORDER_FOREACH(pass, other)
-		if (other->is_retired &&
+		if (other->is_retired && (other == pass->service || pass->service->n_depends > 0) &&
 		    (other->is_stop_first || other->is_stateful || other->n_host_ports > 0) &&
 		    routes_runs(pass->world, other->deployment, other->name))
 			return false;
@@ -122,6 +126,24 @@ bool routes_keep_removed(const struct plan_pass *pass)
 }
 
 /* --- the rollout --- */
+
+/* Why a route cannot come to @replica, which has no node or was down before; or NULL. */
+static const char *routes_find_absence(const struct plan_pass *pass,
+				       const struct world_replica *replica)
+{
+	if (!routes_has_predecessor(pass) ||
+	    !plan_is_due(pass->plan, pass->world, pass->rollout.started_ms + ABSENT_MS))
+		return NULL;
+	for (size_t i = 0; i < pass->n_work; i++)
+		if (routes_find_healthy(pass, &pass->work[i]))
+			return NULL;
+	if (replica->now.generation)
+		return replace_find_failure(pass, replica);
+	return routes_runs(pass->world, pass->deployment, pass->name)
+		       ? NULL
+		       : jaco_arena_printf(pass->plan->arena, "%s has no node: %s", replica->id,
+					   replica->message);
+}
 
 /* Why the settled @replica will not serve the routes; NULL: it does, or still may. */
 static const char *routes_find_failure(const struct plan_pass *pass,
@@ -132,9 +154,9 @@ static const char *routes_find_failure(const struct plan_pass *pass,
 	int64_t limit_ms;
 
 	if (!seen)
-		return replica->now.placed_ms >= pass->rollout.started_ms
+		return replica->now.generation && replica->now.placed_ms >= pass->rollout.started_ms
 			       ? replace_find_failure(pass, replica)
-			       : NULL;
+			       : routes_find_absence(pass, replica);
 	if (routes_ask(pass, seen) != ROUTES_CLOSED)
 		return NULL;
 	limit_ms = failure_limit_ms(pass, seen, service->timeout_ms);
@@ -150,10 +172,11 @@ static void routes_judge(struct plan_pass *pass)
 {
 	for (size_t i = 0; i < pass->n_work && progress_is_active(pass); i++) {
 		const struct world_replica *replica = &pass->work[i];
+		bool is_settled =
+			replica->phase == WORLD_SETTLED && pass_is_current(pass, &replica->now);
 		const char *reason;
 
-		if (pass->is_dropped[i] || replica->phase != WORLD_SETTLED ||
-		    !pass_is_current(pass, &replica->now) ||
+		if (pass->is_dropped[i] || !(is_settled || replica->phase == WORLD_PENDING) ||
 		    replica->failed_revision == pass->service->revision)
 			continue;
 		reason = routes_find_failure(pass, replica);
@@ -167,6 +190,9 @@ static bool routes_is_answered(const struct plan_pass *pass)
 {
 	bool has_replica = false;
 
+	if (pass->service->on_failure == JACO_ON_FAILURE_CONTINUE && progress_is_active(pass) &&
+	    pass->rollout.n_failed > 0)
+		return true;
 	for (size_t i = 0; i < pass->n_work; i++) {
 		const struct world_replica *replica = &pass->work[i];
 
