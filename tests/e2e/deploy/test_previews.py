@@ -111,7 +111,7 @@ def test_advice_for_a_taken_port_leaves_the_other_user_of_the_files_as_it_is(hos
     (tmp_path / "compose.yaml").write_text('services: {web: {image: "jaco/hello:1", ports: ["9190:8080"]}}')
     (tmp_path / "jaco.yaml").write_text("deployment: mall\n")
     host.do("apply", str(tmp_path), "--name", first, "--wait")
-    advice = re.search("merge into jaco.yaml: (.*)", host.try_apply(str(tmp_path), "--name", second).stderr)
+    advice = re.search("merge into jaco.yaml: (.*)", host.jaco("apply", str(tmp_path), "--name", second).stderr)
     (tmp_path / "jaco.yaml").write_text("deployment: mall\n" + advice[1])
     host.do("apply", str(tmp_path), "--name", second, "--wait")
     host.do("diff", str(tmp_path), "--name", first, "--exit-code")

@@ -44,6 +44,7 @@ REQUESTS = {
     "exec_open": dict(AT, replica="mine-web-0", command=["id"]),
     "exec_send": dict(AT, replica="mine-web-0", number=0),
     "image_get": {"node": "n1", "image": "x"},
+    "image_pull": {"node": "n1", "image": "x"},
     "image_put": {"session": "s", "image": "jaco.local/mine/web:" + TAG, "id": DIGEST},
     "lease_ref": {"replica": "mine-web-0", "generation": 1},
     "lease_request": {"deployment": "mine", "replica": "mine-web-0", "generation": 1, "networks": [{"name": "a"}]},
