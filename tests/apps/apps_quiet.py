@@ -142,8 +142,9 @@ def quiet_hours(cluster, applications, minutes):
         hours.spend(minutes * 60)
     for (kind, status), count in sorted(collections.Counter(hours.answers).items()):
         cluster.say("%-20s %s %6d" % (kind, status, count))
-    # A hook also announces each completed release.
-    calls = [alert["text"] for alert in cluster.world.alerts()[known:] if not alert["text"].endswith(" is running")]
+    # A hook also announces each completed release and planned switch.
+    calls = [alert["text"] for alert in cluster.world.alerts()[known:]
+             if not alert["text"].endswith((" is running", "nothing was lost"))]
     cluster.say("%d releases, %d alarms, %d hook calls" % (hours.releases.total(), len(hours.alarms), len(calls)))
     complaints = [*hours.alarms.values(), *("hook: " + text for text in calls), *hours.errors[:3]]
     require(not complaints, "\n".join(complaints))

@@ -43,12 +43,34 @@ static const struct wire_rollout *facts_find_rollout(const struct facts *facts,
 	return newest;
 }
 
+/* The rollback may have removed the service that failed, and with it the alarm. */
+static void facts_add_undone(struct facts *facts, const struct wire_deployment *deployment)
+{
+	unsigned long long failed = deployment->undoes;
+
+	facts_add(facts,
+		  (struct decide_fact){
+			  .about = jaco_arena_printf(facts->arena, "rollback of %s %llu",
+						     deployment->name, failed),
+			  .event = "rollout",
+			  .text = jaco_arena_printf(facts->arena,
+						    "%s: revision %llu failed and was rolled back; "
+						    "`jaco history %s` shows why",
+						    deployment->name, failed, deployment->name),
+			  .since_ms = (int64_t)deployment->updated,
+			  .is_once = true});
+}
+
 /* Report a completed rollout, once per release. */
 static void facts_add_rollout_done(struct facts *facts, const struct wire_deployment *deployment)
 {
 	const struct wire_rollout *rollout = facts_find_rollout(facts, deployment);
 	unsigned long long revision = deployment->revision;
 
+	if (deployment->undoes && deployment->retired.n > 0) {
+		facts_add_undone(facts, deployment);
+		return;
+	}
 	if (!rollout || rollout->state != JACO_ROLLOUT_COMPLETED || deployment->release)
 		return;
 	facts_add(facts,

@@ -121,7 +121,58 @@ JT_CASE(lost_connection_to_raftd_raises_an_alert)
 	end(&world);
 }
 
-JT_MAIN(JT_RUN(lost_connection_to_raftd_raises_an_alert),
+JT_CASE(switch_of_data_is_announced_with_its_outcome_and_not_as_a_release)
+{
+	struct wire_operation promotion = {.deployment = "shop",
+					   .id = 1,
+					   .kind = JACO_OPERATION_PROMOTE,
+					   .phase = JACO_PHASE_DONE,
+					   .part = "db",
+					   .node = "n2",
+					   .switched = 2};
+	struct decide_fact *facts;
+	struct world world;
+	size_t n;
+
+	begin(&world);
+	put(&world, "/deployment/shop", &wire_deployment_desc,
+	    &(struct wire_deployment){.name = "shop", .revision = 2, .release = 1});
+	put(&world, "/rollout/shop/db", &wire_rollout_desc,
+	    &(struct wire_rollout){.deployment = "shop",
+				   .service = "db",
+				   .state = JACO_ROLLOUT_COMPLETED,
+				   .to_revision = 2});
+	put(&world, "/operation/shop/1", &wire_operation_desc, &promotion);
+	facts = list_facts(&world, NULL, &n);
+	JT_EQ(n, 1);
+	JT_STR(facts[0].text, "shop/db now runs on n2; nothing was lost");
+	promotion.abandons = true;
+	put(&world, "/operation/shop/1", &wire_operation_desc, &promotion);
+	facts = list_facts(&world, NULL, &n);
+	JT_NOT_NULL(strstr(facts[n - 1].text, "may be lost"));
+	end(&world);
+}
+
+JT_CASE(rollback_that_removes_the_failed_service_is_announced)
+{
+	struct wire_service front = {.name = "front", .spec_hash = "1"};
+	struct decide_fact *facts;
+	struct world world;
+	size_t n;
+
+	begin(&world);
+	put(&world, "/deployment/shop", &wire_deployment_desc,
+	    &(struct wire_deployment){
+		    .name = "shop", .revision = 3, .undoes = 2, .retired = {&front, 1}});
+	facts = list_facts(&world, NULL, &n);
+	JT_EQ(n, 1);
+	JT_NOT_NULL(strstr(facts[0].text, "shop: revision 2 failed and was rolled back"));
+	end(&world);
+}
+
+JT_MAIN(JT_RUN(rollback_that_removes_the_failed_service_is_announced),
+	JT_RUN(switch_of_data_is_announced_with_its_outcome_and_not_as_a_release),
+	JT_RUN(lost_connection_to_raftd_raises_an_alert),
 	JT_RUN(deployment_without_an_engine_raises_an_alert),
 	JT_RUN(two_domains_without_certificates_are_separate_alerts),
 	JT_RUN(failed_job_alerts_until_a_run_succeeds))
