@@ -29,6 +29,19 @@ static void follow_revision(struct plan_pass *pass, size_t i)
 	pass->why[i] = pass->why[i] ? pass->why[i] : "same spec";
 }
 
+/* A new container that waits at a wrong port gets the corrected one, and its time again. */
+static void rollout_follow_port(struct plan_pass *pass, size_t i)
+{
+	struct world_replica *replica = &pass->work[i];
+
+	if (pass->service->n_routes == 0 || pass->is_dropped[i] || pass->why[i] ||
+	    !failure_is_starting(pass, replica) || !pass_is_current(pass, &replica->now) ||
+	    replica->now.revision == pass->service->revision)
+		return;
+	replica->now.revision = pass->service->revision;
+	pass_enter(pass, i, replica->phase, "its route has another port");
+}
+
 /* What has completed is not run again because its node goes; its node's word goes with it. */
 static void note_done(struct plan_pass *pass, size_t i)
 {
@@ -403,6 +416,7 @@ void rollout_pass(struct plan_pass *pass)
 	for (size_t i = 0; i < pass->n_work; i++) {
 		failure_note_migration(pass, &pass->work[i]);
 		rollout_skip_migration(pass, i);
+		rollout_follow_port(pass, i);
 		if (!pass->is_dropped[i] && !pass->why[i])
 			replace_advance(pass, i);
 		follow_revision(pass, i);
