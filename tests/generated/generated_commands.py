@@ -68,7 +68,7 @@ def break_and_correct(life, dice):
                          *list(LATE_CRASHES) * (service.role == "server")])
     life.apply(good.change(service.name, fault=fault), may_fail=True)
     if fault in LATE_CRASHES:
-        life.wait(LOSS_S - SETTLE_S)
+        life.wait(LOSS_S - SETTLE_S + service.start_s)     # for the third crash
     life.settle(SETTLE_S, life.check_outage_is_reported)
     check_bad_release(life, service)
     life.apply(good.change(service.name, release=service.release + dice.randrange(2)))
@@ -92,8 +92,12 @@ def roll_back(life, dice):
         if status != 0 and life.get("get", "deployment", NAME)["revision"] == revision:
             return
         life.use_rollback()
+        # A release that has served from its data with a new image is the last one that can read it.
+        has_converted = life.newest_version > 1 and any(s.pieces and s.image for s in life.project.active)
         for s in life.project.active:
-            if s.fault:
+            if s.fault in LATE_CRASHES and has_converted:
+                life.apply(life.project.change(s.name, fault=""))
+            elif s.fault:
                 raise Violation("trial", "the rollback returns to the bad release of " + s.name, service=s.name)
         life.recover()
 

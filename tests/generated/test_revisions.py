@@ -183,6 +183,27 @@ def test_only_a_pull_changes_the_image_and_a_rollback_returns_to_it(life):
     life.use_rollback()
 
 
+def test_corrected_port_cures_a_release_that_is_paused_for_its_new_image(life):
+    db = replace(DB, image="always", port="route")
+    apply(life, db)
+    move_tags(life)
+    life.apply(Project((replace(db, fault="route"),)), may_fail=True)
+    assert "is paused" in explain(life)
+    apply(life, db)
+
+
+def test_slow_start_hides_neither_the_crashes_nor_the_rollback(life):
+    db = replace(DB, image="always", port="route", is_slow=True)
+    apply(life, db)
+    move_tags(life)
+    release_crash(life, db, seconds=20)
+    life.wait(TRIAL_S)
+    for _ in range(12):
+        life.wait(10)
+        assert "`jaco rollback gen --to 1`" in explain(life)
+    apply(life, db)
+
+
 # --- the history ---
 
 

@@ -43,7 +43,7 @@ static struct release release_find(const struct jaco_view *view,
 
 		if (!rollout || rollout->to_revision < found.number)
 			continue;
-		if (rollout->state != JACO_ROLLOUT_COMPLETED)
+		if (rollout->state == JACO_ROLLOUT_ROLLED_BACK)
 			return (struct release){.number = 0};
 		found.may_have_migrated |=
 			service->stateful || jaco_records_is_migration(record, service->name);
@@ -95,6 +95,8 @@ void chain_add_rollback(struct jaco_remedy *remedy, const struct jaco_view *view
 void chain_offer_rollback(struct chain *chain, const struct wire_deployment *record,
 			  const char *service)
 {
-	if (!chain->is_passing && !chain->is_result && !jaco_str_eq(chain->code, "node_absent"))
+	bool is_fault = !chain->is_passing || (chain->row && chain->row->restarts);
+
+	if (is_fault && !chain->is_result && !jaco_str_eq(chain->code, "node_absent"))
 		chain_add_rollback(&chain->remedy, chain->view, record, service, chain->arena);
 }
