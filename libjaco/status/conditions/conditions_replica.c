@@ -151,7 +151,8 @@ void jaco_conditions_replica_add(struct jaco_conditions *list, const char *deplo
 	JACO_VIEW_FOREACH_RECORD(list->view, prefix, wire_replica, replica) {
 		const struct wire_obs_gen *seen = replica_find_seen(list->view, replica);
 
-		if (seen && seen->state == JACO_REPLICA_RUNNING)
+		if (seen && (seen->state == JACO_REPLICA_RUNNING ||
+			     (seen->state == JACO_REPLICA_STARTING && seen->crashes)))
 			replica_check_generation(
 				list, replica,
 				replica->generations.v[replica->generations.n - 1].image, seen);
