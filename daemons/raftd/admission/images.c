@@ -285,8 +285,8 @@ static int images_check_pull(const struct apply *apply, const struct jaco_servic
 		     tag->puller ? " on " : "", tag->puller ? tag->puller : "",
 		     tag->problem ? tag->problem : "no node has an engine that is ready");
 	jaco_err_detail(err, "hint",
-			"nothing was changed. If the registry needs a login, run jaco registry "
-			"login; if no registry has the image, set pull_policy: never for %s",
+			"nothing was changed. Try again when the registry answers, or after jaco "
+			"registry login; to skip the pull, set pull_policy: never for %s",
 			service->name);
 	return jaco_err_pass(err);
 }

@@ -48,6 +48,7 @@ struct image {
 	struct image_fetch *fetch; /* copy from another node */
 	char id[ENGINE_ID_BYTES];   /* of a digest, on some node; "": unknown */
 	bool is_by_id;              /* @fetch asks for that */
+	bool is_update;             /* only the registry can answer this pull */
 	char here[ENGINE_ID_BYTES]; /* local reference; "": use @name */
 	bool was_absent;            /* when the current pull began */
 	bool may_ask_registry;      /* the current pull may still try the registry */

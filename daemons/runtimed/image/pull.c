@@ -262,7 +262,7 @@ static void pull_finish(struct image *image, const struct jaco_err *err, bool is
 {
 	struct runtimed *rt = image->rt;
 
-	image->is_pulling = false;
+	image->is_pulling = image->is_update = false;
 	image->progress[0] = '\0';
 	rt->n_pulls++;
 	image->lacks_room = err && ((is_local && disk_is_no_space_error(err)) ||
@@ -338,7 +338,8 @@ static void pull_on_registry_done(void *ctx, const struct jaco_err *err)
 		return;
 	}
 	image->refusal = *err;
-	if (image->presence != PLAN_IMAGE_PRESENT && image_fetch_is_possible(image->rt))
+	if (image->presence != PLAN_IMAGE_PRESENT && !image->is_update &&
+	    image_fetch_is_possible(image->rt))
 		pull_from_nodes(image, false);
 	else
 		pull_finish(image, &(struct jaco_err){.code = err->code}, true);

@@ -61,6 +61,7 @@ static void update_step(struct runtimed *rt, struct update *update)
 	} else if (update->stage == UPDATE_INSPECTING) {
 		update->stage = UPDATE_PULLING;
 		update->began_ms = runtimed_now(rt);
+		image->is_update = true;
 		image_pull(image, JACO_PULL_ALWAYS);
 	} else if (update->stage == UPDATE_PULLING && is_pulled) {
 		update->stage = UPDATE_READING;

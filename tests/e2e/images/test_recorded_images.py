@@ -86,3 +86,12 @@ def test_image_that_is_gone_everywhere_is_named_and_the_remedy_cures(cluster):
     [command] = lab.wait_for("the alarm", lambda: n1.condition("image_not_found"))["commands"]
     n1.do(*command["words"][1:], path, "--wait")
     assert read_version(cluster, "wiki") == 2
+    n1.delete("wiki")
+
+
+def test_failed_pull_copies_no_tag_between_nodes(cluster):
+    """The copy would count as an image that the user has named, and the next apply would release it."""
+    path = write(cluster, "blog")
+    change(cluster.n1, "127.0.0.1:5000/blog", "ENV VERSION=1")
+    assert "cannot pull" in cluster.n1.jaco("apply", path, "--pull").stderr
+    assert not docker(cluster.n2, "images", "-q", "127.0.0.1:5000/blog")
