@@ -1,12 +1,28 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "daemons/raftd/admission/inherit.h"
 
+#include <string.h>
+
 #include "daemons/raftd/admission/converts.h"
 #include "daemons/raftd/admission/revision.h"
 #include "libjaco/base/str.h"
 #include "libjaco/model/imageref.h"
+#include "libjaco/wire/pins.h"
 
 #define RETIRED_MAX 64 /* of its list in the record */
+
+/* follow_tag must not try an image again that an apply has pulled: it may have been rolled back. */
+static void inherit_note_pulled(const struct apply *apply, struct wire_service *service)
+{
+	const struct wire_pin *pin = jaco_pins_find_own(&apply->next, service->name);
+	const struct wire_pin *old = jaco_pins_find_own(&apply->old_text, service->name);
+	const struct jaco_service *written = jaco_manifest_service(apply->manifest, service->name);
+	const char *at = pin && pin->update ? strstr(pin->content, "@sha256:") : NULL;
+
+	if (at && written && written->follow_ms && !apply->cause->restored &&
+	    !(old && jaco_pins_is_same(old, pin)))
+		service->followed = at + strlen("@sha256:");
+}
 
 void inherit_overrides(const struct apply *apply, struct wire_deployment *deployment)
 {
@@ -28,6 +44,7 @@ void inherit_overrides(const struct apply *apply, struct wire_deployment *deploy
 			service->followed = old->followed;
 		if (moved && service->image && jaco_str_ends(service->image, moved->digest))
 			service->followed = moved->digest;
+		inherit_note_pulled(apply, service);
 		if (service->job && old->job)
 			service->job->asked = old->job->asked;
 		if (old->scaled && before && before->replicas == service->replicas &&
