@@ -159,10 +159,13 @@ static bool is_change(const struct plan_pass *pass)
 /* What did not run before is nothing to return to. */
 static bool has_run(const struct plan_pass *pass)
 {
+	const struct world_sleep *sleep = world_sleep(pass->world, pass->deployment, pass->name);
+
 	for (size_t i = 0; i < pass->n_work; i++)
 		if (replica_is_running(pass, &pass->work[i]))
 			return true;
-	return pass->has_woken || routes_has_predecessor(pass);
+	return pass->has_woken || routes_has_predecessor(pass) ||
+	       (pass->service->n_routes > 0 && sleep && sleep->last.generation);
 }
 
 /* Where a failure leads: to the last revision that came up.  An undo that fails does not go further
