@@ -147,7 +147,7 @@ static void wait_look(struct waiter *waiter, const struct jaco_view *view)
 		is_done = false;
 	is_done = is_done && are_images_known(waiter, view, deployment, &arena) &&
 		  wait_are_routes_switched(waiter, view);
-	if (is_done)
+	if (is_done && !deployment->restores)
 		waiter_print_tags(waiter, view, &arena);
 	if (is_done)
 		waiter->is_done = waiter_are_ports_open(waiter, view, &arena);

@@ -9,7 +9,7 @@ from generated_failures import cut_power
 from generated_life import LOSS_S, NODES, SETTLE_S
 from generated_project import LATE_CRASHES, Project, Service
 from test_generated_fixed import DB, MIGRATION, WEB, apply, life, move, roll_back  # noqa: F401 - the fixture
-from test_remedies import constrain
+from test_remedies import constrain, follow, list_advice
 
 SITE = replace(WEB, port="route", replicas=2)
 TRIAL_S = 300
@@ -104,6 +104,17 @@ def test_failed_release_returns_to_one_that_has_served_despite_a_failed_task(lif
     apply(life, side, WEB)
 
 
+def test_rollback_to_a_release_that_crashes_too_prints_the_next_rollback(life):
+    apply(life, WEB)
+    release_crash(life, WEB)
+    release_crash(life, replace(WEB, release=2))
+    life.wait(2 * TRIAL_S)
+    assert "if revision 2 is the cause, run `jaco rollback gen --to 1`" in explain(life)
+    assert "web did not keep running" in life.jaco("history", "gen")[1]
+    life.must("rollback", "gen", "--to", "1", "--wait")
+    life.use(life.find_current())
+
+
 # --- routes ---
 
 
@@ -156,6 +167,15 @@ def test_removed_database_does_not_stop_a_renamed_site_early(life):
     life.begin_step("rename")
     apply(life, replace(site, name="front", former_name="web"))
     life.check_requests([site.domain])
+
+
+def test_advice_for_an_added_service_that_does_not_start_keeps_the_others_running(life):
+    apply(life, DB)
+    life.apply(Project((DB, replace(SITE, fault="route"))), may_fail=True)
+    assert not list_advice(life, "stop")
+    follow(life, "rollback")
+    life.use(life.find_current())
+    assert life.ledger.starts["db"] == 1
 
 
 # --- images ---

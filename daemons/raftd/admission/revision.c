@@ -81,8 +81,12 @@ static bool revision_is_crashing(const struct api_facts *facts, const struct wir
 	const struct wire_obs_gen *seen =
 		gen ? jaco_view_seen(facts->view, replica->id, gen) : NULL;
 
-	return seen && rollout && rollout->trial == (old->release ? old->release : old->revision) &&
-	       jaco_records_is_crashing(seen) && !old->converts &&
+	if (!rollout || !rollout->trial_began ||
+	    rollout->trial != (old->release ? old->release : old->revision))
+		return false;
+	if (rollout->state == JACO_ROLLOUT_ROLLED_BACK)
+		return true;
+	return seen && jaco_records_is_crashing(seen) && !old->converts &&
 	       facts->now_ms < rollout->trial_began + STEADY_MS;
 }
 
@@ -131,7 +135,7 @@ static const char *find_flaw(const struct api_facts *facts, const struct wire_de
 			flaw = jaco_arena_printf(facts->arena, "the rollout of %s did not finish",
 						 service->name);
 		if (revision_is_crashing(facts, old, replica))
-			flaw = jaco_arena_printf(facts->arena, "%s did not keep running",
+			return jaco_arena_printf(facts->arena, "%s did not keep running",
 						 service->name);
 	}
 	JACO_VIEW_FOREACH_RECORD(facts->view, "/route/", wire_route, route)

@@ -170,6 +170,17 @@ static bool replica_has_new_check(const struct wire_deployment *record,
 	       seen->since >= record->updated && seen->since - record->updated < 60000;
 }
 
+/* Has the current release added its service?  A stop would also end the services that work. */
+static bool replica_is_added(const struct wire_deployment *record,
+			     const struct wire_replica *replica)
+{
+	const struct wire_service *service = jaco_records_service(record, replica->service);
+
+	return !record->release && !service->scaled && replica->index < service->replicas &&
+	       replica->generations.v[0].generation == 1 &&
+	       replica->generations.v[0].placed >= record->updated;
+}
+
 static void replica_add_slow(struct jaco_conditions *list, const struct wire_deployment *record,
 			     const struct wire_replica *replica, const struct wire_obs_gen *seen)
 {
@@ -195,6 +206,7 @@ static void replica_add_slow(struct jaco_conditions *list, const struct wire_dep
 			list->arena, "%s; it has %s (rollout.timeout in jaco.yaml)", remedy, limit);
 	}
 	is_new = *limit ? rollout->from_revision != 0 : replica_has_new_check(record, seen);
+	is_new |= !rollout && replica_is_added(record, replica);
 	remedy = jaco_arena_printf(list->arena, "%s; to end the wait, run `%s`", remedy,
 				   rollback && is_new ? rollback : "jaco stop {deployment}");
 	one = jaco_conditions_item_add(list, JACO_CONDITIONS_SLOW_START, NULL, replica->id,

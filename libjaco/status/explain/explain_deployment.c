@@ -199,13 +199,15 @@ static bool chain_other_problem(struct chain *chain, const struct wire_deploymen
 {
 	const struct wire_service *services = deployment->services.v;
 	struct jaco_conditions inside = chain_conditions(chain);
+	bool is_crashing;
 
-	for (size_t i = 0; i < deployment->services.n; i++)
+	jaco_conditions_replica_add(&inside, deployment->name);
+	is_crashing = inside.n && inside.v[0].id == JACO_CONDITIONS_CRASHES && deployment->undoes;
+	for (size_t i = 0; !is_crashing && i < deployment->services.n; i++)
 		if (chain_failed_rollout(chain, deployment, services[i].name, true))
 			return true;
 	if (chain_closed_port(chain, deployment))
 		return true;
-	jaco_conditions_replica_add(&inside, deployment->name);
 	if (inside.n) {
 		chain_condition(chain, &inside.v[0]);
 		return true;

@@ -54,6 +54,16 @@ static struct release release_find(const struct jaco_view *view,
 		       : (struct release){.number = 0};
 }
 
+/* An automatic rollback may return to a release that was replaced before its fault showed. */
+static struct release release_find_restored(const struct wire_deployment *record)
+{
+	bool is_recent = jaco_time_wall_ms() - (int64_t)record->updated < OFFERED_MS;
+
+	return is_recent && record->previous && record->previous < record->restores
+		       ? (struct release){record->restores, record->previous, true}
+		       : (struct release){.number = 0};
+}
+
 bool chain_is_new_release(const struct jaco_view *view, const struct wire_deployment *record)
 {
 	struct release release = release_find(view, record, NULL, CHAIN_RELEASE_MS);
@@ -78,7 +88,8 @@ void chain_add_rollback(struct jaco_remedy *remedy, const struct jaco_view *view
 
 	if (!record || record->stopped || !remedy->text || release_is_offered(remedy))
 		return;
-	release = release_find(view, record, service, OFFERED_MS);
+	release = record->undoes ? release_find_restored(record)
+				 : release_find(view, record, service, OFFERED_MS);
 	if (!release.number)
 		return;
 	jaco_remedy_add(
