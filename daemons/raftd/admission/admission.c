@@ -51,13 +51,18 @@ static int admission_refuse(struct apply *apply, struct jaco_err *err)
 	size_t n = 0;
 
 	for (size_t i = 0; i < findings->n; i++) {
+		const struct jaco_finding *one = &findings->items[i];
+		const char *code = jaco_code_name(one->code), *text;
 		char key[24];
 
-		if (findings->items[i].severity != JACO_SEVERITY_ERROR || ++n < 2)
+		if (one->severity != JACO_SEVERITY_ERROR || ++n < 2)
 			continue;
 		(void)jaco_str_format(key, sizeof(key), "finding_%zu", n);
-		jaco_err_detail(err, key, "%s: %s", jaco_code_name(findings->items[i].code),
-				jaco_finding_text(findings, &findings->items[i]));
+		text = jaco_finding_text(findings, one);
+		if (one->code == JACO_PORT_CONFLICT && one->remedy &&
+		    strlen(code) + strlen(text) + 2 >= sizeof(err->details[0].value))
+			text = jaco_arena_printf(apply->arena, "%s: %s", one->path, one->remedy);
+		jaco_err_detail(err, key, "%s: %s", code, text);
 	}
 	return jaco_err_pass(err);
 }
