@@ -69,10 +69,10 @@ function summary(row) {
 const revisions = ({ name, revision: current }) => whenRead(fetched("revisions " + name, current, (signal) => read(["history", name], { signal })), (all) =>
   table("Revisions", ["Revision", "Applied", wide("By"), wide("Message"), ACTIONS], all.map((one, i) => ({ key: one.number, cells: [
     // the next revision has the reason why this one failed
-    [one.number + (one.number === current ? " (current)" : ""), all[i - 1]?.skips && h("small", null, masked("failed: " + all[i - 1].skips))],
+    [one.number + ((one.last || one.number) === current ? " (current)" : ""), all[i - 1]?.skips && h("small", null, masked("failed: " + all[i - 1].skips))],
     age(one.time), wide(one.author), wide(one.message || "–"),
     actions(one.number > 1 && button("Changes", () => changes(name, one.number - 1, one.number), { "aria-label": "Changes in revision " + one.number }),
-      one.number !== current && mayChange() && button("Roll back", () => rollBack(name, one.number), { "aria-label": "Roll back to revision " + one.number }))] }))));
+      (one.last || one.number) !== current && mayChange() && button("Roll back", () => rollBack(name, one.number), { "aria-label": "Roll back to revision " + one.number }))] }))));
 
 const runs = (ref) => open("Last runs of " + ref, async ({ body, close, signal }) => {
   const list = (all) => !all.length ? h("p", null, "It has not run yet.") :
