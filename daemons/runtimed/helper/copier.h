@@ -60,7 +60,8 @@ void copier_end(struct copier *copier);
 /* Like copier_end(), but leave the container to copier_on_listed(). */
 void copier_forget(struct copier *copier);
 
-/* True while a helper has mounted the engine's volume @name, which then cannot be removed. */
+/* True while a helper has mounted the engine's volume @name, which then must not be removed.
+ * If the helper is still being created, the engine would create the volume again. */
 bool copier_has_volume(const struct runtimed *rt, const char *name);
 
 /* If @err begins with a path of a copier, replace its number with the name from @volumes. */

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "daemons/runtimed/backup/restore.h"
+#include "daemons/runtimed/helper/copier.h"
 #include "daemons/runtimed/image/disk.h"
 #include "daemons/runtimed/operation/fill_node.h"
 #include "daemons/runtimed/operation/upgrade.h"
@@ -195,15 +196,19 @@ static void operation_run(struct operation *operation, void (*step)(struct fill 
 
 static void operation_next_volume(struct operation *operation);
 
+static void operation_retry(struct operation *operation, const char *why)
+{
+	(void)jaco_str_copy(operation->fill.waits_for, sizeof(operation->fill.waits_for), why);
+	jaco_timer_arm(&operation->retry, RETRY_MS);
+}
+
 static void operation_on_removed(void *ctx, const struct jaco_err *err)
 {
 	struct operation *operation = ctx;
 
 	operation->call = NULL;
 	if (err) {
-		(void)jaco_str_copy(operation->fill.waits_for, sizeof(operation->fill.waits_for),
-				    err->text);
-		jaco_timer_arm(&operation->retry, RETRY_MS);
+		operation_retry(operation, err->text);
 		return;
 	}
 	operation->fill.waits_for[0] = '\0';
@@ -246,6 +251,17 @@ static void operation_create_volume(struct operation *operation,
 		operation_on_created, operation);
 }
 
+static void operation_remove_volume(struct operation *operation, const char *name)
+{
+	struct runtimed *rt = operation->fill.rt;
+
+	if (copier_has_volume(rt, name))
+		operation_retry(operation, "temporary containers are stopping");
+	else
+		operation->call =
+			engine_volume_remove(rt->engine, name, operation_on_removed, operation);
+}
+
 /* Remove what an earlier attempt has left; then create the volumes, unless it has failed. */
 static void operation_next_volume(struct operation *operation)
 {
@@ -258,9 +274,7 @@ static void operation_next_volume(struct operation *operation)
 		n++;
 	operation->stage = STAGE_VOLUMES;
 	if ((is_failed || operation->attempt > 1) && operation->n_removed < n) {
-		operation->call =
-			engine_volume_remove(rt->engine, record->volumes.v[operation->n_removed].to,
-					     operation_on_removed, operation);
+		operation_remove_volume(operation, record->volumes.v[operation->n_removed].to);
 	} else if (!is_failed && operation->n_created < n) {
 		operation_create_volume(operation, &record->volumes.v[operation->n_created]);
 	} else {

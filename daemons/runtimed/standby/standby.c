@@ -293,6 +293,9 @@ static void standby_remove_next(void *ctx, const struct jaco_err *err)
 	one->call = NULL;
 	if (err) {
 		standby_end_task(one, err);
+	} else if (volume && copier_has_volume(rt, volume->to)) {
+		standby_stop_task(one);
+		one->due_ms = runtimed_now(rt) + RETRY_MS;
 	} else if (volume) {
 		one->at++;
 		one->call = engine_volume_remove(rt->engine, volume->to, standby_remove_next, one);

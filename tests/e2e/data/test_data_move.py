@@ -12,6 +12,7 @@ import pytest
 
 from lab import JACO, TOP, begin, wait_for, write_manifest
 from lab_cluster import Cluster
+from engine_relay import Relay
 from jacorpc import Rpc
 from trees import describe, plant
 
@@ -237,6 +238,34 @@ def test_a_move_that_is_cancelled_or_loses_its_target_changes_nothing(cluster):
         one.third.do("volume", "move", "rows/data", "--cancel")
     cluster.wire.mend()
     assert not one.outcome()
+
+
+@contextlib.contextmanager
+def relayed(host):
+    """Puts a relay between the runtimed of @host and its engine."""
+    os.rename(host.socket, host.socket + ".real")
+    try:
+        with contextlib.closing(Relay(host.socket, host.socket + ".real")) as relay:
+            host.kill("runtimed")
+            yield relay
+    finally:
+        os.rename(host.socket + ".real", host.socket)
+
+
+def test_move_that_is_cancelled_while_its_receiver_is_created_leaves_no_volume(cluster):
+    one = Move(cluster)
+    with relayed(one.target) as relay:
+        relay.hold("/containers/create?name=jaco-copy")
+        wait_for("the move", lambda: one.third.do("volume", "move", "rows/data", one.target.name, "--detach"))
+        relay.wait_asked("/containers/create?name=jaco-copy")
+        one.third.do("volume", "move", "rows/data", "--cancel")
+        wait_for("the cleanup", lambda: one.await_phase("failed").get("cleaned") or any(
+            seen["phase"] == "failed" and seen.get("waits_for")
+            for report in records(one.target, "/obs/node/%s/operations" % one.target.name)
+            for seen in report["operations"]))
+        relay.release()
+        relay.wait_asked("/containers/jaco-copy")
+        assert not one.outcome()
 
 
 def test_target_has_the_image_before_the_service_stops_and_may_be_killed_then(cluster):
