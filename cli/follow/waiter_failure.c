@@ -15,6 +15,7 @@
 #define RETRY_PATIENCE_MS 5000
 #define EXITS_MAX         3     /* in a row */
 #define EXITS_MS          25000 /* the sixth exit in a row comes after 30 s */
+#define REFUSED_MS        2000  /* for the nodes to look again at what they have refused */
 #define BLOCKED_MS        50000 /* for a container that cannot be created */
 
 static const char *failure_key_before(const struct wire_replica_row *row, struct jaco_arena *arena)
@@ -54,6 +55,17 @@ static bool failure_is_blocked(enum jaco_replica_state state, const char *code)
 
 	return state == JACO_REPLICA_PENDING && code &&
 	       jaco_str_is_in(code, errors, JACO_ARRAY_SIZE(errors));
+}
+
+/* A rollout may be about to replace a container that its node refuses. */
+static bool failure_is_refused(const struct waiter *waiter, const struct wire_replica_row *row)
+{
+	struct jaco_time now = jaco_loop_now(&waiter->cli->loop);
+
+	if (jaco_str_eq(row->code, jaco_code_name(JACO_NEEDS_UNMET)))
+		return jaco_time_diff_ms(now, waiter->began) >= REFUSED_MS;
+	return jaco_str_eq(row->code, jaco_code_name(JACO_VALIDATION_FAILED)) &&
+	       jaco_time_diff_ms(now, waiter->rolled_at) >= RETRY_PATIENCE_MS;
 }
 
 /* A failing replica may only lack a service that is pulled or starts, or the end of a migration. */
@@ -100,6 +112,8 @@ static bool failure_is_hopeless(struct waiter *waiter, const struct wire_service
 	int64_t patience_ms = jaco_report_patience(service);
 	bool is_written = service->rollout && service->rollout->timeout_ms == patience_ms;
 
+	if (row->state == JACO_REPLICA_PENDING && failure_is_refused(waiter, row))
+		return true;
 	if (failure_is_blocked(row->state, row->code))
 		return waiter->applied && ms >= RETRY_PATIENCE_MS &&
 		       ms >= (is_written ? patience_ms : BLOCKED_MS);

@@ -13,6 +13,7 @@
 #include "libjaco/model/manifest/yaml/read.h"
 #include "libjaco/rules/sites.h"
 #include "libjaco/rules/standby.h"
+#include "libjaco/status/report/standby.h"
 #include "libjaco/wire/records.h"
 
 /* With default timeouts; jaco-internals(7) has their parts. */
@@ -96,7 +97,15 @@ static void protection_add_standby(const struct protection *p, const struct wire
 	bool is_replicated = owner->standby->kind == JACO_STANDBY_POSTGRES;
 	bool is_ready = seen.record && seen.record->complete && !seen.is_copy_away &&
 			jaco_standby_matches(seen.record, owner->standby);
+	const char *gap =
+		seen.gap.service ? jaco_needs_describe(&seen.gap, seen.record->node, &p->cli->arena)
+				 : jaco_standby_describe_tie(&p->copies, owner);
 
+	if (gap) {
+		row->standby = is_ready ? seen.record->node : NULL;
+		row->note = jaco_arena_printf(&p->cli->arena, "not covered: %s", gap);
+		return;
+	}
 	row->standby = is_ready ? seen.record->node : p->is_plan ? "planned" : "not ready";
 	if (!is_ready && !p->is_plan)
 		return;

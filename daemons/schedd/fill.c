@@ -10,6 +10,7 @@
 #include "daemons/schedd/world/requests.h"
 #include "libjaco/base/str.h"
 #include "libjaco/rules/gate.h"
+#include "libjaco/rules/needs.h"
 #include "libjaco/rules/shortage.h"
 #include "libjaco/rules/sites.h"
 #include "libjaco/rules/standby.h"
@@ -150,6 +151,8 @@ static void fill_site(struct world_service *service, const struct jaco_copies *c
 	service->preferred = preferred.v;
 	service->n_preferred = preferred.n;
 	service->is_tied = site->is_tied;
+	service->is_new = site->is_new;
+	service->rare_need = site->need ? jaco_needs_name(site->need, copies->arena) : NULL;
 	service->is_drawn = site->is_drawn;
 	service->unwritten =
 		jaco_arena_alloc_n(copies->arena, service->n_volumes + 1, sizeof(char *));
@@ -178,6 +181,22 @@ static void fill_site(struct world_service *service, const struct jaco_copies *c
 	}
 }
 
+static void fill_lacks(struct world_service *service, const struct jaco_copies *copies,
+		       const struct wire_service *record)
+{
+	struct world_lack *lacks = NULL;
+
+	for (size_t i = 0; record->needs.n > 0 && i < copies->n_members; i++) {
+		const char *host = copies->members[i].node->host;
+		const struct wire_need *need = jaco_needs_find_unmet(copies, record, host);
+
+		if (need)
+			*JACO_ARENA_APPEND(copies->arena, lacks, service->n_lacks) =
+				(struct world_lack){host, jaco_needs_name(need, copies->arena)};
+	}
+	service->lacks = lacks;
+}
+
 static void fill_sites(struct world_service *services, const struct jaco_view *view,
 		       const struct wire_deployment *deployment, struct jaco_arena *arena)
 {
@@ -192,6 +211,7 @@ static void fill_sites(struct world_service *services, const struct jaco_view *v
 	sites = jaco_sites_decide(&copies, &is_early);
 	for (size_t i = 0; i < deployment->services.n; i++) {
 		fill_site(&services[i], &copies, &sites[i]);
+		fill_lacks(&services[i], &copies, &deployment->services.v[i]);
 		if (is_early)
 			services[i].surveyed_ms = record_ms(deployment->updated) + WORLD_SURVEY_MS;
 	}
@@ -270,7 +290,7 @@ static void fill_standby(struct world_service *service, const struct jaco_view *
 	service->is_promotable =
 		seen.takeover.serves_drain || (seen.record && seen.record->operation);
 	service->fails_over = owner && owner->standby && owner->standby->failover &&
-			      seen.takeover.loses && !seen.takeover.refusal;
+			      seen.takeover.loses && !seen.takeover.refusal && !seen.gap.service;
 }
 
 static void fill_services(struct world *world, const struct jaco_view *view,

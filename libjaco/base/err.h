@@ -56,6 +56,7 @@
 	X(RESTART_EXHAUSTED, "restart_exhausted", 1, "the restart limit is reached")               \
 	X(HEALTH_GATE_FAILED, "health_gate_failed", 1, "the replica did not become healthy")       \
 	X(DEPENDS_ON_UNMET, "depends_on_unmet", 1, "a dependency is not ready yet")                \
+	X(NEEDS_UNMET, "needs_unmet", 1, "no node has what the service needs")                     \
 	X(LIMIT_EXCEEDED, "limit_exceeded", 1, "a documented limit is reached")                    \
 	X(ISOLATION_UNAVAILABLE, "isolation_unavailable", 1, "the firewall could not be loaded")   \
 	X(ISOLATION_SELF_TEST_FAILED, "isolation_self_test_failed", 1,                             \

@@ -8,6 +8,7 @@
 #define JACO_API_ANNOTATIONS    43 /* Docker 24 */
 #define JACO_API_ENDPOINT_MAC   44 /* Docker 25: MacAddress moved into the endpoint */
 #define JACO_API_START_INTERVAL 44 /* Docker 25: Healthcheck.StartInterval */
+#define JACO_API_SUBPATH        45 /* Docker 26 */
 #define JACO_API_IMAGE_MOUNT    48 /* Docker 28 */
 #define JACO_API_GW_PRIORITY    48 /* Docker 28; before, the name that sorts first leads out */
 #define JACO_API_CONNECT_MAC    54 /* Docker 29.3: MacAddress in a container's further networks */

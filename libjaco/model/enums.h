@@ -42,6 +42,7 @@ int jaco_enum_find(const struct jaco_enum *set, const char *word);
 	X(operation_source, SOURCE)                                                                \
 	X(operation_phase, PHASE)                                                                  \
 	X(content, CONTENT)                                                                        \
+	X(need_kind, NEED)                                                                         \
 	X(standby_kind, STANDBY)                                                                   \
 	X(audit_type, AUDIT)
 
@@ -105,6 +106,9 @@ int jaco_enum_find(const struct jaco_enum *set, const char *word);
 #define JACO_WORDS_content(W)                                                                      \
 	W(CONTENT, UNKNOWN, "unknown") W(CONTENT, MISSING, "missing") W(CONTENT, EMPTY, "empty")   \
 	W(CONTENT, FILLED, "filled")
+#define JACO_WORDS_need_kind(W)                                                                    \
+	W(NEED, DEVICE, "device") W(NEED, DIRECTORY, "directory") W(NEED, VOLUME, "volume")        \
+	W(NEED, FILES, "files") W(NEED, CPUS, "cpus") W(NEED, ENGINE, "engine")
 #define JACO_WORDS_operation_source(W)                                                             \
 	W(SOURCE, FILES, "files") W(SOURCE, DUMP, "dump") W(SOURCE, NODE, "node")                  \
 	W(SOURCE, STANDBY, "standby") W(SOURCE, SERVER, "server")

@@ -159,6 +159,14 @@ const struct wire_replica_gen *jaco_copies_find_container(const struct jaco_view
 	return gen;
 }
 
+bool jaco_copies_has_run(const struct wire_obs_gen *seen)
+{
+	bool is_waiting =
+		seen->state == JACO_REPLICA_PENDING || seen->state == JACO_REPLICA_PULLING;
+
+	return !is_waiting || seen->started || seen->restarts || JACO_HAS(seen, obs_gen, exit_code);
+}
+
 /* --- the record --- */
 
 struct wire_copy *jaco_copies_add(struct jaco_copies *copies, struct wire_copy copy)
@@ -226,6 +234,7 @@ struct jaco_copies jaco_copies_read(const struct jaco_view *view,
 	const struct wire_expected *record =
 		jaco_view_getf(view, "/expected/%s/" JACO_COPIES_PART, deployment->name);
 	struct jaco_copies copies = {.view = view, .deployment = deployment, .arena = arena};
+	bool has_needs = false;
 
 	for (size_t i = 0; record && i < record->copies.n; i++) {
 		struct wire_copy copy = record->copies.v[i];
@@ -239,11 +248,12 @@ struct jaco_copies jaco_copies_read(const struct jaco_view *view,
 		const struct wire_service *job = &deployment->services.v[i];
 		const struct wire_expected *part = copies_find_part(&copies, job);
 
+		has_needs |= job->needs.n > 0;
 		for (size_t k = 0; part && k < part->data.n; k++)
 			if (wire_strs_has(&job->job->data, part->data.v[k].name))
 				copies_add_older(&copies, job, &part->data.v[k]);
 	}
-	if (copies.n > 0 || deployment->pieces.n > 0)
+	if (copies.n > 0 || deployment->pieces.n > 0 || has_needs)
 		jaco_copies_read_members(&copies);
 	return copies;
 }

@@ -147,6 +147,9 @@ const struct wire_replica_gen *jaco_copies_find_container(const struct jaco_view
 							  const struct wire_replica *replica,
 							  const struct wire_obs_gen **out_seen);
 
+/* Has the program of this container ever been started? */
+bool jaco_copies_has_run(const struct wire_obs_gen *seen);
+
 /* Add @copy.  NULL if the record is full. */
 struct wire_copy *jaco_copies_add(struct jaco_copies *copies, struct wire_copy copy);
 

@@ -2,8 +2,8 @@
  *
  * copies_update.c - learns from containers and reports which copies exist, and who has used them.
  *
- * 1. A container of the current spec proves that its service uses the copy on its node.  The
- *    service then no longer needs the copies on the nodes that it has left.
+ * 1. A container of the current spec that has run proves that its service uses the copy on its
+ *    node.  The service then no longer needs the copies on the nodes that it has left.
  * 2. Jobs and completed one-shots follow the data.  They never establish a second copy.
  * 3. If no container shows where data is, the older records are asked: the last move, the last
  *    replica, then the last import or deletion.  No other file reads them to find data.
@@ -50,7 +50,7 @@ static struct user update_read_user(struct jaco_copies *copies, const struct wir
 				      .is_current =
 					      jaco_str_eq(gen->spec_hash, service->spec_hash) &&
 					      replica->restart_nonce == service->restart_nonce};
-		if (one.is_current && seen && seen->container_id &&
+		if (one.is_current && seen && seen->container_id && jaco_copies_has_run(seen) &&
 		    !jaco_str_eq(seen->code, JACO_REPLICA_DATA_MISSING))
 			one.seen = seen;
 		if (one.seen && one.seen->volumes.n > 0)

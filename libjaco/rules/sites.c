@@ -7,8 +7,9 @@
  * 2. It follows the volume or directory that a person has moved or restored last.
  * 3. It stays with the other data that it has used.
  * 4. It goes to existing data that it has not used yet.
- * 5. Services that share new data, or a network namespace, get the nodes that suit all of them.
- * 6. They gather at a writer of that data which is already placed.
+ * 5. It avoids the nodes that lack something else that it needs (needs.h).
+ * 6. Services that share new data, or a network namespace, get the nodes that suit all of them.
+ * 7. They gather at a writer of that data which is already placed.
  *
  * Disposable data binds nothing, nor do the copies of replicas that each have their own.  Their
  * nodes are spare: a new replica takes up such a copy before it starts empty elsewhere. */
@@ -19,6 +20,7 @@
 #include "libjaco/base/assert.h"
 #include "libjaco/base/str.h"
 #include "libjaco/model/feature.h"
+#include "libjaco/rules/needs.h"
 #include "libjaco/wire/records.h"
 
 #define GUEST "service:"
@@ -97,6 +99,23 @@ static uint64_t sites_list_blind(const struct jaco_copies *copies)
 	return nodes;
 }
 
+/* The members that have the volume @place only from a container of @service that cannot start. */
+static uint64_t sites_list_unused(const struct jaco_copies *copies,
+				  const struct wire_service *service, const char *place)
+{
+	uint64_t nodes = 0;
+
+	for (size_t i = 0; service->needs.n > 0 && i < copies->n_members; i++) {
+		const struct jaco_copies_member *member = &copies->members[i];
+		struct jaco_copies_found found = jaco_copies_look(copies, member, place);
+
+		if (!found.is_given && found.id >= copies->deployment->created &&
+		    jaco_needs_find_unmet(copies, service, member->node->host))
+			nodes |= UINT64_C(1) << i;
+	}
+	return nodes;
+}
+
 /* Without a record, the reports tell.  A volume that only its reader has created is no data.  An
  * empty directory may have been prepared for the service, but the engine may have left it, too. */
 static void sites_follow(const struct sites *sites, const struct wire_piece *piece,
@@ -108,7 +127,8 @@ static void sites_follow(const struct sites *sites, const struct wire_piece *pie
 		jaco_copies_is_recorded(copies, piece->place, false)
 			? jaco_copies_locate(copies, service->name, piece->place)
 			: jaco_copies_list_reporters(copies, piece->place, JACO_CONTENT_FILLED,
-						     piece->writers.n == 0);
+						     piece->writers.n == 0) &
+				  ~sites_list_unused(copies, service, piece->place);
 	bool binds = !piece->disposable && !service->disposable && sites_follows(service, piece);
 	bool is_given = !piece->name && piece->writers.n == 0; /* no command moves it */
 	bool is_path = *piece->place == '/';
@@ -219,6 +239,62 @@ static void sites_recall_anonymous(const struct sites *sites, const struct wire_
 		if (site->has_index)
 			site->preferred = sites_bit(sites->copies, copy->node);
 	}
+}
+
+/* --- other needs --- */
+
+/* Has no container of @service ever run?  The first one of its only replica tells. */
+static bool sites_is_new(const struct jaco_copies *copies, const struct wire_service *service)
+{
+	const char *prefix = jaco_copies_replicas(copies, service->name);
+
+	for (size_t i = 0; i < copies->n; i++)
+		if (wire_strs_has(&copies->v[i].users, service->name))
+			return false;
+	JACO_VIEW_FOREACH_RECORD(copies->view, prefix, wire_replica, replica) {
+		const struct wire_obs_gen *seen;
+		const struct wire_replica_gen *gen =
+			jaco_copies_find_container(copies->view, replica, &seen);
+
+		return seen && service->replicas == 1 && replica->index == 0 &&
+		       gen->generation == 1 && !jaco_copies_has_run(seen);
+	}
+	return false;
+}
+
+/* The table has already placed the service for its pieces.  No need takes a service away from a
+ * node on which it may have written something that the table does not track. */
+static void sites_follow_need(const struct sites *sites, const struct wire_service *service,
+			      const struct wire_need *need)
+{
+	const struct jaco_copies *copies = sites->copies;
+	struct jaco_site *site = sites_of(sites, service);
+	uint64_t lacking = jaco_needs_list_lacking(copies, need);
+	uint64_t nodes = ((UINT64_C(1) << copies->n_members) - 1) & ~lacking;
+	bool stays = service->stateful && !service->reschedule && !site->is_new;
+	bool is_piece = need->kind == JACO_NEED_FILES && need->what &&
+			jaco_records_piece(sites->deployment, need->what);
+	bool writes_own_files = need->kind == JACO_NEED_FILES && service->stateful &&
+				(service->disposable || !jaco_records_fits_one_node(service));
+
+	if (!lacking || !(site->nodes & nodes) || is_piece || writes_own_files ||
+	    service->per_host || (stays && service->replicas > 1 && !service->together))
+		return;
+	if (stays && (lacking & sites_bit(copies, jaco_copies_find_last(copies, service->name))))
+		return;
+	sites_narrow(site, (struct jaco_sites_tie){jaco_needs_name(need, copies->arena), nodes});
+	if (__builtin_popcountll(nodes) == 1) {
+		site->is_tied = true;
+		site->need = need;
+	}
+}
+
+static void sites_follow_needs(const struct sites *sites, const struct wire_service *service)
+{
+	sites_of(sites, service)->is_new =
+		service->stateful && sites_is_new(sites->copies, service);
+	for (size_t i = 0; i < service->needs.n; i++)
+		sites_follow_need(sites, service, &service->needs.v[i]);
 }
 
 /* --- data that binds no replica --- */
@@ -397,13 +473,12 @@ static void sites_share(const struct sites *sites)
 			     groups[sites_find_root(sites, &deployment->services.v[i])].tie);
 }
 
-static bool sites_is_early(const struct jaco_copies *copies, const struct wire_piece *piece)
+static bool sites_is_early(const struct jaco_copies *copies, const char *place)
 {
-	if (*piece->place != '/' || copies->n_members < 2 ||
-	    jaco_copies_is_recorded(copies, piece->place, false))
+	if (!place || *place != '/' || jaco_copies_is_recorded(copies, place, false))
 		return false;
 	for (size_t i = 0; i < copies->n_members; i++)
-		if (jaco_copies_look(copies, &copies->members[i], piece->place).is_pending)
+		if (jaco_copies_look(copies, &copies->members[i], place).is_pending)
 			return true;
 	return false;
 }
@@ -435,10 +510,17 @@ struct jaco_site *jaco_sites_decide(const struct jaco_copies *copies, bool *out_
 	}
 	sites_follow_all(&sites, true);
 	sites_follow_all(&sites, false);
-	for (size_t i = 0; i < n; i++)
-		sites_join_owner(&sites, &deployment->services.v[i]);
+	for (size_t i = 0; i < n; i++) {
+		const struct wire_service *service = &deployment->services.v[i];
+
+		sites_follow_needs(&sites, service);
+		sites_join_owner(&sites, service);
+		for (size_t k = 0; k < service->needs.n; k++)
+			if (copies->n_members > 1 || service->needs.v[k].kind != JACO_NEED_FILES)
+				*out_is_early |= sites_is_early(copies, service->needs.v[k].what);
+	}
 	for (size_t i = 0; i < deployment->pieces.n; i++) {
-		*out_is_early |= sites_is_early(copies, &pieces[i]);
+		*out_is_early |= copies->n_members > 1 && sites_is_early(copies, pieces[i].place);
 		if (sites_is_unsettled(&sites, &pieces[i]))
 			sites_join_users(&sites, &pieces[i]);
 	}

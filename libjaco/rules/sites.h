@@ -13,7 +13,7 @@
 
 /* Data that ties a service to some members. */
 struct jaco_sites_tie {
-	const char *place;
+	const char *place; /* or the name of a need */
 	uint64_t nodes;
 };
 
@@ -26,6 +26,8 @@ struct jaco_site {
 	bool has_index;     /* it has or had such a volume, which is named after its replica: */
 	uint64_t index;
 	bool is_tied;       /* by files that only one member has, and that no command moves */
+	const struct wire_need *need; /* or by this; may be NULL */
+	bool is_new;        /* it is placed, but has never run, so it has no home */
 	bool is_drawn;      /* to data that others write, and that it has not seen yet */
 	const char *group;  /* a path that it shares with others, who need one node; or NULL */
 	/* It follows @tie.  No node satisfies @conflict as well, unless that has no place. */

@@ -68,8 +68,37 @@ bool jaco_standby_has_directory(const struct wire_standby *standby)
 	return standby->volumes.n > 0 && standby->volumes.v[standby->volumes.n - 1].from[0] == '/';
 }
 
-bool jaco_standby_is_missed_by(const struct wire_standby *standby,
-			       const struct wire_obs_replica *seen)
+struct jaco_needs_gap jaco_standby_find_gap(const struct jaco_view *view,
+					    const struct wire_deployment *deployment,
+					    const struct wire_standby_policy *policy,
+					    const char *from, const char *to)
+{
+	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
+	struct jaco_copies copies = jaco_copies_read(view, deployment, &arena);
+	struct jaco_needs_move move = {from, to, policy->services};
+
+	for (size_t i = 0; i < policy->data.n; i++)
+		wire_strs_add(&move.carried, policy->data.v[i].key, &arena);
+	return jaco_needs_find_gap(&copies, &move);
+}
+
+static void standby_see_gap(const struct jaco_view *view, struct jaco_standby_seen *seen)
+{
+	const struct wire_standby *record = seen->record;
+	const struct wire_deployment *deployment =
+		jaco_keys_find_deployment(view, record->deployment);
+	const struct wire_service *owner = jaco_records_service(deployment, record->service);
+
+	if (!owner || !owner->standby)
+		return;
+	seen->gap = jaco_standby_find_gap(view, deployment, owner->standby, record->from_node,
+					  record->node);
+	seen->facts.has_gap = seen->gap.service != NULL;
+	seen->facts.is_gap_fatal = seen->gap.is_fatal;
+}
+
+static bool standby_is_missed_by(const struct wire_standby *standby,
+				 const struct wire_obs_replica *seen)
 {
 	return JACO_FIND(seen->generations.v, seen->generations.n, .code,
 			 JACO_REPLICA_DATA_MISSING) &&
@@ -77,6 +106,13 @@ bool jaco_standby_is_missed_by(const struct wire_standby *standby,
 	       jaco_str_eq(seen->service, standby->service) &&
 	       jaco_str_eq(seen->host, standby->from_node);
 }
+
+/* The records about a node; each may be NULL. */
+struct jaco_standby_node {
+	const struct wire_node *member;
+	const struct wire_obs_liveness *liveness;
+	const struct wire_obs_engine *engine;
+};
 
 static bool standby_is_full(struct jaco_standby_node node)
 {
@@ -95,10 +131,11 @@ static enum jaco_takeover_code standby_check_node(struct jaco_standby_node node)
 	return JACO_TAKEOVER_OK;
 }
 
-struct jaco_takeover_facts jaco_standby_facts(const struct wire_standby *record,
-					      const struct wire_obs_standby *copy, bool lacks_data,
-					      struct jaco_standby_node primary,
-					      struct jaco_standby_node standby)
+static struct jaco_takeover_facts standby_make_facts(const struct wire_standby *record,
+						     const struct wire_obs_standby *copy,
+						     bool lacks_data,
+						     struct jaco_standby_node primary,
+						     struct jaco_standby_node standby)
 {
 	return (struct jaco_takeover_facts){
 		.primary = standby_check_node(primary),
@@ -162,7 +199,7 @@ static bool standby_lacks_data(const struct jaco_view *view, const struct wire_s
 	(void)jaco_str_format(prefix, sizeof(prefix), "/obs/replica/%s-%s-", record->deployment,
 			      record->service);
 	JACO_VIEW_FOREACH_RECORD(view, prefix, wire_obs_replica, seen)
-		if (jaco_standby_is_missed_by(record, seen))
+		if (standby_is_missed_by(record, seen))
 			return true;
 	return false;
 }
@@ -239,10 +276,11 @@ struct jaco_standby_seen jaco_standby_see(const struct jaco_view *view,
 		seen.is_primary_away = standby_is_away(view, record->from_node);
 		seen.is_copy_away = standby_is_away(view, record->node);
 		seen.facts =
-			jaco_standby_facts(record, &seen.copy, standby_lacks_data(view, record),
+			standby_make_facts(record, &seen.copy, standby_lacks_data(view, record),
 					   standby_see_node(view, record->from_node),
 					   standby_see_node(view, record->node));
 		seen.facts.is_failing = standby_is_failing(view, record);
+		standby_see_gap(view, &seen);
 	}
 	seen.takeover = jaco_takeover_decide(&seen.facts);
 	return seen;

@@ -8,6 +8,7 @@
 
 #include "libjaco/base/arena.h"
 #include "libjaco/daemon/view.h"
+#include "libjaco/rules/needs.h"
 #include "libjaco/rules/takeover.h"
 #include "libjaco/wire/wire.h"
 
@@ -29,10 +30,6 @@ bool jaco_standby_is_scattered(const struct jaco_view *view,
 
 bool jaco_standby_has_directory(const struct wire_standby *standby);
 
-/* Does @seen report that the service of @standby does not start, since its data is missing? */
-bool jaco_standby_is_missed_by(const struct wire_standby *standby,
-			       const struct wire_obs_replica *seen);
-
 /* The entry for @standby in the report of a node, which may be NULL; NULL if it has none. */
 const struct wire_obs_standby *jaco_standby_find_report(const struct wire_standby *standby,
 							const struct wire_obs_standbys *seen);
@@ -44,25 +41,19 @@ const struct wire_obs_standby *jaco_standby_find_report(const struct wire_standb
  * @credit_ms, which starts at 0, so that a single long one does not delay the next pass. */
 int64_t jaco_standby_pace(int64_t took_ms, int64_t frozen_ms, int64_t *credit_ms);
 
-/* The records about a node; each may be NULL. */
-struct jaco_standby_node {
-	const struct wire_node *member;
-	const struct wire_obs_liveness *liveness;
-	const struct wire_obs_engine *engine;
-};
-
-/* @copy: the report of the standby's node.  The caller may add is_forced, and the settings that
- * allow an automatic takeover. */
-struct jaco_takeover_facts jaco_standby_facts(const struct wire_standby *record,
-					      const struct wire_obs_standby *copy, bool lacks_data,
-					      struct jaco_standby_node primary,
-					      struct jaco_standby_node standby);
+/* What the services of @policy would lack if their data went from one node to the other. */
+struct jaco_needs_gap jaco_standby_find_gap(const struct jaco_view *view,
+					    const struct wire_deployment *deployment,
+					    const struct wire_standby_policy *policy,
+					    const char *from, const char *to);
 
 struct jaco_standby_seen {
 	const struct wire_standby *record; /* NULL: there is none, and only takeover is set */
 	/* The last reports of from_node and of node; empty if there is none. */
 	struct wire_obs_standby primary, copy;
 	bool is_primary_away, is_copy_away; /* its node is unreachable, or no longer a member */
+	struct jaco_needs_gap gap;
+	/* The caller may add is_forced, and the settings that allow an automatic takeover. */
 	struct jaco_takeover_facts facts;
 	struct jaco_takeover takeover; /* the verdict on these */
 };

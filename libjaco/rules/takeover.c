@@ -6,7 +6,10 @@
  *    only if the primary cannot do its part either.
  * 2. The takeover loses changes if the primary cannot send them and the copy is not synchronous.
  * 3. It is automatic for a drain, and after a fault of the primary's node.  If it loses changes,
- *    that needs failover: reschedule, and a primary that is gone and cannot acknowledge more. */
+ *    that needs failover: reschedule, and a primary that is gone and cannot acknowledge more.
+ *
+ * If the service would not be the same there, a takeover is never automatic.  A person can choose
+ * it when the primary cannot do its part, provided that the service can start at all. */
 #include "libjaco/rules/takeover.h"
 
 #include "libjaco/base/assert.h"
@@ -16,7 +19,8 @@ static int64_t takeover_wait_ms(const struct jaco_takeover_facts *facts,
 {
 	/* With only its engine dead, the service may still run and acknowledge changes. */
 	bool is_gone = facts->primary && facts->primary != JACO_TAKEOVER_NO_ENGINE;
-	bool is_loss_accepted = !verdict->loses || (is_gone && facts->may_lose);
+	bool is_loss_accepted =
+		!facts->has_gap && (!verdict->loses || (is_gone && facts->may_lose));
 	int64_t after_ms = facts->reschedule_after_ms;
 
 	if (facts->is_primary_draining && verdict->serves_drain && !is_gone)
@@ -55,11 +59,13 @@ struct jaco_takeover jaco_takeover_decide(const struct jaco_takeover_facts *fact
 		verdict.refusal = JACO_TAKEOVER_INCOMPLETE;
 	if (!verdict.refusal && !verdict.cause && facts->is_broken)
 		verdict.refusal = JACO_TAKEOVER_BROKEN;
+	if (!verdict.refusal && (facts->is_gap_fatal || (facts->has_gap && !verdict.cause)))
+		verdict.refusal = JACO_TAKEOVER_UNFIT;
 	verdict.is_synchronous = facts->is_synchronous && !facts->is_detached;
 	verdict.copied = verdict.is_synchronous ? 0 : facts->copied;
 	verdict.loses = verdict.cause && !verdict.is_synchronous;
 	verdict.serves_drain = !verdict.refusal && !verdict.loses && facts->is_standby_active &&
-			       verdict.cause != JACO_TAKEOVER_NO_DATA;
+			       verdict.cause != JACO_TAKEOVER_NO_DATA && !facts->has_gap;
 	verdict.escapes = takeover_escapes(facts, &verdict);
 	verdict.wait_ms = verdict.escapes ? 0 : takeover_wait_ms(facts, &verdict);
 	if (facts->primary == JACO_TAKEOVER_UNREACHABLE && verdict.wait_ms == JACO_TAKEOVER_NEVER)

@@ -23,6 +23,7 @@ enum jaco_takeover_code {
 	JACO_TAKEOVER_FORCED,     /* the user does not want the primary's last changes */
 	JACO_TAKEOVER_INCOMPLETE, /* the standby has no complete copy */
 	JACO_TAKEOVER_BROKEN,     /* the standby cannot catch up */
+	JACO_TAKEOVER_UNFIT,      /* the service would lack something on the standby's node */
 };
 
 struct jaco_takeover_facts {
@@ -31,6 +32,7 @@ struct jaco_takeover_facts {
 	bool lacks_data; /* the service does not start, because the primary's data is missing */
 	bool is_complete, is_synchronous, is_detached, is_broken; /* the copy */
 	uint64_t copied;                                          /* its time; 0: unknown */
+	bool has_gap, is_gap_fatal;                               /* needs.h */
 	bool is_forced;
 	bool is_failing; /* a release that used to work keeps exiting on the primary's node */
 	/* Only for wait_ms and serves_drain. */

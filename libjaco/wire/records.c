@@ -411,6 +411,7 @@ static void set_service(struct wire_service *out, const struct jaco_manifest *ma
 	set_depends(out, service, arena);
 	set_ports(out, service, arena);
 	set_resources(out, &service->resources);
+	jaco_records_set_needs(out, manifest, service, arena);
 }
 
 /* All that @service waits for stand in the list already, or are not in this manifest. */

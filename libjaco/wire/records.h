@@ -37,6 +37,10 @@ bool jaco_records_fits_one_node(const struct wire_service *service);
 void jaco_records_set_pieces(struct wire_deployment *out, const struct jaco_manifest *manifest,
 			     struct jaco_arena *arena);
 
+/* Set the list of needs, as jaco_records_deployment() does. */
+void jaco_records_set_needs(struct wire_service *out, const struct jaco_manifest *manifest,
+			    const struct jaco_service *service, struct jaco_arena *arena);
+
 /* The row for @place in the table of @deployment, which may be NULL; NULL: there is none. */
 const struct wire_piece *jaco_records_piece(const struct wire_deployment *deployment,
 					    const char *place);

@@ -55,6 +55,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		break;
 	case 1:
 		engine_json_container(text, size, &out.container, &err);
+		engine_json_compare(text, size,
+				    "{\"HostConfig\": {\"Mounts\": [{\"Target\": \"/data\"}]}}",
+				    &err);
 		break;
 	case 2:
 		engine_json_network(text, size, &out.network, &err);

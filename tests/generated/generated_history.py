@@ -7,7 +7,7 @@ import random
 import generated_commands
 import generated_failures
 import generated_project
-from generated_life import Life
+from generated_life import Impossible, Life
 from generated_rules import Violation
 
 # A step makes its own choices from its seed, so it keeps its meaning when others are left out.
@@ -47,6 +47,8 @@ def play(history, make_cluster):
         life = Life(cluster)
         try:
             play_steps(life, history)
+        except Impossible as why:
+            life.say("# %s" % why)
         except Violation as violation:
             if not life.excuse(violation):
                 return life, violation

@@ -17,8 +17,13 @@ SETTLE_S, LOSS_S = 130, 300
 WAIT = "--wait", "--timeout", "10m"
 NEEDS_ACTION = 10
 REFUSALS = "would start with an empty|no command moves this data"
+LACKS = "this node lacks|no node with its data has"
 MANUAL_LOSS_S = 10      # what the manual promises for a standby; only a plan with protect prints a figure
 MARGIN_S = 10           # by which an outage may be longer than under docker compose
+
+
+class Impossible(Exception):
+    """No node can run the files, and JACO has said so.  The history ends."""
 
 
 def read_loss_s(plan):
@@ -168,6 +173,8 @@ class Life:
             self.project = before
             self.ledger.remember(ended)
             return False
+        if status != 0 and re.search(LACKS, output) and before and any(s.pieces for s in before.active):
+            raise Impossible("the data is on one node, and the device or the bound directory on another")
         if status != 0 and not may_fail:
             raise Violation("apply", "it fails: %s" % output.strip().splitlines()[-2:], output=output)
         return True

@@ -11,6 +11,7 @@ IDLE = {"node_status_interval"}     # released, without effect: doctor and the l
 SHOWN = {
     "daemon_status": {"stale", "rss_bytes", "cpu_ms"}, "applied": {"store_revision"},
     "backup_result": {"sealed"}, "context_row": {"in_use", "has_token"}, "mesh_row": {"handshake"},
+    "deployment": {"has_pieces"},   # and the leaders of earlier versions
     "token": {"created_by"}, "revision": {"author"}, "restart": {"exhausted"},
     "service": {"max_restarts", "limit_cpu_milli", "limit_memory"}, "obs_engine": {"containers"},
     "obs_pressure": {"memory_used", "memory_total", "disk_permille"}, "obs_gen": {"retry_at"},

@@ -33,9 +33,11 @@
 #include "daemons/raftd/admission/together.h"
 #include "daemons/raftd/admission/upgrade.h"
 #include "libjaco/base/str.h"
+#include "libjaco/model/engine_api.h"
 #include "libjaco/model/manifest/compare/rerun.h"
 #include "libjaco/model/manifest/data/pieces.h"
 #include "libjaco/model/recipe/initial.h"
+#include "libjaco/rules/needs.h"
 #include "libjaco/wire/fits.h"
 #include "libjaco/wire/pins.h"
 #include "libjaco/wire/records.h"
@@ -381,6 +383,29 @@ static int admission_check_room(struct apply *apply, struct jaco_err *err)
 	return jaco_findings_to_err(&apply->findings, err);
 }
 
+/* An older Docker would give the container the whole volume. */
+static int admission_check_subpaths(struct apply *apply, struct jaco_err *err)
+{
+	const struct wire_need need = {.kind = JACO_NEED_ENGINE, .amount = JACO_API_SUBPATH};
+
+	if (!apply->cause->is_by_user || !jaco_needs_has_no_engine(&apply->copies, &need))
+		return 0;
+	for (size_t i = 0; i < apply->manifest->n_services; i++) {
+		const struct jaco_service *s = &apply->manifest->services[i];
+
+		for (size_t k = 0; k < s->n_mounts; k++)
+			if (s->mounts[k].type == JACO_MOUNT_VOLUME && s->mounts[k].subpath)
+				jaco_findings_error(
+					&apply->findings, JACO_VALIDATION_FAILED, s->mounts[k].pos,
+					jaco_arena_printf(apply->arena, "services.%s.volumes",
+							  s->name),
+					"upgrade to Docker 26, or remove subpath to mount the "
+					"whole volume",
+					"no node has an engine that supports subpath");
+	}
+	return apply->findings.n_errors ? jaco_findings_to_err(&apply->findings, err) : 0;
+}
+
 static int admission_place(struct apply *apply, struct jaco_err *err)
 {
 	const struct wire_deployment *current = apply_find_current(apply);
@@ -393,7 +418,7 @@ static int admission_place(struct apply *apply, struct jaco_err *err)
 		inherit_overrides(apply, apply->after);
 	together_decide(apply->facts, apply->manifest, current, apply->after);
 	sharing_complete(&apply->sharing, apply->after);
-	if (admission_check_room(apply, err) < 0)
+	if (admission_check_room(apply, err) < 0 || admission_check_subpaths(apply, err) < 0)
 		return jaco_err_pass(err);
 	return colocate_decide(apply, err);
 }

@@ -136,9 +136,10 @@ static const char *colocate_describe(const struct apply *apply, struct jaco_site
 	const struct wire_piece *piece = jaco_records_piece(apply->after, tie.place);
 
 	return jaco_arena_printf(apply->arena, "%.120s is on %s",
-				 !piece        ? "an anonymous volume"
-				 : piece->name ? piece->name
-					       : piece->place,
+				 piece && piece->name ? piece->name
+				 : jaco_str_starts(tie.place, JACO_REPLICA_VOLUME_PREFIX)
+					 ? "an anonymous volume"
+					 : tie.place,
 				 colocate_find_node(&apply->copies, NULL, tie.nodes));
 }
 

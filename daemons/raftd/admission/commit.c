@@ -17,6 +17,8 @@ static const char *commit_author(const struct apply *apply)
 	return apply->cause->author ? apply->cause->author : apply->call->identity;
 }
 
+/* A deployment of an earlier version may run with a limit that its engine has dropped.  Its
+ * containers must still start, so it never becomes strict. */
 static void put_revision(struct draft *txn, const struct apply *apply,
 			 const struct wire_deployment *now)
 {
@@ -32,6 +34,7 @@ static void put_revision(struct draft *txn, const struct apply *apply,
 					 .images = apply->next.images,
 					 .networks = sharing_names(apply->manifest, txn->arena),
 					 .pooled = is_pooled(apply->manifest),
+					 .strict = !apply->old_manifest || apply->old_text.strict,
 					 .author = commit_author(apply),
 					 .time = apply->facts->now_ms,
 					 .message = apply->req->message};

@@ -14,6 +14,7 @@
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"
 #include "libjaco/daemon/keys.h"
+#include "libjaco/rules/needs.h"
 #include "libjaco/rules/sites.h"
 
 #define AUDIT_BYTES 4096 /* of labels changed at once; more are not all named */
@@ -31,24 +32,29 @@ static int read_node(struct raftd *raftd, struct jaco_call *call, const char *ho
 
 /* --- may it be drained? --- */
 
-/* Has @service data on @host that its files do not name, or that it only reads? */
-static bool drain_has_other_data(const struct api_facts *facts, const char *host,
-				 const struct wire_deployment *deployment,
-				 const struct wire_service *service)
+/* Why @service needs @host, although its files name no data that it writes; or NULL. */
+static const char *drain_find_other_tie(const struct api_facts *facts, const char *host,
+					const struct wire_deployment *deployment,
+					const struct wire_service *service)
 {
 	jaco_auto(jaco_arena) struct jaco_arena scratch = JACO_ARENA_INIT;
 	const struct jaco_site *site;
 	struct jaco_copies copies;
 	bool is_early;
 
-	if (!jaco_keys_find_expected(
+	if (service->needs.n == 0 &&
+	    !jaco_keys_find_expected(
 		    facts->view,
 		    jaco_arena_printf(&scratch, "%s/" JACO_COPIES_PART, deployment->name)))
-		return false;
+		return NULL;
 	copies = jaco_copies_read(facts->view, deployment, &scratch);
 	jaco_copies_read_members(&copies);
 	site = &jaco_sites_decide(&copies, &is_early)[service - deployment->services.v];
-	return (site->is_bound || site->is_tied) && jaco_sites_has(&copies, site->nodes, host);
+	if (!(site->is_bound || site->is_tied) || !jaco_sites_has(&copies, site->nodes, host))
+		return NULL;
+	return site->need ? jaco_arena_printf(facts->arena, "no other node has %s",
+					      jaco_needs_name(site->need, facts->arena))
+			  : "its data is on that node";
 }
 
 /* Why the replica cannot go to another node, or NULL. */
@@ -59,17 +65,16 @@ static const char *bound_by(const struct api_facts *facts, const char *host,
 		jaco_keys_find_deployment(facts->view, replica->deployment);
 	const struct wire_service *service =
 		deployment ? deploy_service(deployment, replica->service) : NULL;
+	const char *why = NULL;
 
 	if (!service || service->placement == JACO_PLACE_GLOBAL || (service->job && replica->done))
 		return NULL;
-	if (service->stateful && !service->reschedule) {
-		const char *why = promotion_why_stays(facts, deployment, service);
-
-		if (why)
-			return why;
-	} else if (!replica->done && drain_has_other_data(facts, host, deployment, service)) {
-		return "its data is on that node";
-	}
+	if (service->stateful && !service->reschedule)
+		why = promotion_why_stays(facts, deployment, service);
+	else if (!replica->done)
+		why = drain_find_other_tie(facts, host, deployment, service);
+	if (why)
+		return why;
 	for (size_t i = 0; i < service->hosts.n; i++)
 		if (strcmp(service->hosts.v[i], host) != 0 &&
 		    jaco_keys_find_node(facts->view, service->hosts.v[i]))

@@ -7,7 +7,7 @@
 #include "libjaco/daemon/keys.h"
 #include "libjaco/model/constraint.h"
 #include "libjaco/model/manifest/data/pieces.h"
-#include "libjaco/rules/sites.h"
+#include "libjaco/rules/needs.h"
 #include "libjaco/wire/records.h"
 
 #define QUESTIONS_MAX 64 /* of the reply */
@@ -74,17 +74,13 @@ int move_check_node(const struct wire_service *service, const struct wire_node *
 }
 
 /* Would @service lose something with @mount, which has no name that could move it? */
-static bool move_leaves_mount(const struct move *move, const struct jaco_mount *mount)
+static bool move_leaves_mount(const struct jaco_mount *mount)
 {
 	const char *place = jaco_pieces_place(mount);
 
 	if (!place || jaco_pieces_name(mount))
 		return mount->type == JACO_MOUNT_VOLUME && !mount->source;
-	if (!mount->read_only)
-		return true;
-	return jaco_copies_is_used(&move->copies, NULL, place) &&
-	       !jaco_sites_has(&move->copies, jaco_copies_locate(&move->copies, NULL, place),
-			       move->asked->node);
+	return !mount->read_only;
 }
 
 /* Does a container of @service have an anonymous volume that is not known to be empty? */
@@ -117,14 +113,13 @@ static const char *move_find_local_data(const struct move *move, const struct ja
 	for (size_t i = 0; i < service->n_mounts; i++) {
 		const struct jaco_mount *mount = &service->mounts[i];
 
-		if (!move_leaves_mount(move, mount))
+		if (!move_leaves_mount(mount))
 			continue;
 		if (!mount->source)
 			return jaco_arena_printf(move->arena,
 						 "writes to an anonymous volume at %.200s",
 						 mount->target);
-		return jaco_arena_printf(move->arena, "%s %.200s of %s",
-					 mount->read_only ? "reads" : "writes to", mount->source,
+		return jaco_arena_printf(move->arena, "writes to %.200s of %s", mount->source,
 					 move->asked->from_node);
 	}
 	return jaco_copies_is_bound(&move->copies, service->name) ||
@@ -138,6 +133,15 @@ static enum jaco_access move_access(const struct move *move, const struct jaco_s
 	return jaco_pieces_access_to_any(move->manifest, service, &move->together);
 }
 
+static struct jaco_needs_gap move_find_gap(const struct move *move, const char *service)
+{
+	struct jaco_needs_move change = {move->asked->from_node, move->asked->node,
+					 .services = {&service, 1},
+					 .carried = {move->together.items, move->together.n}};
+
+	return jaco_needs_find_gap(&move->copies, &change);
+}
+
 /* A writer on another node has the current data: that on the old node would be a stale copy. */
 static int move_check_service(struct move *move, const struct jaco_service *service,
 			      struct jaco_err *err)
@@ -145,6 +149,9 @@ static int move_check_service(struct move *move, const struct jaco_service *serv
 	const struct wire_service *stored = deploy_service(move->deployment, service->name);
 	struct wire_strs hosts = move_list_hosts(move, move->deployment->name, service->name);
 	const char *from = move->asked->from_node, *local = move_find_local_data(move, service);
+	struct jaco_needs_gap gap = move_find_gap(move, service->name);
+	const char *lack =
+		gap.need ? jaco_needs_describe(&gap, move->asked->node, move->arena) : NULL;
 
 	/* replicas that each have their own data cannot be placed individually */
 	if (stored && (!jaco_records_fits_one_node(stored) ||
@@ -155,6 +162,10 @@ static int move_check_service(struct move *move, const struct jaco_service *serv
 				    service->name);
 	if (stored && move_check_node(stored, move->target, err) < 0)
 		return -(int)err->code;
+	if (lack && gap.is_fatal)
+		return jaco_err_set(err, JACO_CONFLICT, "%s", lack);
+	if (lack)
+		move_ask(move, jaco_arena_printf(move->arena, "%s.", lack));
 	if (local)
 		move_ask(move, jaco_arena_printf(move->arena, "%s also %s, which does not move.",
 						 service->name, local));

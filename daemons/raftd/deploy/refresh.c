@@ -69,8 +69,10 @@ static struct wire_deployment refresh_merge(const struct wire_deployment *old,
 		const struct wire_service *job = &fresh->services.v[i];
 		struct wire_service *before = deploy_service(&now, job->name);
 
-		if (before)
+		if (before) {
 			before->disposable = job->disposable;
+			before->needs = job->needs;
+		}
 		if (!job->job || !refresh_is_backup(job->name))
 			continue;
 		if (before && before->job)
@@ -90,13 +92,8 @@ static void refresh_deployment(struct raftd *raftd, const char *key,
 	struct draft txn = {.raftd = raftd, .arena = arena};
 	const struct wire_deployment *fresh;
 	struct wire_deployment now;
-	bool has_backup = false;
 
-	for (size_t i = 0; i < old->services.n; i++)
-		has_backup |= refresh_is_backup(old->services.v[i].name);
-	fresh = (has_backup || !old->has_pieces) && !old->deleting
-			? refresh_resolve(raftd, arena, old)
-			: NULL;
+	fresh = old->deleting ? NULL : refresh_resolve(raftd, arena, old);
 	if (!fresh)
 		return;
 	now = refresh_merge(old, fresh, arena);

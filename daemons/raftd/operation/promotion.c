@@ -35,24 +35,6 @@ static const struct wire_standby *promotion_find(const struct api_facts *facts,
 	return NULL;
 }
 
-static struct jaco_standby_node promotion_read_node(const struct api_facts *facts, const char *host)
-{
-	return (struct jaco_standby_node){jaco_keys_find_node(facts->view, host),
-					  api_facts_find_report(facts, host, "liveness"),
-					  api_facts_find_report(facts, host, "engine")};
-}
-
-static bool promotion_lacks_data(const struct api_facts *facts, const struct wire_standby *standby)
-{
-	const char *prefix = jaco_arena_printf(facts->arena, "/obs/replica/%s-%s-",
-					       standby->deployment, standby->service);
-
-	JACO_VIEW_FOREACH_RECORD(facts->view, prefix, wire_obs_replica, seen)
-		if (jaco_standby_is_missed_by(standby, seen))
-			return true;
-	return false;
-}
-
 /* What @host reports about @standby; empty if nothing. */
 static struct wire_obs_standby promotion_read_report(const struct api_facts *facts,
 						     const struct wire_standby *standby,
@@ -68,11 +50,7 @@ static struct wire_obs_standby promotion_read_report(const struct api_facts *fac
 static struct jaco_takeover promotion_decide(const struct api_facts *facts,
 					     const struct wire_standby *standby, bool is_forced)
 {
-	const struct wire_obs_standby report = promotion_read_report(facts, standby, standby->node);
-	struct jaco_takeover_facts known =
-		jaco_standby_facts(standby, &report, promotion_lacks_data(facts, standby),
-				   promotion_read_node(facts, standby->from_node),
-				   promotion_read_node(facts, standby->node));
+	struct jaco_takeover_facts known = jaco_standby_see(facts->view, standby).facts;
 
 	known.is_forced = is_forced;
 	known.reschedule_after_ms = facts->config->reschedule_after;
@@ -106,12 +84,26 @@ static const char *promotion_describe_loss(const struct api_facts *facts,
 				 operation->copied ? " old" : "");
 }
 
+/* What the service would lack on the node of @standby; or NULL. */
+static const char *promotion_describe_gap(const struct api_facts *facts,
+					  const struct wire_standby *standby)
+{
+	struct jaco_needs_gap gap = jaco_standby_see(facts->view, standby).gap;
+
+	return gap.service ? jaco_needs_describe(&gap, standby->node, facts->arena) : NULL;
+}
+
 static int promotion_judge(const struct api_facts *facts, const struct wire_standby *standby,
 			   struct wire_operation *operation, const char **out_question,
 			   struct jaco_err *err)
 {
 	struct jaco_takeover verdict = promotion_decide(facts, standby, operation->abandons);
+	const char *gap = promotion_describe_gap(facts, standby);
 
+	if (verdict.refusal == JACO_TAKEOVER_UNFIT)
+		return jaco_err_set(
+			err, JACO_CONFLICT, "cannot promote %s/%s: %s. See: jaco status %s",
+			standby->deployment, standby->service, gap, standby->deployment);
 	if (verdict.refusal == JACO_TAKEOVER_INCOMPLETE)
 		return jaco_err_set(err, JACO_CONFLICT,
 				    "the standby of %s/%s has no complete copy yet. See: jaco "
@@ -132,6 +124,10 @@ static int promotion_judge(const struct api_facts *facts, const struct wire_stan
 		operation->copied = verdict.copied;
 		*out_question = promotion_describe_loss(facts, operation, troubles[verdict.cause]);
 	}
+	if (gap)
+		*out_question = jaco_arena_printf(facts->arena, "%s%s%s. It starts without that.",
+						  verdict.loses ? *out_question : "",
+						  verdict.loses ? " " : "", gap);
 	return 0;
 }
 
@@ -321,6 +317,8 @@ const char *promotion_why_stays(const struct api_facts *facts,
 		verdict = promotion_decide(facts, standby, false);
 	if (verdict.serves_drain)
 		return NULL;
+	if (standby && verdict.refusal == JACO_TAKEOVER_UNFIT)
+		return promotion_describe_gap(facts, standby);
 	if (verdict.refusal || verdict.cause != JACO_TAKEOVER_UNREACHABLE)
 		return "its data is on that node";
 	return jaco_arena_printf(facts->arena,

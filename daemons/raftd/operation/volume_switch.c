@@ -148,6 +148,7 @@ static void switch_write(struct switching *sw, bool is_common)
 				     .images = sw->revision.images,
 				     .networks = sw->revision.networks,
 				     .pooled = sw->revision.pooled,
+				     .strict = sw->revision.strict,
 				     .author = change->who,
 				     .time = sw->facts->now_ms,
 				     .message = change->why};

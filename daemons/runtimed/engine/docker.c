@@ -173,6 +173,26 @@ struct engine_call *engine_container_inspect(struct engine *engine, const char *
 	return call;
 }
 
+static void docker_finish_compare(struct engine_call *call, const struct jaco_http_reply *reply,
+				  struct jaco_err *err)
+{
+	if (err->code == JACO_OK)
+		(void)engine_json_compare(reply->body, reply->body_bytes,
+					  jaco_buf_str(&call->then_body), err);
+	engine_call_complete(call, err);
+}
+
+struct engine_call *engine_container_compare(struct engine *engine, const char *id,
+					     const struct jaco_buf *request, engine_done_fn *done,
+					     void *ctx)
+{
+	struct engine_call *call = engine_call_begin(engine, docker_finish_compare, done, ctx);
+
+	jaco_buf_add(&call->then_body, request->data, request->n);
+	engine_call_get(call, "/containers/", id, "/json", ENGINE_SLOW_MS);
+	return call;
+}
+
 static void docker_finish_usage(struct engine_call *call, const struct jaco_http_reply *reply,
 				struct jaco_err *err)
 {

@@ -67,6 +67,11 @@ struct engine_call *engine_container_list(struct engine *engine, const char *clu
 struct engine_call *engine_container_inspect(struct engine *engine, const char *id,
 					     engine_container_fn *done, void *ctx);
 
+/* Errors: VALIDATION_FAILED - the container lacks a mount or a limit of the @request for it. */
+struct engine_call *engine_container_compare(struct engine *engine, const char *id,
+					     const struct jaco_buf *request, engine_done_fn *done,
+					     void *ctx);
+
 typedef void engine_usage_fn(void *ctx, const struct engine_usage *usage,
 			     const struct jaco_err *err);
 struct engine_call *engine_container_usage(struct engine *engine, const char *id,

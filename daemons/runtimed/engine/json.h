@@ -23,6 +23,10 @@ int engine_json_container_list(const char *data, size_t n, const char *cluster_i
 int engine_json_container(const char *data, size_t n, struct engine_container *out_container,
 			  struct jaco_err *err);
 
+/* Compare that answer with the @request that has created the container (compare.c).
+ * Errors: VALIDATION_FAILED - the engine has dropped a mount or a limit. */
+int engine_json_compare(const char *data, size_t n, const char *request, struct jaco_err *err);
+
 /* "/networks/<id>", Docker's or Podman's answer. */
 int engine_json_network(const char *data, size_t n, struct engine_network *out_network,
 			struct jaco_err *err);

@@ -130,7 +130,13 @@ static void container_adopt(struct slot *slot, const char *id)
 		volumes_refresh(slot->rt);
 	slot->is_listed = false;
 	slot->at = slot_needs_addresses(slot) ? 1 : 0;
-	container_continue_setup(slot);
+	if (slot->request.n > 0)
+		slot->call = engine_container_compare(slot->rt->engine, slot->c.id, &slot->request,
+						      container_on_setup_step, slot);
+	else
+		container_continue_setup(slot);
+	jaco_buf_fini(&slot->request);
+	slot->request = JACO_BUF_INIT;
 }
 
 static void container_on_discarded(void *ctx, const struct jaco_err *err)
@@ -272,6 +278,15 @@ static int container_check_postgres(struct slot *slot, uint32_t major, struct ja
 	return 0;
 }
 
+static bool container_is_compared(const struct slot *slot)
+{
+	const struct jaco_resources *limits = &slot->service->resources;
+
+	return slot->spec->is_strict && !slot->is_once &&
+	       (slot->service->n_mounts > 0 || limits->memory_bytes.is_set ||
+		limits->nano_cpus.is_set || limits->pids.is_set);
+}
+
 static void container_send_create(struct slot *slot, bool with_generation)
 {
 	struct create_network networks[JACO_NETWORKS_PER_SERVICE];
@@ -309,6 +324,9 @@ static void container_send_create(struct slot *slot, bool with_generation)
 		outcome_bad(slot, &err);
 		return;
 	}
+	jaco_buf_reset(&slot->request);
+	if (container_is_compared(slot))
+		jaco_buf_add(&slot->request, body.data, body.n);
 	(void)jaco_container_name_render(slot->made_name, slot->id, slot->generation,
 					 with_generation || container_has_sibling(slot));
 	slot->call = engine_container_create(slot->rt->engine, slot->made_name, in.service, &body,

@@ -4,6 +4,8 @@
  * sends equal content only once and everything again when raftd comes back. */
 #include "daemons/runtimed/reconcile/publish.h"
 
+#include <unistd.h>
+
 #include "daemons/runtimed/image/content.h"
 #include "daemons/runtimed/image/disk.h"
 #include "daemons/runtimed/image/follow.h"
@@ -212,6 +214,7 @@ void publish_engine(struct runtimed *rt)
 		record.kind = info->is_podman ? "podman" : "docker";
 		record.version = info->server_version;
 		record.api_version = api;
+		record.cpus = (uint32_t)sysconf(_SC_NPROCESSORS_ONLN);
 		record.api_offered = info->api_offered;
 	}
 	if (jaco_daemon_publish_topic(rt->daemon, "engine", &wire_obs_engine_desc, &record, &err) <

@@ -81,6 +81,7 @@ static void on_slot_over(struct jaco_life *life)
 
 	slot_cancel_all(slot);
 	jaco_buf_fini(&slot->last_log);
+	jaco_buf_fini(&slot->request);
 	jaco_free(slot);
 }
 

@@ -202,6 +202,7 @@ struct slot {
 	char kept[256];                            /* as in obs_gen; "": none */
 	char start_error[JACO_ERR_TEXT_MAX];       /* until one start succeeds */
 	char made_name[JACO_CONTAINER_NAME_BYTES]; /* name in the last create request */
+	struct jaco_buf request; /* that creates it, until the result is compared with it */
 	bool is_create_late; /* the create request timed out, but may still succeed */
 
 	size_t n_leases;

@@ -21,6 +21,7 @@ struct spec {
 	const struct jaco_manifest *manifest; /* NULL: @error says why */
 	struct wire_revision pins;            /* only the images of its record */
 	char error[JACO_ERR_TEXT_MAX];
+	bool is_strict; /* revision.strict */
 	bool is_used;  /* since the last sweep */
 	bool is_stale; /* another took its place: kept for what borrowed it before the sweep */
 };

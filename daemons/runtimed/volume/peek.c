@@ -9,6 +9,7 @@
 #include <signal.h>
 #include <stdatomic.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
 #include <sys/vfs.h>
 #include <unistd.h>
 
@@ -62,6 +63,16 @@ static bool peek_is_shared(const char *path)
 	return false;
 }
 
+/* With PrivateDevices=, systemd mounts a /dev of its own, read-only. */
+static bool peek_is_hidden(const char *path)
+{
+	struct statvfs st;
+
+	if (jaco_str_starts(path, "/dev/"))
+		return statvfs("/dev", &st) < 0 || (st.f_flag & ST_RDONLY);
+	return jaco_pieces_is_hidden(path);
+}
+
 /* File systems reuse the numbers of inodes, and the numbers of devices change with a reboot. */
 static void peek_look(struct peek *peek)
 {
@@ -70,7 +81,7 @@ static void peek_look(struct peek *peek)
 	unsigned n_left = BARE_MAX;
 
 	if (statx(AT_FDCWD, peek->path, 0, STATX_BASIC_STATS | STATX_BTIME, &st) < 0) {
-		if ((errno == ENOENT || errno == ENOTDIR) && !jaco_pieces_is_hidden(peek->path))
+		if ((errno == ENOENT || errno == ENOTDIR) && !peek_is_hidden(peek->path))
 			peek->content = JACO_CONTENT_MISSING;
 		return;
 	}

@@ -5,9 +5,11 @@
 #include <string.h>
 
 #include "daemons/runtimed/volume/peek.h"
+#include "daemons/runtimed/volume/volumes.h"
 #include "libjaco/base/log.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
+#include "libjaco/rules/needs.h"
 
 #define PEEKS_MAX   4 /* at once, not counting those that hang */
 #define POLL_MS     2
@@ -42,6 +44,7 @@ struct survey {
 	size_t n;
 	TAILQ_HEAD(, survey_request) requests;
 	struct jaco_timer timer;
+	uint64_t listed_for; /* the last apply after which the volumes were listed */
 	bool is_dirty;
 };
 
@@ -216,24 +219,39 @@ struct jaco_copies_found survey_look(struct runtimed *rt, const char *path, int6
 		    : (struct jaco_copies_found){JACO_CONTENT_UNKNOWN};
 }
 
+/* The user may have created an external volume just before the apply. */
+static void survey_follow_deployment(struct runtimed *rt, const struct wire_deployment *deployment)
+{
+	const struct wire_piece *pieces = deployment->pieces.v;
+	uint64_t changed = JACO_MAX(deployment->updated, deployment->asked);
+	bool is_new = (uint64_t)jaco_time_wall_ms() < changed + CHANGED_MS;
+	int64_t age_ms = is_new ? CHANGED_MS / 100 : CHANGED_MS;
+
+	for (size_t i = 0; i < deployment->pieces.n && *pieces[i].place == '/'; i++)
+		(void)survey_want(rt, pieces[i].place, pieces[i].place, age_ms);
+	for (size_t i = 0; i < deployment->services.n; i++)
+		for (size_t k = 0; k < deployment->services.v[i].needs.n; k++) {
+			const struct wire_need *need = &deployment->services.v[i].needs.v[k];
+
+			if (jaco_needs_is_path(need))
+				(void)survey_want(rt, need->what, need->what, age_ms);
+			if (need->kind != JACO_NEED_VOLUME || !rt->is_engine_up ||
+			    changed <= survey_get(rt)->listed_for)
+				continue;
+			rt->survey->listed_for = changed;
+			volumes_refresh(rt);
+		}
+}
+
 void survey_follow(struct runtimed *rt, const struct jaco_changes *changes)
 {
-	const struct jaco_view_entry *entry;
 	struct look *look, *next;
 
 	if (jaco_changes_is_empty(changes))
 		return;
-	JACO_VIEW_FOREACH(rt->view, "/deployment/", entry) {
-		const struct wire_deployment *deployment = entry->msg;
-		const struct wire_piece *pieces = deployment->pieces.v;
-		bool is_new = (uint64_t)jaco_time_wall_ms() < deployment->updated + CHANGED_MS;
-
-		for (size_t i = 0; i < deployment->pieces.n && *pieces[i].place == '/' &&
-				   jaco_changes_has(changes, deployment->name);
-		     i++)
-			(void)survey_want(rt, pieces[i].place, pieces[i].place,
-					  is_new ? CHANGED_MS / 100 : CHANGED_MS);
-	}
+	JACO_VIEW_FOREACH_RECORD(rt->view, "/deployment/", wire_deployment, deployment)
+		if (jaco_changes_has(changes, deployment->name))
+			survey_follow_deployment(rt, deployment);
 	for (look = changes->is_all && rt->survey ? TAILQ_FIRST(&rt->survey->looks) : NULL; look;
 	     look = next) {
 		next = TAILQ_NEXT(look, entry);

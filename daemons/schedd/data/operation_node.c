@@ -165,6 +165,16 @@ static uint64_t choice_load(const struct choice *choice, const struct world_node
 	return load;
 }
 
+/* A restore may replace the very volume that a node lacks, so that node is the last choice. */
+static bool choice_lacks_need(const struct choice *choice, const struct world_node *node)
+{
+	for (size_t i = 0; i < choice->operation->n_services; i++)
+		if (choice_service(choice, i) &&
+		    constraint_find_lack(choice_service(choice, i), node->name))
+			return true;
+	return false;
+}
+
 static const char *choice_spread(const struct choice *choice)
 {
 	const char *why = "no node is ready to take the data. See jaco node list";
@@ -179,7 +189,8 @@ static const char *choice_spread(const struct choice *choice)
 		    node->intent != JACO_NODE_INTENT_ACTIVE)
 			continue;
 		refusal = choice_check_placement(choice, node);
-		load = choice_load(choice, node);
+		load = choice_load(choice, node) +
+		       (choice_lacks_need(choice, node) ? INT64_MAX : 0);
 		if (refusal) {
 			why = refusal;
 		} else if (load < least) {

@@ -175,27 +175,12 @@ static bool keeper_has_rival(const struct keeper *keeper, const char *host)
 	return false;
 }
 
-/* Does @host lack files that the services read at an absolute path on @home? */
-static bool keeper_lacks_path(const struct keeper *keeper, const char *home, const char *host)
+/* Does @host lack something that the services have on @home? */
+static bool keeper_lacks_need(const struct keeper *keeper, const char *home, const char *host)
 {
-	const struct wire_deployment *deployment = keeper->deployment;
-	const struct wire_strs *names = &keeper->owner->standby->services;
-	struct jaco_copies copies = jaco_copies_read(keeper->view, deployment, keeper->arena);
-
-	for (size_t i = 0; i < deployment->pieces.n; i++) {
-		const struct wire_piece *piece = &deployment->pieces.v[i];
-		uint64_t nodes = piece->name || piece->writers.n > 0
-					 ? 0
-					 : jaco_copies_list_reporters(&copies, piece->place,
-								      JACO_CONTENT_FILLED, true);
-
-		for (size_t k = 0; nodes && k < names->n; k++)
-			if (jaco_records_is_user(piece, names->v[k]) &&
-			    jaco_sites_has(&copies, nodes, home) &&
-			    !jaco_sites_has(&copies, nodes, host))
-				return true;
-	}
-	return false;
+	return jaco_standby_find_gap(keeper->view, keeper->deployment, keeper->owner->standby, home,
+				     host)
+		.need;
 }
 
 /* Would a promotion on @host have to set files aside? */
@@ -240,7 +225,7 @@ static const struct world_node *keeper_choose_node(const struct keeper *keeper,
 		if (n >= limit)
 			continue;
 		n += keeper_finds_files(keeper, node->name) ? limit : 0;
-		if (n < least && !keeper_lacks_path(keeper, home->name, node->name)) {
+		if (n < least && !keeper_lacks_need(keeper, home->name, node->name)) {
 			least = n;
 			best = node;
 		}
@@ -380,7 +365,7 @@ static bool keeper_has_better(const struct keeper *keeper, const struct jaco_sta
 	const struct wire_standby *record = seen->record;
 	const struct world_node *node = world_node(keeper->world, record->node), *home;
 	bool is_unfit = !node || keeper_is_leaving(keeper, record, node) ||
-			!keeper_allows(keeper, node) ||
+			!keeper_allows(keeper, node) || seen->gap.need ||
 			(seen->copy.broken &&
 			 keeper_is_due(keeper, record_ms(record->started), STANDBY_RETRY_MS));
 
@@ -611,7 +596,11 @@ void standby_predict(struct wire_without_row *row, const struct jaco_view *view,
 		return;
 	row->code = "standby";
 	loss = jaco_standby_loss(!cost.loses, cost.copied, arena);
-	if (cost.outcome == JACO_LOSS_TAKEOVER) {
+	if (seen.gap.service) {
+		row->message =
+			jaco_arena_printf(arena, "its standby waits: %s",
+					  jaco_needs_describe(&seen.gap, seen.record->node, arena));
+	} else if (cost.outcome == JACO_LOSS_TAKEOVER) {
 		row->to = seen.record->node;
 		row->message =
 			jaco_arena_printf(arena, "its standby takes over, and loses %s", loss);

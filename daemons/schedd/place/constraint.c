@@ -74,3 +74,10 @@ bool constraint_allows(const struct world_service *service, const struct world_n
 {
 	return constraint_check(service, node) == PLACEMENT_N_RULES;
 }
+
+const char *constraint_find_lack(const struct world_service *service, const char *host)
+{
+	const struct world_lack *lack = JACO_FIND(service->lacks, service->n_lacks, .host, host);
+
+	return lack ? lack->need : NULL;
+}

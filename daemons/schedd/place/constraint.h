@@ -18,3 +18,6 @@ bool constraint_holds(const char *constraint, const struct world_node *node);
 /* May the service run on @node at all?  Temporary conditions (cordon, load, reachability) are
  * ignored, because they do not evict running replicas. */
 bool constraint_allows(const struct world_service *service, const struct world_node *node);
+
+/* What @host lacks to start a container of @service; or NULL.  That evicts no running replica. */
+const char *constraint_find_lack(const struct world_service *service, const char *host);

@@ -259,6 +259,19 @@ static bool drain_lacks_data(const struct plan_pass *pass, const struct world_re
 	return seen && strcmp(seen->code, JACO_REPLICA_DATA_MISSING) == 0;
 }
 
+/* A replica that has never run has no home. */
+static bool drain_cannot_start(const struct plan_pass *pass, const struct world_replica *replica,
+			       const struct world_node *node)
+{
+	const struct world_service *service = pass->service;
+	bool lacks_need = constraint_find_lack(service, node->name);
+
+	if (service->is_new)
+		return lacks_need || !constraint_allows(service, node);
+	return lacks_need && !is_at_home(pass) && !replica->is_done &&
+	       !replica_is_running(pass, replica);
+}
+
 bool drain_must_move(const struct plan_pass *pass, const struct world_replica *replica,
 		     const char **out_why)
 {
@@ -270,6 +283,10 @@ bool drain_must_move(const struct plan_pass *pass, const struct world_replica *r
 	     (pass->service->is_drawn && !replica->is_done)) &&
 	    data_is_gone_from(pass->placement, &replica->now)) {
 		*out_why = "its data was moved";
+		return true;
+	}
+	if (drain_cannot_start(pass, replica, node)) {
+		*out_why = "it cannot start on its node";
 		return true;
 	}
 	if (replica->is_done || is_at_home(pass) ||

@@ -152,6 +152,8 @@ static bool follows_data(const struct world_service *service)
 static enum placement_rule judge_state(const struct world_service *service,
 				       const struct world_node *node)
 {
+	if (constraint_find_lack(service, node->name))
+		return PLACEMENT_NEEDS;
 	if (!node->is_reachable)
 		return PLACEMENT_UNREACHABLE;
 	if (!node->has_isolation)
@@ -479,6 +481,9 @@ static bool is_only_hurdle(struct placement *p, size_t i, enum placement_rule ru
 	case PLACEMENT_PLATFORM:
 		service.platform = "";
 		break;
+	case PLACEMENT_NEEDS:
+		service.n_lacks = 0;
+		break;
 	case PLACEMENT_RESERVATION:
 	case PLACEMENT_OWNER:
 	case PLACEMENT_DATA:
@@ -491,6 +496,23 @@ static bool is_only_hurdle(struct placement *p, size_t i, enum placement_rule ru
 	return constraint_check(&service, &node) == PLACEMENT_N_RULES &&
 	       judge_state(&service, &node) == PLACEMENT_N_RULES &&
 	       judge_load(p, i) == PLACEMENT_N_RULES;
+}
+
+const char *placement_find_lack(struct placement *p)
+{
+	const char *need = NULL;
+
+	prepare(p);
+	for (size_t i = 0; i < p->world->n_nodes; i++) {
+		const struct world_node *node = &p->world->nodes[i];
+
+		if (!constraint_allows(p->service, node) || !data_allows(p, i))
+			continue;
+		need = constraint_find_lack(p->service, node->name);
+		if (!need)
+			break;
+	}
+	return need;
 }
 
 const struct world_node *placement_nearest(struct placement *p, enum placement_rule *out_rule)

@@ -27,6 +27,7 @@
 	X(HOSTS, "hosts", "not listed")                                                            \
 	X(CONSTRAINT, "constraint", "excluded by a constraint")                                    \
 	X(PLATFORM, "platform", "of another platform")                                             \
+	X(NEEDS, "needs", "without something that it needs")                                       \
 	X(RESERVATION, "reservation", "without enough unreserved cpu or memory")                   \
 	X(OWNER, "network_owner", "without the service whose network it shares")                   \
 	X(DATA, "data", "without its data")                                                        \
@@ -124,6 +125,9 @@ bool placement_is_left(const struct placement *p, const struct world_node *node)
 /* Of the nodes that the current service could go to but for one rule, the one whose rule comes
  * first: what broke before what a person decided, and that before what was written.  NULL: none. */
 const struct world_node *placement_nearest(struct placement *p, enum placement_rule *out_rule);
+
+/* If each node that the current service may use lacks a need: one of those.  Else NULL. */
+const char *placement_find_lack(struct placement *p);
 
 /* The first constraint that @node does not meet, or NULL. */
 const char *placement_unmet(const struct placement *p, const struct world_node *node);

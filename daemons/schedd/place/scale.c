@@ -129,7 +129,15 @@ void scale_place(struct plan_pass *pass, size_t i)
 		return;
 	}
 	message = placement_explain(pass->placement, &reasons);
-	if (pass->service->placement == JACO_PLACE_HOSTS) {
+	if (placement_find_lack(pass->placement)) {
+		code = jaco_code_name(JACO_NEEDS_UNMET);
+		message = jaco_arena_printf(pass->plan->arena, "no node %shas %s",
+					    pass->service->n_lacks == pass->world->n_nodes ? ""
+					    : placement_finds_data(pass->placement)
+						    ? "with its data "
+						    : "that may run it ",
+					    placement_find_lack(pass->placement));
+	} else if (pass->service->placement == JACO_PLACE_HOSTS) {
 		code = "cannot_satisfy_host_placement";
 		message = missing_hosts(pass);
 	}

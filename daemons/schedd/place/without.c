@@ -179,6 +179,9 @@ static const char *without_why_blocks(struct placement *placement,
 				      const struct world_service *service,
 				      const struct world_replica *replica, bool owner_stays)
 {
+	if (drain_is_bound(placement->world, replica) && service->rare_need)
+		return jaco_arena_printf(placement->arena, "no other node has %s",
+					 service->rare_need);
 	if (drain_is_bound(placement->world, replica))
 		return (service->is_stateful && !service->is_rescheduled) || service->is_tied
 			       ? "its data is on that node"

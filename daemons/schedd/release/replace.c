@@ -30,6 +30,7 @@
 
 #include "daemons/schedd/pass.h"
 #include "daemons/schedd/place/absence.h"
+#include "daemons/schedd/place/constraint.h"
 #include "daemons/schedd/place/data.h"
 #include "daemons/schedd/release/verdict.h"
 #include "libjaco/base/assert.h"
@@ -47,6 +48,8 @@
 /* A program may exit a few times while what it needs is starting. */
 #define CRASH_RESTARTS 2
 
+#define LACK_MS 2000 /* for a node to look again at what it has lacked */
+
 enum gate { GATE_WAITING, GATE_PASSED, GATE_FAILED };
 
 /* The wait for a certificate does not count. */
@@ -58,6 +61,18 @@ static enum gate gate_deadline(const struct plan_pass *pass, int64_t from_ms, in
 									: GATE_WAITING;
 }
 
+/* What its node lacks to start the new container of @replica; or NULL. */
+static const char *gate_find_lack(const struct plan_pass *pass, const struct world_replica *replica)
+{
+	const struct world_observed *observed = world_seen(pass->world, replica);
+	bool has_started = observed && observed->state != JACO_REPLICA_PENDING &&
+			   observed->state != JACO_REPLICA_PULLING;
+
+	return !has_started && pass_is_current(pass, &replica->now)
+		       ? constraint_find_lack(pass->service, replica->now.host)
+		       : NULL;
+}
+
 /* Has the present generation become healthy?  Time spent pulling does not count.  Only a container
  * that is running gets the whole timeout. */
 static enum gate gate_of(const struct plan_pass *pass, const struct world_replica *replica)
@@ -65,6 +80,8 @@ static enum gate gate_of(const struct plan_pass *pass, const struct world_replic
 	const struct world_observed *observed = world_seen(pass->world, replica);
 	int64_t timeout_ms = pass->service->timeout_ms, patience_ms = pass->service->patience_ms;
 
+	if (gate_find_lack(pass, replica))
+		return gate_deadline(pass, replica->since_ms, LACK_MS);
 	if (!observed)
 		return gate_deadline(pass, replica->since_ms,
 				     failure_is_starting(pass, replica) ? timeout_ms : patience_ms);
@@ -89,7 +106,7 @@ static enum gate gate_of(const struct plan_pass *pass, const struct world_replic
 		if (replica->phase == WORLD_PREPARING &&
 		    strcmp(observed->code, JACO_REPLICA_PREPARED) == 0)
 			return GATE_PASSED;
-		if (replica->phase == WORLD_PREPARING &&
+		if ((replica->phase == WORLD_PREPARING || replica->phase == WORLD_STARTING) &&
 		    strcmp(observed->code, jaco_code_name(JACO_VALIDATION_FAILED)) == 0)
 			return GATE_FAILED; /* its node will not change its mind */
 		return gate_deadline(pass, replica->since_ms, patience_ms);
@@ -183,6 +200,9 @@ static const char *reason_text(const struct plan_pass *pass, const struct world_
 
 	if (serving_judge(pass, replica) == SERVING_BAD)
 		message = serving_describe(pass, replica);
+	if (gate_find_lack(pass, replica))
+		message = jaco_arena_printf(pass->plan->arena, "this node lacks %s",
+					    gate_find_lack(pass, replica));
 	return jaco_arena_printf(pass->plan->arena, "%s on %s%s: %s", replica->id,
 				 replica->now.host,
 				 failure_is_half_done(pass, replica)

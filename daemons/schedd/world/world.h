@@ -88,6 +88,12 @@ struct world_route {
 
 #define WORLD_SURVEY_MS 3000 /* that a new path waits for the reports of the nodes */
 
+/* A node on which the containers of a service cannot start, rules/needs.h. */
+struct world_lack {
+	const char *host;
+	const char *need; /* "device /dev/ttyUSB0" */
+};
+
 struct world_service {
 	const char *deployment, *name;
 	uint64_t revision;
@@ -156,6 +162,10 @@ struct world_service {
 	const char *const *preferred; /* nodes with a path that it can do without */
 	size_t n_holders, n_spare, n_preferred;
 	bool is_tied;         /* only one node has a path that it reads */
+	bool is_new;          /* it is placed, but has never run */
+	const char *rare_need; /* with is_tied: what only that node has; or NULL */
+	const struct world_lack *lacks;
+	size_t n_lacks;
 	bool is_drawn; /* a running replica moves to the holders too: rules/sites.h */
 	const char **unwritten; /* of its volumes: those that the deployment only reads */
 	size_t n_unwritten;

@@ -30,6 +30,7 @@
 #define JACO_DIRECTORIES_KEY  "x-jaco-directories" /* struct jaco_directory, by name */
 #define JACO_PATHS_KEY        "x-jaco-paths"       /* struct jaco_node_path, by source */
 #define JACO_PROTECT_KEY      "x-jaco-protect"     /* the keys that protect: true stands for */
+#define JACO_DERIVED_KEY      "x-jaco-derived"     /* the same from the cluster, which wins */
 #define JACO_STANDBY_NO_DATA  "the service writes to no data that a standby can cover"
 #define JACO_SENT_TYPE        "x-jaco-files"       /* of a mount whose files the client sent */
 #define JACO_ENCODING_KEY     "x-jaco-encoding" /* of content: base64, or */
@@ -192,6 +193,7 @@ struct jaco_manifest {
 	size_t n_published;
 	bool has_backup;    /* backup: is written, also as off */
 	bool is_protected;  /* protect: is on */
+	struct jaco_strings protect_exclude;
 	struct jaco_pairs protect_notes; /* why it leaves something out, by volume or path */
 	const char *preview_of; /* the deployment that it previews; NULL: it is none */
 	int64_t preview_ms;     /* it is deleted so long after its last apply */

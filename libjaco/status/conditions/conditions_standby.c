@@ -63,12 +63,15 @@ static void standby_add_offer(const struct standby_check *check, enum jaco_condi
 {
 	const struct jaco_standby_seen *seen = &check->seen;
 	struct jaco_arena *arena = check->list->arena;
+	const char *node = seen->record->node;
+	const char *cause = jaco_arena_printf(
+		arena, "its standby on %s can take over, and loses %s", node,
+		jaco_standby_loss(!seen->takeover.loses, seen->copy.copied, arena));
 
-	(void)standby_add(check, id, seen->record->from_node,
-			  jaco_arena_printf(arena, "its standby on %s can take over, and loses %s",
-					    seen->record->node,
-					    jaco_standby_loss(!seen->takeover.loses,
-							      seen->copy.copied, arena)));
+	if (seen->gap.service)
+		cause = jaco_arena_printf(arena, "%s of its copy; but %s", cause,
+					  jaco_needs_describe(&seen->gap, node, arena));
+	(void)standby_add(check, id, seen->record->from_node, cause);
 }
 
 static bool standby_add_takeover(const struct standby_check *check)
@@ -128,6 +131,20 @@ static void standby_add_late(const struct standby_check *check, const char *caus
 				       jaco_planned_find_delay(list->view, record, list->arena));
 }
 
+/* The leader extends the standby to an anonymous volume by itself. */
+static void standby_add_gap(const struct standby_check *check)
+{
+	const struct jaco_needs_gap *gap = &check->seen.gap;
+	const char *node = check->seen.record->node;
+	enum jaco_conditions_id id = JACO_CONDITIONS_STANDBY_UNFIT;
+
+	if (!gap->need)
+		id = jaco_records_piece(check->deployment, gap->place)
+			     ? JACO_CONDITIONS_STANDBY_PARTIAL
+			     : JACO_CONDITIONS_STANDBY_UNCOVERED;
+	(void)standby_add(check, id, node, jaco_needs_describe(gap, node, check->list->arena));
+}
+
 static void standby_add_lag(const struct standby_check *check)
 {
 	const struct jaco_standby_seen *seen = &check->seen;
@@ -149,6 +166,8 @@ static void standby_add_lag(const struct standby_check *check)
 				  problem ? problem : standby_describe_progress(check));
 	} else if (seen->takeover.cause == JACO_TAKEOVER_NO_ENGINE && !seen->takeover.refusal) {
 		standby_add_offer(check, JACO_CONDITIONS_STANDBY_OFFERED);
+	} else if (seen->gap.service) {
+		standby_add_gap(check);
 	} else if (seen->facts.is_failing && !seen->takeover.refusal) {
 		(void)standby_add(check, JACO_CONDITIONS_STANDBY_UNUSED, record->from_node,
 				  jaco_arena_printf(arena,
@@ -252,6 +271,20 @@ static void standby_add_previous(const struct standby_check *check)
 				  "its standby took over");
 }
 
+static void standby_add_missing(const struct standby_check *check)
+{
+	struct jaco_arena *arena = check->list->arena;
+	struct jaco_copies copies = jaco_copies_read(check->list->view, check->deployment, arena);
+	const char *lack = jaco_standby_describe_tie(&copies, check->service);
+
+	if (lack)
+		(void)standby_add(check, JACO_CONDITIONS_STANDBY_TIED, NULL, lack);
+	else
+		(void)standby_add(check, JACO_CONDITIONS_STANDBY_MISSING, NULL,
+				  "no other node is ready, is allowed to run it, and has the host "
+				  "paths that it reads");
+}
+
 void jaco_conditions_standby_add(struct jaco_conditions *list, const struct wire_deployment *record)
 {
 	for (size_t i = 0; !record->deleting && i < record->services.n; i++) {
@@ -280,9 +313,7 @@ void jaco_conditions_standby_add(struct jaco_conditions *list, const struct wire
 				"`jaco apply`",
 				JACO_VALUES("name", record->name));
 		else if (started && standby_is_older(started, SETUP_MS))
-			(void)standby_add(&check, JACO_CONDITIONS_STANDBY_MISSING, NULL,
-					  "no other node is ready, is allowed to run it, and has "
-					  "the host paths that it reads");
+			standby_add_missing(&check);
 		else if (standby_is_idle(&check))
 			(void)standby_add(&check, JACO_CONDITIONS_STANDBY_COPYING, NULL,
 					  NEEDS_START);

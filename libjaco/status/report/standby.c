@@ -5,6 +5,7 @@
 #include "libjaco/base/time.h"
 #include "libjaco/daemon/keys.h"
 #include "libjaco/status/report/report.h"
+#include "libjaco/wire/records.h"
 
 const char *jaco_standby_loss(bool is_lossless, uint64_t copied, struct jaco_arena *arena)
 {
@@ -76,4 +77,26 @@ struct wire_standby_row *jaco_standby_rows(const struct jaco_view *view, const c
 		}
 	}
 	return rows;
+}
+
+const char *jaco_standby_describe_tie(const struct jaco_copies *copies,
+				      const struct wire_service *owner)
+{
+	const struct wire_standby_policy *policy = owner->standby;
+
+	for (size_t i = 0; i < policy->services.n; i++) {
+		const struct wire_service *service =
+			jaco_records_service(copies->deployment, policy->services.v[i]);
+
+		for (size_t k = 0; service && !service->job && k < service->needs.n; k++) {
+			const struct wire_need *need = &service->needs.v[k];
+			int n = __builtin_popcountll(jaco_needs_list_lacking(copies, need));
+
+			if (!need->volume && n > 0 && (size_t)n + 1 >= copies->n_members)
+				return jaco_arena_printf(
+					copies->arena, "%s needs %s, which no second node has",
+					service->name, jaco_needs_name(need, copies->arena));
+		}
+	}
+	return NULL;
 }

@@ -11,3 +11,7 @@ const char *jaco_standby_loss(bool is_lossless, uint64_t copied, struct jaco_are
 /* One row for each service with a standby, of @deployment or, if that is NULL, of all. */
 struct wire_standby_row *jaco_standby_rows(const struct jaco_view *view, const char *deployment,
 					   struct jaco_arena *arena, size_t *out_n);
+
+/* Why no second member can run the services of @owner's standby; NULL if one can. */
+const char *jaco_standby_describe_tie(const struct jaco_copies *copies,
+				      const struct wire_service *owner);

@@ -172,6 +172,14 @@ struct engine_call *engine_container_inspect(struct engine *engine, const char *
 	return call;
 }
 
+/* This engine drops nothing. */
+struct engine_call *engine_container_compare(struct engine *engine, const char *id,
+					     const struct jaco_buf *request, engine_done_fn *done,
+					     void *ctx)
+{
+	return request_plain(engine, READ_MS, request_succeed, id, done, ctx);
+}
+
 static void container_on_list(struct request *request)
 {
 	struct engine_container described;

@@ -1,0 +1,200 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * needs.c - judges each need by these rules:
+ *
+ * 1. A node lacks something only if it has looked and says so.
+ * 2. A device, the directory of a bound volume, an external volume and the CPUs must exist.
+ * 3. Files at a path, and a feature of the engine, count only if some node has them.  So a path
+ *    that all nodes have, or none, is the system's and ties no service.
+ * 4. A service that changes its node must find there the files that it had, and take along all
+ *    data that it has written. */
+#include "libjaco/rules/needs.h"
+
+#include <inttypes.h>
+
+#include "libjaco/base/str.h"
+#include "libjaco/wire/records.h"
+
+/* --- one need --- */
+
+/* Podman accepts any number of CPUs. */
+static bool needs_is_lacking(const struct jaco_copies *copies, const struct wire_need *need,
+			     const struct jaco_copies_member *member)
+{
+	const struct wire_obs_engine *engine =
+		jaco_view_getf(copies->view, "/obs/node/%s/engine", member->node->host);
+	enum jaco_content content = need->what
+					    ? jaco_copies_look(copies, member, need->what).content
+					    : JACO_CONTENT_UNKNOWN;
+
+	switch (need->kind) {
+	case JACO_NEED_DEVICE:
+	case JACO_NEED_DIRECTORY:
+	case JACO_NEED_VOLUME:
+		return content == JACO_CONTENT_MISSING;
+	case JACO_NEED_FILES:
+		return content == JACO_CONTENT_MISSING || content == JACO_CONTENT_EMPTY;
+	case JACO_NEED_CPUS:
+		return engine && jaco_str_eq(engine->kind, "docker") && engine->cpus &&
+		       engine->cpus < need->amount;
+	case JACO_NEED_ENGINE:
+		return engine && engine->api_offered && engine->api_offered < need->amount;
+	case JACO_NEED_END:
+		break;
+	}
+	return false;
+}
+
+static uint64_t needs_list_without(const struct jaco_copies *copies, const struct wire_need *need)
+{
+	uint64_t nodes = 0;
+
+	for (size_t i = 0; i < copies->n_members; i++)
+		if (needs_is_lacking(copies, need, &copies->members[i]))
+			nodes |= UINT64_C(1) << i;
+	return nodes;
+}
+
+static bool needs_are_all(const struct jaco_copies *copies, uint64_t nodes)
+{
+	return nodes && (size_t)__builtin_popcountll(nodes) == copies->n_members;
+}
+
+bool jaco_needs_has_no_engine(const struct jaco_copies *copies, const struct wire_need *need)
+{
+	return need->kind == JACO_NEED_ENGINE &&
+	       needs_are_all(copies, needs_list_without(copies, need));
+}
+
+/* An external volume that was in use and is gone is missing data, which has its own remedies. */
+uint64_t jaco_needs_list_lacking(const struct jaco_copies *copies, const struct wire_need *need)
+{
+	uint64_t nodes = needs_list_without(copies, need);
+
+	if (nodes && need->kind == JACO_NEED_FILES &&
+	    !jaco_copies_list_reporters(copies, need->what, JACO_CONTENT_FILLED, false))
+		return 0;
+	if (needs_are_all(copies, nodes) &&
+	    (need->kind == JACO_NEED_ENGINE ||
+	     (need->kind == JACO_NEED_VOLUME && jaco_copies_is_used(copies, NULL, need->what))))
+		return 0;
+	return nodes;
+}
+
+static bool needs_is_unmet(const struct jaco_copies *copies, const struct wire_need *need,
+			   const struct jaco_copies_member *member)
+{
+	return member && needs_is_lacking(copies, need, member) &&
+	       jaco_needs_list_lacking(copies, need);
+}
+
+const struct wire_need *jaco_needs_find_unmet(const struct jaco_copies *copies,
+					      const struct wire_service *service, const char *host)
+{
+	for (size_t i = 0; i < service->needs.n; i++)
+		if (service->needs.v[i].kind != JACO_NEED_FILES &&
+		    needs_is_unmet(copies, &service->needs.v[i], jaco_copies_member(copies, host)))
+			return &service->needs.v[i];
+	return NULL;
+}
+
+/* --- a change of nodes --- */
+
+/* The record remembers the files of a node that cannot report, or has lost its disk. */
+static bool needs_had_files(const struct jaco_copies *copies, const char *service, const char *path,
+			    const char *host)
+{
+	const struct jaco_copies_member *member = jaco_copies_member(copies, host);
+	const struct wire_piece *piece = jaco_records_piece(copies->deployment, path);
+
+	if (piece && piece->writers.n > 0)
+		return false; /* it is data */
+	return jaco_copies_is_used(copies, service, path) ||
+	       (member && jaco_copies_look(copies, member, path).content == JACO_CONTENT_FILLED);
+}
+
+static bool needs_is_missed(const struct jaco_copies *copies, const struct jaco_needs_move *move,
+			    const char *service, const struct wire_need *need)
+{
+	const struct jaco_copies_member *to = jaco_copies_member(copies, move->to);
+
+	if (!to || (need->volume && wire_strs_has(&move->carried, need->volume)))
+		return false;
+	if (need->kind != JACO_NEED_FILES)
+		return needs_is_unmet(copies, need, to);
+	return needs_is_lacking(copies, need, to) &&
+	       needs_had_files(copies, service, need->what, move->from);
+}
+
+/* A directory without an id has never had files.  All nodes see the same network mount. */
+static bool needs_is_left(const struct jaco_copies *copies, const struct jaco_needs_move *move,
+			  const char *service, const struct wire_copy *copy)
+{
+	const struct wire_piece *piece = jaco_records_piece(copies->deployment, copy->place);
+	const struct jaco_copies_member *to = jaco_copies_member(copies, move->to);
+	bool is_own = copy->written && wire_strs_has(&copy->users, service) &&
+		      jaco_str_eq(copy->node, move->from) &&
+		      (!piece || jaco_records_is_user(piece, service));
+	bool is_carried = piece && piece->name && wire_strs_has(&move->carried, piece->name);
+
+	if (!is_own || is_carried || (*copy->place == '/' && !copy->id))
+		return false;
+	return !to ||
+	       !(jaco_copies_locate(copies, service, copy->place) >> (to - copies->members) & 1);
+}
+
+/* A job finds its node at each run. */
+struct jaco_needs_gap jaco_needs_find_gap(const struct jaco_copies *copies,
+					  const struct jaco_needs_move *move)
+{
+	struct jaco_needs_gap gap = {.service = NULL};
+
+	for (size_t i = 0; i < move->services.n && !gap.is_fatal; i++) {
+		const struct wire_service *service =
+			jaco_records_service(copies->deployment, move->services.v[i]);
+
+		if (!service || service->job)
+			continue;
+		for (size_t k = 0; k < service->needs.n && !gap.is_fatal; k++) {
+			const struct wire_need *need = &service->needs.v[k];
+
+			if (needs_is_missed(copies, move, service->name, need))
+				gap = (struct jaco_needs_gap){service->name, need, NULL,
+							      need->kind != JACO_NEED_FILES};
+		}
+		for (size_t k = 0; k < copies->n && !gap.service; k++)
+			if (needs_is_left(copies, move, service->name, &copies->v[k]))
+				gap = (struct jaco_needs_gap){service->name, NULL,
+							      copies->v[k].place};
+	}
+	return gap;
+}
+
+/* --- words --- */
+
+const char *jaco_needs_name(const struct wire_need *need, struct jaco_arena *arena)
+{
+	static const char *const nouns[JACO_NEED_END] = {[JACO_NEED_DEVICE] = "device",
+							 [JACO_NEED_DIRECTORY] = "directory",
+							 [JACO_NEED_VOLUME] = "external volume",
+							 [JACO_NEED_FILES] = "the files at",
+							 [JACO_NEED_ENGINE] =
+								 "an engine that supports"};
+
+	if (need->kind == JACO_NEED_CPUS)
+		return jaco_arena_printf(arena, "%" PRIu64 " CPUs", need->amount);
+	return jaco_arena_printf(arena, "%s %s", nouns[need->kind], need->what ? need->what : "");
+}
+
+const char *jaco_needs_describe(const struct jaco_needs_gap *gap, const char *to,
+				struct jaco_arena *arena)
+{
+	if (gap->need)
+		return jaco_arena_printf(arena, "%s needs %s, which %s lacks", gap->service,
+					 jaco_needs_name(gap->need, arena), to);
+	return jaco_arena_printf(
+		arena, "%s has data in %s, which is not copied to %s", gap->service,
+		jaco_str_starts(gap->place, JACO_REPLICA_VOLUME_PREFIX) ? "an anonymous volume"
+									: gap->place,
+		to);
+}

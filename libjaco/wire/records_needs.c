@@ -1,0 +1,106 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * records_needs.c - lists what a node must have for a service, apart from the table of its data.
+ * rules/needs.h compares this list with the reports of the nodes. */
+#include <string.h>
+
+#include "libjaco/base/str.h"
+#include "libjaco/model/engine_api.h"
+#include "libjaco/model/ids.h"
+#include "libjaco/model/manifest/data/mounts.h"
+#include "libjaco/model/manifest/data/pieces.h"
+#include "libjaco/model/manifest/yaml/read.h"
+#include "libjaco/wire/records.h"
+
+#define NEEDS_MAX    64 /* service.needs in state.def */
+#define NANO_PER_CPU INT64_C(1000000000)
+
+struct needs {
+	const struct jaco_manifest *manifest;
+	struct wire_service *out;
+	struct jaco_arena *arena;
+};
+
+static void needs_add(const struct needs *needs, struct wire_need need)
+{
+	struct wire_service *out = needs->out;
+
+	if (out->needs.n < NEEDS_MAX && (!need.what || strlen(need.what) <= JACO_PLACE_MAX))
+		*JACO_ARENA_APPEND(needs->arena, out->needs.v, out->needs.n) = need;
+}
+
+/* The directory of the node that @volume binds, or NULL. */
+static const char *needs_find_bound(const struct jaco_volume *volume)
+{
+	const char *device = jaco_pairs_get(&volume->driver_opts, "device");
+	const char *options = jaco_pairs_get(&volume->driver_opts, "o");
+
+	return device && *device == '/' && options && strstr(options, "bind") ? device : NULL;
+}
+
+/* A volume that was moved or restored is a plain one, whatever the compose file says.  Nodes do not
+ * list the volumes that the engine has named. */
+static void needs_add_volume(const struct needs *needs, const struct jaco_mount *mount)
+{
+	const struct jaco_volume *volume = jaco_manifest_volume(needs->manifest, mount->source);
+	struct wire_need need = {.kind = JACO_NEED_VOLUME, .volume = mount->source};
+
+	if (!volume || volume->is_kept)
+		return;
+	if (volume->is_external) {
+		need.what = volume->engine_name;
+		if (!jaco_volume_is_anonymous(need.what))
+			needs_add(needs, need);
+	} else if (needs_find_bound(volume)) {
+		need.what = needs_find_bound(volume);
+		need.kind = JACO_NEED_DIRECTORY;
+		needs_add(needs, need);
+		need.kind = JACO_NEED_FILES;
+		needs_add(needs, need);
+	}
+}
+
+/* The files of logs and sockets come from the service itself. */
+static void needs_add_mount(const struct needs *needs, const struct jaco_mount *mount)
+{
+	if (mount->type == JACO_MOUNT_BIND && !mount->directory &&
+	    (mount->read_only || !jaco_mounts_is_scratch(mount->target) ||
+	     jaco_str_starts(mount->source, "/dev/")))
+		needs_add(needs,
+			  (struct wire_need){.kind = JACO_NEED_FILES, .what = mount->source});
+	if (mount->type == JACO_MOUNT_VOLUME && mount->source)
+		needs_add_volume(needs, mount);
+	if (mount->type == JACO_MOUNT_VOLUME && mount->subpath)
+		needs_add(needs, (struct wire_need){.kind = JACO_NEED_ENGINE,
+						    .what = "subpath",
+						    .amount = JACO_API_SUBPATH});
+	if (mount->type == JACO_MOUNT_IMAGE && !mount->is_sent)
+		needs_add(needs, (struct wire_need){.kind = JACO_NEED_ENGINE,
+						    .what = "mounts of images",
+						    .amount = JACO_API_IMAGE_MOUNT});
+}
+
+/* A global service has no choice of nodes, and a backup runs beside its data.  The engine starts a
+ * privileged container without the devices that are missing. */
+void jaco_records_set_needs(struct wire_service *out, const struct jaco_manifest *manifest,
+			    const struct jaco_service *service, struct jaco_arena *arena)
+{
+	const struct jaco_opt_i64 *cpus = &service->resources.nano_cpus;
+	const struct needs needs = {manifest, out, arena};
+
+	if (service->backup || service->placement == JACO_PLACE_GLOBAL)
+		return;
+	for (size_t i = 0; i < service->n_devices; i++)
+		if (*service->devices[i].source == '/')
+			needs_add(&needs,
+				  (struct wire_need){.kind = service->privileged ? JACO_NEED_FILES
+										 : JACO_NEED_DEVICE,
+						     .what = service->devices[i].source});
+	if (cpus->is_set && cpus->value > NANO_PER_CPU)
+		needs_add(&needs,
+			  (struct wire_need){
+				  .kind = JACO_NEED_CPUS,
+				  .amount = (uint64_t)((cpus->value - 1) / NANO_PER_CPU) + 1});
+	for (size_t i = 0; i < service->n_mounts; i++)
+		needs_add_mount(&needs, &service->mounts[i]);
+}

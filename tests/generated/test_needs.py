@@ -1,0 +1,143 @@
+# SPDX-License-Identifier: Apache-2.0
+"""A service runs and moves only where it finds its devices, paths and volumes."""
+import json
+import pathlib
+
+import pytest
+
+from generated_life import NODES, SETTLE_S
+from generated_shapes import app
+from test_protect import application  # noqa: F401 - the fixture
+
+STICK, SETTINGS = "/dev/ttyUSB0", "/etc/ntfy"
+NEEDY = {STICK: {"web": app("files:/data", devices=[STICK])},
+         SETTINGS: {"web": app("files:/data", SETTINGS + ":/config:ro")}}
+STANDBY = "services: [{name: web, standby: true, failover: reschedule}]"
+
+
+@pytest.fixture
+def site(application):  # noqa: F811
+    return application
+
+
+def refusal(site, *words):
+    status, output, errors = site.cluster.jaco(*words)
+    assert status != 0, output
+    return errors
+
+
+def alarms(site):
+    rows = json.loads(site.jaco("status", "-o", "json")).get("conditions", ())
+    return {row["code"] for row in rows if row["is_fault"]}
+
+
+@pytest.mark.parametrize("path", NEEDY)
+@pytest.mark.parametrize("home, spare", [("n1", "n3"), ("n3", "n2")])
+def test_service_and_its_standby_go_to_the_nodes_that_have_the_path(site, path, home, spare):
+    site.cluster.put_files(home, path)
+    site.apply(NEEDY[path])
+    row = site.rows()["files"]
+    assert site.node_of("web") == home and "standby" not in row and path in row["note"]
+    assert alarms(site) == {"standby_missing"}
+    assert path in refusal(site, "volume", "move", "gen/files", spare)
+    site.cluster.put_files(spare, path)
+    site.wait(SETTLE_S)
+    assert not alarms(site) and not site.lose(home) and site.node_of("web") == spare
+
+
+def test_standby_false_ends_the_alarm_about_a_device_of_one_node(site):
+    site.cluster.put_files("n2", STICK)
+    site.apply(NEEDY[STICK])
+    assert "standby: false" in site.jaco("status")
+    site.apply(NEEDY[STICK], "protect: true\nservices: [{name: web, standby: false}]")
+    assert not alarms(site)
+
+
+@pytest.mark.parametrize("nodes", [(), NODES])
+def test_path_that_all_nodes_or_none_have_ties_nothing(site, nodes):
+    for node in nodes:
+        site.cluster.put_files(node, SETTINGS)
+    site.apply(NEEDY[SETTINGS])
+    assert not site.lose(site.node_of("web"))
+
+
+def test_service_that_shares_new_data_goes_to_the_node_of_the_device(site):
+    site.cluster.put_files("n2", STICK)
+    site.apply({"api": app("files:/data"), **NEEDY[STICK]}, "")
+    assert site.node_of("api") == site.node_of("web") == "n2"
+
+
+def test_device_that_no_node_has_fails_the_apply_at_once_until_it_is_plugged_in(site):
+    site.save(NEEDY[STICK], "")
+    site.wait(1)
+    began = site.cluster.now
+    assert "no node has device " + STICK in refusal(site, "apply", "--wait")
+    assert site.cluster.now - began < 5
+    site.cluster.put_files("n3", STICK)
+    site.apply(NEEDY[STICK], "")
+    assert site.node_of("web") == "n3"
+
+
+def test_external_volume_that_no_node_has_fails_the_apply(site):
+    site.save({"web": app("files:/data")}, "")
+    path = pathlib.Path(site.cluster.directory, "compose.yaml")
+    path.write_text(path.read_text().replace('"files": {}', '"files": {"external": true}'))
+    assert "no node has external volume files" in refusal(site, "apply", "--wait")
+
+
+def test_release_with_a_missing_device_leaves_the_old_container_running(site):
+    site.apply({"web": app("files:/data")}, "")
+    containers, began = dict(site.running), site.cluster.now
+    site.save(NEEDY[STICK], "")
+    assert "lacks device " + STICK in refusal(site, "apply", "--wait")
+    assert site.cluster.now - began < 10
+    site.wait(SETTLE_S)
+    assert site.running == containers
+
+
+@pytest.mark.parametrize("node", NODES)
+def test_service_without_data_follows_a_new_device_and_blocks_the_drain(site, node):
+    site.apply({"web": app()}, "")
+    site.cluster.put_files(node, STICK)
+    site.apply({"web": app(devices=[STICK])}, "")
+    assert site.node_of("web") == node
+    assert "no other node has device " + STICK in refusal(site, "node", "drain", node)
+
+
+def test_replica_that_never_ran_follows_its_constraint(site):
+    def shape(node):
+        return {"web": app("files:/data", needs=["db"], deploy={"placement": {"constraints": [
+            "node.hostname == " + node]}}), "db": app(devices=[STICK])}
+    for node in "n1", "n2":
+        site.save(shape(node), "")
+        site.jaco("apply", "--no-wait")
+        site.wait(20)
+    site.cluster.put_files("n3", STICK)
+    site.wait(SETTLE_S)
+    assert site.node_of("web") == "n2"
+
+
+def test_standby_that_lacks_a_written_path_waits_until_that_is_protected(site):
+    shape = {"web": app("files:/data", "/srv/films:/media")}
+    site.apply(shape, STANDBY)
+    home = site.node_of("web")
+    assert alarms(site) == {"standby_unfit"} and "protect: true" in site.jaco("status")
+    for words in ("promote", "gen/web", "--yes"), ("node", "drain", home):
+        assert "/srv/films" in refusal(site, *words)
+    assert "its standby waits" in site.cluster.jaco("status", "--without", home)[1]
+    assert site.lose(home) == {"web"}
+    assert "/srv/films" in refusal(site, "promote", "gen/web")
+    site.cluster.power(home, True)
+    site.wait(SETTLE_S)
+    site.apply(shape, "protect: true\n" + STANDBY)
+    assert not alarms(site) and not site.lose(home)
+
+
+def test_administrator_may_give_up_the_path_of_a_lost_node(site):
+    site.apply({"web": app("files:/data", "/srv/films:/media")}, STANDBY)
+    home = site.node_of("web")
+    site.lose(home)
+    site.disposable.add("/srv/films")
+    site.jaco("promote", "gen/web", "--yes")
+    site.wait(SETTLE_S)
+    assert site.node_of("web") != home
