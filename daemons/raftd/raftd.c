@@ -19,7 +19,7 @@
 #include "daemons/raftd/cluster/recover.h"
 #include "daemons/raftd/deploy/certificate.h"
 #include "daemons/raftd/admission/feature_gate.h"
-#include "daemons/raftd/deploy/refresh.h"
+#include "daemons/raftd/operation/refresh.h"
 #include "daemons/raftd/follow.h"
 #include "daemons/raftd/forward/daemon_health.h"
 #include "daemons/raftd/forward/relay.h"

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "daemons/raftd/deploy/refresh.h"
+#include "daemons/raftd/operation/refresh.h"
 
 #include <string.h>
 
