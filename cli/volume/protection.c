@@ -10,6 +10,9 @@
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"
 #include "libjaco/daemon/keys.h"
+#include "libjaco/model/manifest/data/protect.h"
+#include "libjaco/model/manifest/load/derive.h"
+#include "libjaco/model/manifest/load/load.h"
 #include "libjaco/model/manifest/yaml/read.h"
 #include "libjaco/rules/sites.h"
 #include "libjaco/rules/standby.h"
@@ -120,10 +123,31 @@ static void protection_add_standby(const struct protection *p, const struct wire
 		protection_add_age(p, &seen, row);
 }
 
+/* The data survives, but nobody can tell whether the service works on another node. */
+static void protection_add_local(const struct protection *p, const struct wire_service *owner,
+				 struct wire_protection_row *row)
+{
+	for (size_t i = 0; i < owner->standby->services.n; i++) {
+		const struct jaco_service *service =
+			jaco_manifest_service(p->manifest, owner->standby->services.v[i]);
+		const char *local = service->job ? NULL : jaco_protect_find_local(service);
+
+		if (!local)
+			continue;
+		row->outage = "not covered";
+		row->note =
+			jaco_arena_printf(&p->cli->arena, "%s uses %s%s%s", service->name, local,
+					  row->note ? "; " : "", row->note ? row->note : "");
+		return;
+	}
+}
+
 static void protection_add_piece(struct protection *p, const struct wire_piece *piece)
 {
 	const struct wire_deployment *record = p->copies.deployment;
 	const struct jaco_directory *directory = jaco_manifest_directory(p->manifest, piece->place);
+	const struct jaco_volume *volume =
+		piece->name ? jaco_manifest_volume(p->manifest, piece->name) : NULL;
 	bool is_path = *piece->place == '/';
 	struct wire_protection_row *row;
 
@@ -144,8 +168,13 @@ static void protection_add_piece(struct protection *p, const struct wire_piece *
 	for (size_t i = 0; piece->name && i < record->services.n; i++)
 		if (record->services.v[i].standby &&
 		    jaco_str_eq(wire_dict_get(&record->services.v[i].standby->data, piece->name),
-				piece->place))
+				piece->place)) {
 			protection_add_standby(p, &record->services.v[i], row);
+			protection_add_local(p, &record->services.v[i], row);
+		}
+	if (!row->note && volume && volume->anonymous_at)
+		row->note = jaco_arena_printf(&p->cli->arena, "the anonymous volume at %s",
+					      volume->anonymous_at);
 	if (!row->note && is_path && !directory && p->manifest->is_protected)
 		row->note = "it is a file, or it belongs to the host or to a checkout";
 }
@@ -158,11 +187,9 @@ static void protection_add_anonymous(struct protection *p, const struct wire_cop
 	const struct jaco_service *user = jaco_manifest_service(p->manifest, copy->users.v[0]);
 	struct wire_protection_row *row = protection_add(p, data, copy->place);
 
-	row->note = "mount a named volume there, which takes over its data";
-	if (user && user->standby_of) {
-		row->outage = NULL;
-		row->note = "a takeover starts without it; mount a named volume there";
-	}
+	row->note = user && jaco_protect_covers(p->manifest, user)
+			    ? "it gets its protection while the service runs, outside a rollout"
+			    : "mount a named volume there, which takes over its data";
 }
 
 static void protection_on_size(void *ctx, const void *event)
@@ -208,23 +235,60 @@ static int protection_print(struct protection *p, struct jaco_err *err)
 	return 0;
 }
 
-/* Volumes that were moved or restored have other names in the engine than the files give them. */
+static bool protection_is_shared(void *ctx, const char *path)
+{
+	return jaco_protect_was_shared(((struct protection *)ctx)->manifest, path);
+}
+
+/* The manifest that the cluster makes of @resolved.  It has named anonymous volumes of @deployed,
+ * and moved or restored volumes have other names in the engine than the files give them. */
+static void protection_foresee(struct protection *p, const struct jaco_resolved *resolved,
+			       const struct jaco_manifest *deployed)
+{
+	struct jaco_arena *arena = &p->cli->arena;
+	struct jaco_findings findings = JACO_FINDINGS_INIT(arena);
+	struct jaco_yaml_node *compose = jaco_yaml_copy(arena, resolved->tree), *keys;
+	struct jaco_yaml_node *mounts = jaco_yaml_new(arena, JACO_YAML_MAP, compose->pos);
+	struct jaco_yaml_node *names = jaco_yaml_new(arena, JACO_YAML_MAP, compose->pos);
+	const struct wire_cluster_info *cluster = cli_cluster(p->cli, NULL);
+	struct jaco_derive in = {.arena = arena,
+				 .jaco = jaco_yaml_parse("jaco.yaml", resolved->jaco.data,
+							 resolved->jaco.n, arena, &findings),
+				 .compose = compose,
+				 .deployed = deployed,
+				 .n_servers = cluster ? cluster->members.n : 0,
+				 .is_shared = protection_is_shared,
+				 .ctx = p};
+
+	for (size_t i = 0; i < deployed->n_volumes; i++) {
+		const struct jaco_volume *one = &deployed->volumes[i];
+
+		if (one->anonymous_at)
+			jaco_yaml_append_text(arena, mounts, one->name, compose->pos,
+					      one->anonymous_at);
+		if (one->is_kept)
+			jaco_yaml_append_text(arena, names, one->name, compose->pos,
+					      one->engine_name);
+	}
+	jaco_yaml_set(arena, compose, JACO_ANONYMOUS_KEY, compose->pos, mounts);
+	jaco_yaml_set(arena, compose, "x-jaco-volumes", compose->pos, names);
+	keys = mounts->n > 0 && jaco_yaml_get(in.jaco, "protect") ? jaco_derive_keys(&in) : NULL;
+	if (keys)
+		jaco_yaml_set(arena, compose, JACO_DERIVED_KEY, compose->pos, keys);
+	(void)jaco_load_trees(in.jaco, compose, &findings, false, &p->manifest, &JACO_ERR_INIT);
+}
+
 void protection_print_plan(struct cli *cli, const struct jaco_resolved *resolved)
 {
 	struct protection p = {.cli = cli, .manifest = resolved->manifest, .is_plan = true};
-	struct jaco_findings findings = JACO_FINDINGS_INIT(&cli->arena);
 	struct jaco_err ignored = JACO_ERR_INIT;
 	const struct jaco_manifest *deployed;
-	struct wire_revision next;
 
 	if (!p.manifest->is_protected || cli->is_quiet || cli->format != CLI_TABLE)
 		return;
-	if (revision_read_current(cli, p.manifest->deployment, false, &next, &deployed, &ignored) ==
-	    0) {
-		next.jaco = (struct wire_bin){resolved->jaco.data, resolved->jaco.n};
-		next.compose = (struct wire_bin){resolved->compose.data, resolved->compose.n};
-		(void)jaco_records_manifest(&next, &findings, &p.manifest, &ignored);
-	}
+	if (revision_read_current(cli, p.manifest->deployment, false, NULL, &deployed, &ignored) ==
+	    0)
+		protection_foresee(&p, resolved, deployed);
 	(void)protection_print(&p, &ignored);
 }
 

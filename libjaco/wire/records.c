@@ -8,6 +8,8 @@
 #include "libjaco/base/str.h"
 #include "libjaco/model/manifest/data/mounts.h"
 #include "libjaco/model/manifest/data/pieces.h"
+#include "libjaco/model/manifest/data/protect.h"
+#include "libjaco/model/recipe/recipe.h"
 #include "libjaco/wire/pins.h"
 
 #define NANO_PER_MILLI 1000000
@@ -411,6 +413,10 @@ static void set_service(struct wire_service *out, const struct jaco_manifest *ma
 	set_depends(out, service, arena);
 	set_ports(out, service, arena);
 	set_resources(out, &service->resources);
+	out->covers = jaco_protect_covers(manifest, service);
+	/* a second volume would change how a database is replicated and restored */
+	out->covers_empty = out->covers && service->standby_of && !service->is_one_shot &&
+			    !jaco_recipe_find(service);
 	jaco_records_set_needs(out, manifest, service, arena);
 }
 
@@ -483,6 +489,7 @@ struct wire_deployment *jaco_records_deployment(const struct jaco_manifest *mani
 	out->name = manifest->deployment;
 	out->acme_email = manifest->acme_email;
 	out->preview_of = manifest->preview_of;
+	out->protect = manifest->is_protected;
 	set_certificates(out, manifest, arena);
 	jaco_records_set_pieces(out, manifest, arena);
 	out->services.v =

@@ -7,7 +7,7 @@ import re
 import types
 
 from generated_outage import HOLD_S
-from generated_project import BOUND, DEVICE, OWN_TARGETS
+from generated_project import OWN_TARGETS
 
 KNOWN = {}      # name: (the rules that it breaks, function)
 NEED_REAL_CONTAINERS = set()
@@ -59,19 +59,8 @@ def is_anonymous(service, piece):
 
 
 @known("data")
-def switch_leaves_anonymous_volume(life, service, facts):
-    return (facts.is_empty and is_anonymous(service, facts.piece) and has_standby(life, service)
-            and facts.node != facts.home and service.role == "server")
-
-
-@known("data")
 def task_leaves_anonymous_volume(life, service, facts):
     return facts.is_empty and is_anonymous(service, facts.piece) and facts.node != facts.home and service.role == "task"
-
-
-@known("data")
-def settings_below_etc_tie_to_no_node(life, service, facts):
-    return facts.piece == "settings" and facts.node != "n2"
 
 
 @known("data")
@@ -79,25 +68,6 @@ def corrected_mount_leaves_data(life, service, facts):
     mounts = {s.own for revision in life.applied for s in revision.project.active if s.name == service.name}
     return (facts.piece.startswith("own ") and facts.node == facts.home and "named" in mounts
             and len(mounts & set(OWN_TARGETS)) > 1 and not life.failures)
-
-
-def is_refused(life, path):
-    return any(event["path"] == path and event["time"] >= life.began for event in life.ledger.refusals)
-
-
-@known("apply", "command", "state", "prediction", "outage", "requests")
-def placement_ignores_devices(life, service, facts):
-    return is_refused(life, DEVICE)
-
-
-@known("apply", "command", "state", "prediction", "outage", "requests")
-def placement_ignores_bound_volumes(life, service, facts):
-    return is_refused(life, BOUND)
-
-
-@known("standby")
-def third_server_gets_no_standby(life, service, facts):
-    return life.project.is_protected and not service.standby
 
 
 # --- releases ---

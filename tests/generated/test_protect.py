@@ -11,6 +11,8 @@ from generated_life import LOSS_S, NODES, SETTLE_S
 from generated_shapes import SHAPES, app, postgres
 from generated_simulator import Simulated
 
+OWN = "/data/own"       # the VOLUME of an image with "volume" in its name
+
 
 class Application:
     def __init__(self, cluster):
@@ -61,6 +63,9 @@ class Application:
                 self.running.pop(event["id"], None)
                 continue
             self.running[event["id"]] = name, event["node"]
+            if "volume" in self.shape[name]["image"] and name not in self.disposable:
+                assert self.marks[name, OWN] <= set(event["found"][OWN]), "%s lacks its image's volume" % name
+                self.marks[name, OWN].add(event["mark"])
             for source, target, *mode in (mount.split(":") for mount in self.shape[name]["volumes"]):
                 if source not in self.disposable and not source.startswith(("/var/", "/run/", "/etc/", "/tmp")):
                     assert self.marks[source] <= set(event["found"][target]), "%s lacks data of %s" % (name, source)
@@ -148,11 +153,86 @@ def test_plan_says_what_it_cannot_protect(application, keys, more, note):
     assert application.lose(application.node_of("web")) == {"web"}
 
 
-def test_status_says_that_a_takeover_leaves_an_anonymous_volume_behind(application):
-    application.apply({"web": app("files:/files", image="example/volume")})
+@pytest.mark.parametrize("volumes, more", [
+    ((), "protect: true"), (("files:/data",), "protect: true"),
+    (("/var/run/docker.sock:/var/run/docker.sock",), "protect: true"),
+    (("files:/files",), "services: [{name: web, standby: true, failover: reschedule}]")])
+def test_volume_of_the_image_survives_a_switch_a_rollback_and_a_lost_server(application, volumes, more):
+    shape = {"web": app(*volumes, image="example/volume")}
+    application.apply(shape, more)
+    containers = dict(application.running)
+    application.apply(shape, more)
+    assert len(json.loads(application.jaco("history", "gen", "-o", "json"))) == 1
+    application.apply({**shape, "other": app()}, more)
+    application.jaco("rollback", "gen", "--wait")
     application.wait(SETTLE_S)
-    row = application.rows()["anonymous volume of web"]
-    assert "a takeover starts without it" in row["note"] and "outage" not in row
+    assert application.running == containers
+    application.jaco("promote", "gen/web")
+    application.apply({"web": app(*volumes, image="example/volume:2")}, more)
+    application.jaco("rollback", "gen", "--wait")
+    application.wait(SETTLE_S)
+    assert not application.lose(application.node_of("web"))
+
+
+def test_volume_of_the_image_is_covered_and_released_without_a_restart(application):
+    shape = {"web": app(image="example/volume")}
+    application.apply(shape, "")
+    containers = dict(application.running)
+    application.apply(shape)
+    assert [row["standby"] in NODES for row in application.rows().values()] == [True]
+    assert "the anonymous volume at web:" + OWN in application.jaco("diff")
+    application.apply(shape, "")
+    assert application.running == containers and list(application.rows()) == ["anonymous volume of web"]
+
+
+@pytest.mark.parametrize("switches", [0, 1])
+def test_named_volume_takes_over_the_data_of_a_covered_one(application, switches):
+    application.apply({"web": app(image="example/volume")})
+    for _ in range(switches):
+        application.jaco("promote", "gen/web")
+    application.apply({"web": app("files:" + OWN, image="example/volume")})
+    assert list(application.rows()) == ["files"] and not application.lose(application.node_of("web"))
+    application.jaco("rollback", "gen", "--wait")
+    application.wait(SETTLE_S)
+
+
+def test_third_server_brings_the_standbys_and_status_names_the_data_until_then(application):
+    def list_exposed():
+        return [row["cause"] for row in json.loads(application.jaco("status", "-o", "json")).get("conditions", ())
+                if row["code"] == "data_unprotected"]
+    application.cluster.power("n3", False)
+    application.wait(SETTLE_S)
+    application.jaco("node", "remove", "n3", "--force")
+    application.apply({"web": app("files:/data"), "films": app("big:/data")}, "protect: {exclude: [big]}")
+    containers = dict(application.running)
+    assert list_exposed() == ["files"]
+    application.cluster.install("n3")
+    application.cluster.power("n3", True)
+    application.wait(SETTLE_S)
+    assert application.rows()["files"]["standby"] in NODES and application.running == containers
+    assert not list_exposed()
+
+
+def test_cache_with_a_volume_in_its_image_moves_like_a_service_without_data(application):
+    application.disposable.add("cache")
+    application.apply({"cache": app(image="redis:7-volume")})
+    node = application.node_of("cache")
+    assert application.cluster.jaco("node", "handover", node=node)[0] == 0
+    application.wait(1)
+    assert application.node_of("cache") != node
+    node = application.node_of("cache")
+    application.cluster.power(node, False)
+    application.wait(20)
+    assert application.node_of("cache") != node
+
+
+@pytest.mark.parametrize("keys, why", [
+    ({"volumes": ["files:/data", "/var/run/docker.sock:/var/run/docker.sock"]}, "the engine's socket"),
+    ({"network_mode": "host"}, "the network of its node"), ({"ports": ["192.0.2.1:53:53"]}, "a fixed address")])
+def test_plan_promises_no_survival_to_a_service_that_uses_its_node(application, keys, why):
+    application.save({"web": app(), "agent": {**app("files:/data"), **keys}})
+    row, = [line for line in application.jaco("diff").splitlines() if line.startswith("files")]
+    assert "not covered" in row and why in row
 
 
 def test_protection_needs_a_deployment(application):

@@ -18,6 +18,7 @@
 #include "daemons/raftd/admission/claim_certificate.h"
 #include "daemons/raftd/admission/colocate.h"
 #include "daemons/raftd/admission/commit.h"
+#include "daemons/raftd/admission/cover.h"
 #include "daemons/raftd/admission/facts.h"
 #include "daemons/raftd/admission/feature_gate.h"
 #include "daemons/raftd/admission/followed.h"
@@ -209,8 +210,12 @@ static int admission_keep_anonymous(struct apply *apply, struct jaco_err *err)
 		return jaco_err_pass(err);
 	if (apply->manifest->preview_of)
 		return 0;
-	return volume_list_anonymous(apply->facts, apply->manifest, apply->req,
-				     &apply->files.anonymous, err);
+	if (volume_list_anonymous(apply->facts, apply->manifest, apply->req,
+				  &apply->files.anonymous, err) < 0)
+		return jaco_err_pass(err);
+	cover_keep(apply->facts, apply->old_manifest, apply->manifest, &apply->files,
+		   &apply->covered);
+	return 0;
 }
 
 /* Does the current revision mount @engine_name, without driver_opts of its own? */
@@ -247,7 +252,13 @@ static int admission_choose_volumes(struct apply *apply, struct jaco_err *err)
 	volume_choose(apply->facts, apply->manifest,
 		      apply->cause->restored ? NULL : apply->old_manifest, apply->req,
 		      &apply->files.volumes);
-	if (apply->files.volumes.n > 0 && admission_resolve(apply, err) < 0)
+	for (size_t i = 0; i < apply->covered.n; i++)
+		if (!wire_dict_get(&apply->files.volumes, apply->covered.v[i].key))
+			wire_dict_add(&apply->files.volumes, apply->covered.v[i].key,
+				      apply->covered.v[i].value, apply->arena);
+	cover_derive(apply->facts, apply->manifest, apply->old_manifest, &apply->files);
+	if ((apply->files.volumes.n > 0 || apply->files.derived) &&
+	    admission_resolve(apply, err) < 0)
 		return jaco_err_pass(err);
 	return admission_check_bound_volumes(apply, err);
 }

@@ -40,6 +40,7 @@ struct apply {
 	const struct jaco_manifest *manifest;
 	struct wire_strs kept_secrets;
 	struct wire_dict adopted; /* volumes that were anonymous, each with <service>:<path> */
+	struct wire_dict covered; /* anonymous volumes that keep their name, cover.h */
 	struct apply_upgrade upgrade;
 	bool may_record;        /* all members read the volumes from the revision */
 	bool may_seal;          /* all members can open sealed secrets */

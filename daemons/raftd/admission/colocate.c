@@ -28,6 +28,18 @@ void colocate_read(struct apply *apply)
 
 /* --- anonymous volumes --- */
 
+/* The engine's name of the anonymous volume at @target that the cluster has named; or NULL. */
+static const char *colocate_find_covered(const struct apply *apply, const char *service,
+					 const char *target)
+{
+	const struct jaco_manifest *old = apply->old_manifest;
+	const char *at = jaco_arena_printf(apply->arena, "%s:%s", service, target);
+	const struct jaco_volume *volume =
+		old ? JACO_FIND(old->volumes, old->n_volumes, .anonymous_at, at) : NULL;
+
+	return volume ? volume->engine_name : NULL;
+}
+
 /* A service that is stopped has no replica, but the record knows its volume. */
 struct wire_copy colocate_find_anonymous(const struct apply *apply, const char *service,
 					 const char *target)
@@ -91,6 +103,9 @@ void colocate_adopt(struct apply *apply)
 							      .place
 						    : NULL;
 
+			if (!place && mount->engine_name && !mount->subpath &&
+			    !jaco_manifest_volume(manifest, mount->source)->anonymous_at)
+				place = colocate_find_covered(apply, service->name, mount->target);
 			if (!place ||
 			    !colocate_is_new(apply, jaco_manifest_volume(manifest, mount->source)))
 				continue;

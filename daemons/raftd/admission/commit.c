@@ -3,6 +3,7 @@
 
 #include "daemons/raftd/admission/claim.h"
 #include "daemons/raftd/admission/claim_certificate.h"
+#include "daemons/raftd/admission/cover.h"
 #include "daemons/raftd/admission/inherit.h"
 #include "daemons/raftd/admission/rerun.h"
 #include "daemons/raftd/admission/revision.h"
@@ -94,6 +95,7 @@ static void note_apply(const struct apply *apply, struct wire_deployment *deploy
 	const struct jaco_manifest *manifest = apply->manifest;
 
 	deployment->asked = apply->facts->now_ms;
+	deployment->expanded = manifest->is_protected && cover_is_complete(apply->facts);
 	deployment->by_user = apply->cause->is_by_user;
 	deployment->renamed = apply->req->renamed || apply->old.renamed;
 	deployment->pushed = apply->req->pushed || (apply->old.pushed && !apply->old.deleting);

@@ -12,6 +12,7 @@
 			     "\n"
 #define FOLLOWED_MARK                                                                              \
 	VOLUME_APPENDED_MARK "the images that follow_tag has found.\n" JACO_FOLLOWED_KEY ":\n"
+#define DERIVED_MARK VOLUME_APPENDED_MARK "what protect stands for.\n"
 
 /* --- reading --- */
 
@@ -59,8 +60,7 @@ static void documents_set_list(struct jaco_yaml_node *root, const char *key,
 		jaco_yaml_set(arena, root, key, root->pos, map);
 }
 
-/* The compose document as nodes will read it.  Only its top level is copied. */
-static const struct jaco_yaml_node *documents_complete_tree(const struct documents *files)
+const struct jaco_yaml_node *documents_complete_tree(const struct documents *files)
 {
 	const struct jaco_yaml_node *own = files->compose_tree;
 	struct jaco_arena *arena = files->arena;
@@ -75,6 +75,8 @@ static const struct jaco_yaml_node *documents_complete_tree(const struct documen
 	documents_set_list(root, JACO_ANONYMOUS_KEY, &files->anonymous, arena);
 	documents_set_list(root, JACO_FOLLOWED_KEY, &files->images, arena);
 	documents_set_list(root, VOLUME_LIST_KEY, &files->volumes, arena);
+	if (files->derived)
+		jaco_yaml_set(arena, root, JACO_DERIVED_KEY, root->pos, files->derived);
 	return root;
 }
 
@@ -113,15 +115,32 @@ struct wire_bin documents_write_own(const struct documents *files)
 	return (struct wire_bin){jaco_arena_memdup(files->arena, text.data, text.n), text.n};
 }
 
+static struct wire_bin documents_append_derived(const struct documents *files, struct wire_bin own)
+{
+	struct jaco_yaml_node *root =
+		jaco_yaml_new(files->arena, JACO_YAML_MAP, files->derived->pos);
+	jaco_auto(jaco_buf) struct jaco_buf text = JACO_BUF_INIT;
+
+	jaco_yaml_append(files->arena, root, JACO_DERIVED_KEY, root->pos, files->derived);
+	jaco_buf_add(&text, own.data, own.n);
+	if (text.n > 0 && text.data[text.n - 1] != '\n')
+		jaco_buf_add_char(&text, '\n');
+	jaco_buf_add_str(&text, DERIVED_MARK);
+	jaco_yaml_render(&text, root);
+	return (struct wire_bin){jaco_arena_memdup(files->arena, text.data, text.n + 1), text.n};
+}
+
 int documents_write(const struct documents *files, struct wire_bin *out, struct jaco_err *err)
 {
 	struct jaco_findings findings = JACO_FINDINGS_INIT(files->arena);
 
 	*out = documents_write_own(files);
-	if (files->anonymous.n == 0 && files->images.n == 0)
+	if (files->anonymous.n == 0 && files->images.n == 0 && !files->derived)
 		return 0;
 	*out = volume_append(*out, ANONYMOUS_MARK, &files->anonymous, files->arena);
 	*out = volume_append(*out, FOLLOWED_MARK, &files->images, files->arena);
+	if (files->derived)
+		*out = documents_append_derived(files, *out);
 	return jaco_yaml_parse(COMPOSE, out->data, out->n, files->arena, &findings)
 		       ? 0
 		       : jaco_findings_to_err(&findings, err);

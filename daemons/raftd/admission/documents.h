@@ -19,9 +19,10 @@ struct documents {
 	struct jaco_findings malformed;                  /* why not */
 	bool is_edited; /* @compose_tree has other secrets than @compose */
 
-	/* Added by the cluster.  The first two are appended to the stored compose document. */
-	struct wire_dict anonymous; /* an imported anonymous volume -> "<service>:<path>" */
+	/* Added by the cluster.  The first three are appended to the stored compose document. */
+	struct wire_dict anonymous; /* an imported or covered volume -> "<service>:<path>" */
 	struct wire_dict images;    /* a service -> the digest that follow_tag has found */
+	struct jaco_yaml_node *derived; /* the keys of protect:, if the command has sent others */
 	struct wire_dict volumes;   /* a volume -> the engine name of its data */
 };
 
@@ -33,6 +34,9 @@ struct documents documents_parse(struct wire_bin jaco, struct wire_bin compose,
 /* Parse a stored revision as it is, with all that was added to it. */
 struct documents documents_parse_revision(const struct wire_revision *revision,
 					  struct jaco_arena *arena);
+
+/* The compose document as nodes will read it.  Only its top level is copied. */
+const struct jaco_yaml_node *documents_complete_tree(const struct documents *files);
 
 /* The manifest of @files as they are now.  Replaces @findings.  Errors: as jaco_manifest_load(). */
 int documents_resolve(const struct documents *files, struct jaco_findings *findings,

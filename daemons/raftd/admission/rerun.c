@@ -37,6 +37,21 @@ static const char *rerun_derive_hash(const char *hash, uint64_t revision, struct
 	return derived;
 }
 
+/* Such a container may have been created before the volume had a name, see cover.h. */
+static bool rerun_has_covered(const struct jaco_manifest *manifest, const struct jaco_service *s)
+{
+	for (size_t i = 0; i < s->n_mounts; i++) {
+		const struct jaco_volume *volume =
+			s->mounts[i].engine_name
+				? jaco_manifest_volume(manifest, s->mounts[i].source)
+				: NULL;
+
+		if (volume && volume->anonymous_at)
+			return true;
+	}
+	return false;
+}
+
 /* A rollback restores the hashes of its revision, like everything else. */
 static const char *rerun_choose_hash(const struct rerun_release *release,
 				     const struct wire_service *service, struct jaco_arena *arena)
@@ -51,6 +66,9 @@ static const char *rerun_choose_hash(const struct rerun_release *release,
 	if (release->restored) {
 		const char *then = wire_dict_get(&release->restored->specs, service->name);
 
+		if (jaco_str_eq(before->spec_hash, after->spec_hash) && !after->is_one_shot &&
+		    rerun_has_covered(release->after, after))
+			return old->spec_hash;
 		return then ? then : service->spec_hash;
 	}
 	if (!jaco_str_eq(before->spec_hash, after->spec_hash))

@@ -3,15 +3,18 @@
 
 #include <string.h>
 
+#include "daemons/raftd/admission/cover.h"
 #include "daemons/raftd/admission/feature_gate.h"
+#include "daemons/raftd/operation/volume_switch.h"
 #include "daemons/raftd/request/api.h"
 #include "daemons/raftd/request/deployment.h"
 #include "libjaco/base/log.h"
 #include "libjaco/base/str.h"
 #include "libjaco/wire/records.h"
 
-#define POLL_MS 1000 /* for this node to lead, and for all members to have this version */
-#define IDLE_MS 3000 /* for it to lead no longer */
+#define POLL_MS  1000 /* for this node to lead, and for all members to have this version */
+#define IDLE_MS  3000 /* for it to lead no longer, and for more data to protect */
+#define RETRY_MS 60000
 
 static void refresh_on_committed(void *ctx, const struct machine_result *result,
 				 const struct jaco_err *err)
@@ -20,6 +23,17 @@ static void refresh_on_committed(void *ctx, const struct machine_result *result,
 		return;
 	JACO_LOG_FAILURE(JACO_LOG_WARNING, "cannot update the deployment's record", err);
 	((struct raftd *)ctx)->is_refreshed = false;
+}
+
+static bool refresh_propose(struct raftd *raftd, struct draft *txn, const char *deployment)
+{
+	if (txn->err.code == JACO_OK)
+		(void)store_propose(&raftd->node.store, &txn->txn, refresh_on_committed, raftd,
+				    &txn->err);
+	if (txn->err.code != JACO_OK)
+		JACO_LOG_FAILURE(JACO_LOG_WARNING, "cannot update the deployment's record",
+				 &txn->err, KV_STR(deployment, deployment));
+	return txn->err.code == JACO_OK;
 }
 
 static bool refresh_is_backup(const char *service)
@@ -63,6 +77,7 @@ static struct wire_deployment refresh_merge(const struct wire_deployment *old,
 					    sizeof(*now.services.v));
 	now.pieces = fresh->pieces;
 	now.has_pieces = true;
+	now.protect = fresh->protect;
 	for (size_t i = 0; i < old->services.n; i++)
 		now.services.v[i] = old->services.v[i];
 	for (size_t i = 0; i < fresh->services.n; i++) {
@@ -72,6 +87,8 @@ static struct wire_deployment refresh_merge(const struct wire_deployment *old,
 		if (before) {
 			before->disposable = job->disposable;
 			before->needs = job->needs;
+			before->covers = job->covers;
+			before->covers_empty = job->covers_empty;
 		}
 		if (!job->job || !refresh_is_backup(job->name))
 			continue;
@@ -101,12 +118,34 @@ static void refresh_deployment(struct raftd *raftd, const char *key,
 		return;
 	jaco_log_notice("record updated", KV_STR(deployment, old->name));
 	draft_replace(&txn, key, revision, &wire_deployment_desc, &now);
-	if (txn.err.code == JACO_OK)
-		(void)store_propose(&raftd->node.store, &txn.txn, refresh_on_committed, raftd,
-				    &txn.err);
-	if (txn.err.code != JACO_OK)
-		JACO_LOG_FAILURE(JACO_LOG_WARNING, "cannot update the deployment's record",
-				 &txn.err);
+	(void)refresh_propose(raftd, &txn, old->name);
+}
+
+static bool refresh_cover(struct raftd *raftd, const char *deployment)
+{
+	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
+	struct draft txn = {.raftd = raftd, .arena = &arena};
+	const struct api_facts *facts = api_facts_read(raftd, deployment, &arena, &txn.err);
+
+	if (facts)
+		(void)volume_switch_cover(&txn, facts, deployment, &txn.err);
+	return refresh_propose(raftd, &txn, deployment);
+}
+
+/* Reading the facts again ends the life of @facts. */
+static bool refresh_cover_all(struct raftd *raftd, const struct api_facts *facts)
+{
+	const char *prefix = jaco_keys_deployment(facts->arena, "");
+	struct wire_strs due = {.n = 0};
+	bool is_good = true;
+
+	JACO_VIEW_FOREACH_RECORD(facts->view, prefix, wire_deployment, deployment)
+		if (cover_is_due(facts, deployment))
+			wire_strs_add(&due, jaco_arena_strdup(facts->arena, deployment->name),
+				      facts->arena);
+	for (size_t i = 0; i < due.n; i++)
+		is_good &= refresh_cover(raftd, due.v[i]);
+	return is_good;
 }
 
 static void refresh_on_timer(struct jaco_timer *timer, void *ctx)
@@ -122,9 +161,14 @@ static void refresh_on_timer(struct jaco_timer *timer, void *ctx)
 		raftd->is_refreshed = false; /* the leader may have an older version */
 		return;
 	}
-	facts = raftd->is_refreshed ? NULL : api_facts_read(raftd, NULL, &arena, &err);
+	facts = api_facts_read(raftd, NULL, &arena, &err);
 	if (!facts || !feature_gate_is_open(facts, JACO_FEATURE_VOLUMES))
 		return;
+	if (raftd->is_refreshed) {
+		if (!refresh_cover_all(raftd, facts))
+			jaco_timer_arm(timer, RETRY_MS);
+		return;
+	}
 	raftd->is_refreshed = true;
 	JACO_VIEW_FOREACH(facts->view, "/deployment/", entry) {
 		jaco_auto(jaco_arena) struct jaco_arena scratch = JACO_ARENA_INIT;

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * refresh.h - updates the table of data and the backup jobs of deployments after an upgrade, as
- * their next apply would do.  Each new leader does this once. */
+ * their next apply would do.  Each new leader does this once.  After that, it extends their
+ * protection whenever that is due (admission/cover.h). */
 #pragma once
 
 struct raftd;

@@ -4,6 +4,7 @@
  * again: a switch must not fail because of a route or a node that is unrelated to the data. */
 #include "daemons/raftd/operation/volume_switch.h"
 
+#include "daemons/raftd/admission/cover.h"
 #include "daemons/raftd/admission/feature_gate.h"
 #include "daemons/raftd/admission/rerun.h"
 #include "daemons/raftd/admission/revision.h"
@@ -115,8 +116,10 @@ static void switch_update_services(struct switching *sw)
 		struct wire_service *service = &sw->deployment.services.v[i];
 		const struct wire_service *now = deploy_service(fresh, service->name);
 
-		if (now)
+		if (now) {
 			service->standby = now->standby;
+			service->needs = now->needs;
+		}
 		if (now && now->job && service->job)
 			service->job->data = now->job->data;
 		if (now && !wire_strs_equal(&service->volumes, &now->volumes)) {
@@ -198,5 +201,72 @@ int volume_switch(struct draft *txn, const struct api_facts *facts,
 		return -(int)err->code;
 	if (out_revision)
 		*out_revision = sw.deployment.revision;
+	return 0;
+}
+
+/* --- more protection --- */
+
+/* @now, with the containers and the overrides of @before. */
+static void switch_keep_containers(struct wire_service *now, const struct wire_service *before)
+{
+	if (now->job && before->job)
+		now->job->asked = before->job->asked;
+	if (!now->job || !(now->job->backup || jaco_str_starts(now->name, JACO_DRILL_JOB)))
+		now->spec_hash = before->spec_hash;
+	now->replicas = before->replicas;
+	now->scaled = before->scaled;
+	now->together = before->together;
+	now->restart_nonce = before->restart_nonce;
+	now->followed = before->followed;
+	now->networks = before->networks;
+}
+
+static int switch_cover_services(struct switching *sw, struct jaco_err *err)
+{
+	struct wire_deployment *fresh = jaco_records_deployment(sw->manifest, sw->txn->arena);
+	struct wire_dict specs = {.n = 0};
+
+	secret_hide_hashes(sw->facts->seal_key, sw->manifest, &sw->deployment, NULL, fresh,
+			   sw->txn->arena, &specs);
+	for (size_t i = 0; i < fresh->services.n; i++) {
+		struct wire_service *now = &fresh->services.v[i];
+		const struct wire_service *before = deploy_service(&sw->deployment, now->name);
+
+		if (before)
+			switch_keep_containers(now, before);
+		if (now->scaled && deploy_may_scale(fresh, now, now->replicas, err) < 0)
+			return jaco_err_pass(err);
+		rerun_list_hash(sw->manifest, now, &specs, sw->txn->arena);
+	}
+	sw->revision.specs = specs;
+	sw->deployment.services = fresh->services;
+	sw->deployment.pieces = fresh->pieces;
+	return 0;
+}
+
+int volume_switch_cover(struct draft *txn, const struct api_facts *facts, const char *deployment,
+			struct jaco_err *err)
+{
+	const struct volume_switch change = {
+		.deployment = deployment, .who = "raftd", .why = "more data is protected"};
+	struct switching sw = {.txn = txn, .facts = facts, .change = &change};
+	struct wire_revision before;
+
+	if (switch_read(&sw, err) < 0)
+		return jaco_err_pass(err);
+	before = sw.revision;
+	if (cover_revise(facts, &sw.deployment, &sw.revision, err) < 0)
+		return jaco_err_pass(err);
+	sw.deployment.expanded = sw.deployment.protect && cover_is_complete(facts);
+	if (volume_is_same_release(&before, &sw.revision, txn->arena)) {
+		draft_replace(txn, deploy_key(txn->arena, deployment), sw.stored,
+			      &wire_deployment_desc, &sw.deployment);
+		return 0;
+	}
+	sw.manifest = switch_parse(&sw, err);
+	if (!sw.manifest || switch_cover_services(&sw, err) < 0)
+		return jaco_err_pass(err);
+	switch_write(&sw, true);
+	switch_audit(&sw);
 	return 0;
 }

@@ -31,3 +31,8 @@ struct volume_switch {
  * UNAVAILABLE - a member's version is too old. */
 int volume_switch(struct draft *txn, const struct api_facts *facts,
 		  const struct volume_switch *change, uint64_t *out_revision, struct jaco_err *err);
+
+/* Add to @txn the protection that is due for @deployment (admission/cover.h).  If that changes
+ * anything, it is a revision like that of a switch, but no container is replaced. */
+int volume_switch_cover(struct draft *txn, const struct api_facts *facts, const char *deployment,
+			struct jaco_err *err);

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "daemons/runtimed/engine/json_cursor.h"
+#include "libjaco/base/path.h"
 #include "libjaco/base/str.h"
 #include "libjaco/model/cidr.h"
 #include "libjaco/model/manifest/data/mounts.h"
@@ -202,6 +203,8 @@ static void parse_anonymous_volume(const json_t *mount, const char *name,
 		return;
 	(void)jaco_str_format(out->directory, sizeof(out->directory), "%.*s", (int)(end - source),
 			      source);
+	if (!jaco_str_copy(out->v[out->n].target, sizeof(out->v->target), target))
+		out->v[out->n].target[0] = '\0';
 	out->v[out->n++].is_scratch = jaco_mounts_is_scratch(target);
 }
 
@@ -209,6 +212,25 @@ static void parse_anonymous_volume(const json_t *mount, const char *name,
 static int compare_suffixes(const void *a, const void *b)
 {
 	return strcmp(a, b);
+}
+
+/* PostgreSQL 18 declares its home as a volume.  If the data is in another mount below it, only the
+ * history of psql is left there, which must not end the replication. */
+static void parse_postgres_home(const json_t *mounts, struct engine_container *c)
+{
+	static const char home[] = "/var/lib/postgresql";
+	bool is_data_apart = false;
+
+	for (size_t i = 0; i < json_array_size(mounts); i++) {
+		const char *target = json_string_value(
+			json_object_get(json_array_get(mounts, i), "Destination"));
+
+		is_data_apart |= target && c->postgres.data[0] &&
+				 !jaco_path_is_below(home, target) &&
+				 jaco_path_is_below(c->postgres.data, target);
+	}
+	for (size_t i = 0; is_data_apart && i < c->anonymous.n; i++)
+		c->anonymous.v[i].is_scratch |= jaco_str_eq(c->anonymous.v[i].target, home);
 }
 
 static void parse_anonymous_volumes(const struct json_cursor *at, struct engine_container *c)
@@ -222,6 +244,7 @@ static void parse_anonymous_volumes(const struct json_cursor *at, struct engine_
 		if (name && jaco_str_starts(name, JACO_REPLICA_VOLUME_PREFIX))
 			parse_anonymous_volume(mount, name, c);
 	}
+	parse_postgres_home(mounts, c);
 	qsort(c->anonymous.v, c->anonymous.n, sizeof(*c->anonymous.v), compare_suffixes);
 }
 
@@ -290,8 +313,8 @@ int engine_json_container(const char *data, size_t n, struct engine_container *o
 	parse_shared_namespaces(&host, &c);
 	parse_exposed_ports(&config, &c.exposed);
 	c.pid = clamp_to_int(json_cursor_int(&state, "Pid"));
-	parse_anonymous_volumes(&at, &c);
 	c.postgres = engine_json_postgres(config.object);
+	parse_anonymous_volumes(&at, &c);
 	if (!c.id[0])
 		json_cursor_fail(&at, "Id", "is missing");
 	if (!json_cursor_is_ok(&at))

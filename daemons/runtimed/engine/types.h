@@ -77,6 +77,7 @@ struct engine_anonymous {
 	char directory[ENGINE_NAME_BYTES]; /* that has the engine's volumes, with a final slash */
 	struct {
 		char suffix[16]; /* of its name, after the id of the replica */
+		char target[112]; /* "": too long */
 		bool is_scratch;
 	} v[ENGINE_ANONYMOUS_MAX];
 	size_t n;

@@ -24,7 +24,7 @@ struct addresses {
 	char text[JACO_NETWORKS_PER_SERVICE][JACO_IPV4_TEXT_BYTES];
 	struct wire_fault fault;
 	struct wire_pair network; /* its only value */
-	const char *volumes[ENGINE_ANONYMOUS_MAX];
+	const char *volumes[ENGINE_ANONYMOUS_MAX], *targets[ENGINE_ANONYMOUS_MAX];
 	char names[ENGINE_ANONYMOUS_MAX][JACO_REPLICA_VOLUME_BYTES];
 };
 
@@ -125,9 +125,12 @@ static void fill_gen(const struct slot *slot, struct addresses *a, struct wire_o
 	gen->keeps_data = slot->c.keeps_data;
 	gen->postgres = slot->c.postgres.major;
 	gen->volumes = (struct wire_strs){a->volumes, slot->c.anonymous.n};
+	gen->targets = (struct wire_strs){a->targets, slot->c.anonymous.n};
 	for (size_t i = 0; i < slot->c.anonymous.n; i++) {
 		slot_name_anonymous(slot, i, a->names[i]);
 		a->volumes[i] = a->names[i];
+		a->targets[i] =
+			slot->c.anonymous.v[i].is_scratch ? "" : slot->c.anonymous.v[i].target;
 	}
 	gen->diagnosis = diagnose_findings(slot);
 	content_fill(slot, gen);

@@ -15,7 +15,7 @@ bool absence_has_data(const struct world *world, const struct world_service *ser
 {
 	const struct world_observed *seen = world_seen(world, replica);
 
-	return service->is_stateful || (seen && seen->keeps_data);
+	return service->is_stateful || (seen && seen->keeps_data && !service->is_disposable);
 }
 
 static bool absence_is_rollout_stopped(const struct world *world,

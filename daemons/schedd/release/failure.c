@@ -8,7 +8,6 @@
 #include <string.h>
 
 #include "daemons/schedd/pass.h"
-#include "daemons/schedd/place/absence.h"
 #include "daemons/schedd/place/data.h"
 #include "daemons/schedd/release/verdict.h"
 
@@ -22,6 +21,15 @@ static bool failure_is_rollback(const struct world_service *service,
 	       strcmp(replica->old.spec_hash, service->spec_hash) != 0;
 }
 
+/* Even a cache counts: its old release may not start on the files of the new one. */
+static bool failure_has_data(const struct world *world, const struct world_service *service,
+			     const struct world_replica *replica)
+{
+	const struct world_observed *seen = world_seen(world, replica);
+
+	return service->is_stateful || (seen && seen->keeps_data);
+}
+
 bool failure_is_upgrade(const struct world *world, const struct world_service *service,
 			const struct world_replica *replica)
 {
@@ -29,7 +37,7 @@ bool failure_is_upgrade(const struct world *world, const struct world_service *s
 
 	return replica->old.generation && !service->is_job &&
 	       !failure_is_rollback(service, replica) &&
-	       absence_has_data(world, service, replica) &&
+	       failure_has_data(world, service, replica) &&
 	       !data_is_replaced(service, &replica->old) && content_is_new(replica, seen);
 }
 
@@ -229,7 +237,7 @@ enum failure_action failure_decide(const struct plan_pass *pass,
 	if (failure_is_starting(pass, replica) && !is_move &&
 	    (is_pinned || !failure_has_wrong_port(pass, replica)) &&
 	    (service->is_undo || !failure_is_rollback(service, replica)) &&
-	    (is_pinned || service->is_job || absence_has_data(pass->world, service, replica)))
+	    (is_pinned || service->is_job || failure_has_data(pass->world, service, replica)))
 		return FAILURE_WAIT;
 	if (!is_pinned)
 		return progress_is_active(pass) &&

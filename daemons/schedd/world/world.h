@@ -162,6 +162,7 @@ struct world_service {
 	const char *const *preferred; /* nodes with a path that it can do without */
 	size_t n_holders, n_spare, n_preferred;
 	bool is_tied;         /* only one node has a path that it reads */
+	bool is_disposable;   /* it may start without its anonymous volumes */
 	bool is_new;          /* it is placed, but has never run */
 	const char *rare_need; /* with is_tied: what only that node has; or NULL */
 	const struct world_lack *lacks;

@@ -152,6 +152,8 @@ void jaco_conditions_missing_add(struct jaco_conditions *list, const char *deplo
 void jaco_conditions_away_add(struct jaco_conditions *list, const struct wire_deployment *record);
 void jaco_conditions_standby_add(struct jaco_conditions *list,
 				 const struct wire_deployment *record);
+void jaco_conditions_protect_add(struct jaco_conditions *list,
+				 const struct wire_deployment *record);
 /* Add only that the standby of @service should take over.  False: it should not, or has none. */
 bool jaco_conditions_takeover_add(struct jaco_conditions *list,
 				  const struct wire_deployment *record, const char *service);

@@ -41,6 +41,7 @@ void jaco_conditions_deployment_add(struct jaco_conditions *list,
 	jaco_conditions_missing_add(list, record->name, NULL);
 	jaco_conditions_away_add(list, record);
 	jaco_conditions_standby_add(list, record);
+	jaco_conditions_protect_add(list, record);
 	jaco_conditions_replica_add(list, record->name);
 	jaco_conditions_slow_add(list, record->name);
 	jaco_conditions_operation_add(list, record);

@@ -8,6 +8,7 @@
 #include "daemons/raftd/api/relayed.h"
 #include "daemons/raftd/cluster/leave.h"
 #include "daemons/raftd/admission/feature_gate.h"
+#include "daemons/raftd/operation/refresh.h"
 #include "daemons/raftd/forward/relay.h"
 #include "daemons/raftd/forward/spread.h"
 #include "daemons/raftd/member/absence.h"
@@ -456,6 +457,7 @@ static void control_open_raftd(void)
 	TAILQ_INIT(&raftd.leader_readers);
 	TAILQ_INIT(&raftd.waits);
 	TAILQ_INIT(&raftd.audit_readers);
+	refresh_init(&raftd);
 	submit_init(&raftd.submits, node, &raftd.link);
 	raftd.relay = relay_new(node, &raftd.link, NULL);
 	SIM_MUST(jaco_daemon_serve(&raftd_daemon, &raftd, &err));

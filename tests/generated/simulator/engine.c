@@ -145,10 +145,12 @@ static void container_describe(const json_t *container, struct engine_container 
 		if (!jaco_str_starts(name, JACO_REPLICA_VOLUME_PREFIX))
 			continue;
 		out->keeps_data = true;
-		if (jaco_str_starts(strchr(name, '.') + 1, out->labels.replica_id))
-			(void)jaco_str_copy(out->anonymous.v[out->anonymous.n++].suffix,
-					    sizeof(out->anonymous.v->suffix),
-					    strrchr(name, '.') + 1);
+		if (!jaco_str_starts(strchr(name, '.') + 1, out->labels.replica_id))
+			continue;
+		(void)jaco_str_copy(out->anonymous.v[out->anonymous.n].target,
+				    sizeof(out->anonymous.v->target), target);
+		(void)jaco_str_copy(out->anonymous.v[out->anonymous.n++].suffix,
+				    sizeof(out->anonymous.v->suffix), strrchr(name, '.') + 1);
 	}
 }
 

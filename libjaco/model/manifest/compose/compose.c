@@ -411,6 +411,13 @@ static const struct jaco_key_row protect_rows[] = {
 	{NULL},
 };
 
+/* It is the last key of the document, and replaces the notes of the command. */
+static void fill_derived(struct jaco_read *read, const struct jaco_yaml_node *node, void *out)
+{
+	((struct compose_doc *)out)->protect_notes.n = 0;
+	jaco_fill_rows(read, node, protect_rows, out, JACO_DERIVED_KEY);
+}
+
 static const struct jaco_key_row document_rows[] = {
 	{"configs", JACO_HONOURED, fill_configs},
 	{"include", JACO_HONOURED, fill_include},
@@ -425,6 +432,7 @@ static const struct jaco_key_row document_rows[] = {
 	{"volumes", JACO_HONOURED, fill_volumes},
 	{JACO_ANONYMOUS_KEY, JACO_HONOURED, jaco_compose_fill_anonymous,
 	 .since = JACO_FEATURE_ANONYMOUS},
+	{JACO_DERIVED_KEY, JACO_HONOURED, fill_derived, .since = JACO_FEATURE_COVER},
 	{JACO_DIRECTORIES_KEY, JACO_HONOURED, jaco_compose_fill_directories},
 	{JACO_FOLLOWED_KEY, JACO_HONOURED, fill_followed, 0, NULL},
 	{JACO_PAGES_KEY, JACO_HONOURED, jaco_compose_fill_pages,

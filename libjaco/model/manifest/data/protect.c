@@ -140,3 +140,55 @@ const char *jaco_protect_find_obstacle(const struct jaco_service *s, struct jaco
 						 s->constraints[i].value);
 	return NULL;
 }
+
+const char *jaco_protect_find_local(const struct jaco_service *service)
+{
+	for (size_t i = 0; i < service->n_mounts; i++)
+		if (service->mounts[i].type == JACO_MOUNT_BIND &&
+		    (jaco_str_ends(service->mounts[i].source, "/docker.sock") ||
+		     jaco_str_ends(service->mounts[i].source, "/podman.sock")))
+			return "the engine's socket of its node";
+	if (service->network_mode == JACO_NETMODE_HOST)
+		return "the network of its node";
+	for (size_t i = 0; i < service->n_attachments; i++)
+		if (service->attachments[i].address)
+			return "a fixed address";
+	for (size_t i = 0; i < service->n_ports; i++)
+		if (service->ports[i].host_ip && !jaco_port_is_loopback(&service->ports[i]))
+			return "a fixed address";
+	return NULL;
+}
+
+/* protect: itself gives failover: reschedule to a service that seems to write only to a socket. */
+bool jaco_protect_covers(const struct jaco_manifest *manifest, const struct jaco_service *s)
+{
+	bool is_single = s->placement != JACO_PLACE_GLOBAL && s->replicas <= 1 && !s->per_host;
+	bool is_disposable = s->failover_is_set && !s->failover_stay &&
+			     (!s->is_stateful || jaco_protect_is_cache(s, true));
+
+	if (!is_single || s->job || manifest->preview_of)
+		return false;
+	for (size_t i = 0; s->n_mounts > 0 && !is_disposable && i < manifest->n_services; i++)
+		if (manifest->services[i].standby &&
+		    jaco_strings_has(&manifest->services[i].standby->services, s->name))
+			return true;
+	return manifest->is_protected && !is_disposable && !s->is_one_shot;
+}
+
+bool jaco_protect_is_excluded(const struct jaco_manifest *manifest, const struct jaco_mount *mount)
+{
+	const struct jaco_strings *list = &manifest->protect_exclude;
+	const struct jaco_directory *directory = mount->directory;
+
+	return jaco_strings_has(list, mount->source) ||
+	       (directory && (jaco_strings_has(list, directory->name) ||
+			      jaco_strings_has(list, directory->source) ||
+			      jaco_strings_has(list, directory->path)));
+}
+
+/* A path with data that is no directory has a note only if it is shared or excluded. */
+bool jaco_protect_was_shared(const struct jaco_manifest *manifest, const char *path)
+{
+	return jaco_pairs_get(&manifest->protect_notes, path) &&
+	       !jaco_strings_has(&manifest->protect_exclude, path);
+}

@@ -2,7 +2,7 @@
  *
  * protect.h - chooses how to back up the data of a mount, and finds what prevents a standby.  Pure.
  *
- * The client turns these answers into the keys that protect: true stands for. */
+ * load/derive.c turns these answers into the keys that protect: true stands for. */
 #pragma once
 
 #include "libjaco/model/manifest/manifest.h"
@@ -33,3 +33,15 @@ bool jaco_protect_is_path(const struct jaco_service *service, const struct jaco_
 /* Why the data of @service can have no standby, or NULL. */
 const char *jaco_protect_find_obstacle(const struct jaco_service *service,
 				       struct jaco_arena *arena);
+
+/* What @service uses of its own node, so that it may not work on another one; or NULL. */
+const char *jaco_protect_find_local(const struct jaco_service *service);
+
+/* Does the cluster name and protect the anonymous volumes of @service? */
+bool jaco_protect_covers(const struct jaco_manifest *manifest, const struct jaco_service *service);
+
+/* Does protect: leave the data of @mount out on purpose? */
+bool jaco_protect_is_excluded(const struct jaco_manifest *manifest, const struct jaco_mount *mount);
+
+/* Was the absolute @path on a network file system when @manifest got its keys? */
+bool jaco_protect_was_shared(const struct jaco_manifest *manifest, const char *path);

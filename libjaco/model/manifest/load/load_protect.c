@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * load_protect.c - adds the keys that the client wrote for protect: true to those of jaco.yaml. */
+ * load_protect.c - adds the stored keys of protect: true (derive.h) to those of jaco.yaml. */
 #include "libjaco/base/str.h"
 #include "libjaco/model/manifest/load/load.h"
 #include "libjaco/model/manifest/yaml/read.h"
@@ -59,7 +59,9 @@ const struct jaco_yaml_node *jaco_load_protect(struct jaco_read *read,
 					       const struct jaco_yaml_node *compose)
 {
 	const struct jaco_yaml_node *written = jaco_yaml_get(jaco, "protect");
-	const struct jaco_yaml_node *keys = jaco_yaml_get(compose, JACO_PROTECT_KEY);
+	const struct jaco_yaml_node *derived = jaco_yaml_get(compose, JACO_DERIVED_KEY);
+	const struct jaco_yaml_node *keys =
+		derived ? derived : jaco_yaml_get(compose, JACO_PROTECT_KEY);
 	struct jaco_yaml_node *all, *backup;
 
 	if (!written || jaco_read_is_unset(written) || jaco_read_is_off(written) || !compose)

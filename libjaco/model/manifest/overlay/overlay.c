@@ -309,15 +309,14 @@ static const struct jaco_key_row protect_rows[] = {
 	{NULL},
 };
 
-/* The client has acted on it (client_protect.c). */
+/* load/derive.c acts on it. */
 static void fill_protect(struct jaco_read *read, const struct jaco_yaml_node *node, void *out)
 {
 	struct overlay *overlay = out;
-	struct jaco_strings checked = {.n = 0};
 
 	overlay->is_protected = node->kind == JACO_YAML_MAP;
 	if (overlay->is_protected)
-		jaco_fill_rows(read, node, protect_rows, &checked, "protect");
+		jaco_fill_rows(read, node, protect_rows, &overlay->protect_exclude, "protect");
 	else
 		jaco_fill_bool(read, node, &overlay->is_protected);
 }

@@ -78,6 +78,7 @@ struct overlay {
 	const char *acme_email;
 	bool default_backend;
 	bool is_protected;
+	struct jaco_strings protect_exclude;
 	struct jaco_route *routes; /* in the order of the file */
 	bool *tls_is_set;          /* per route */
 	size_t n_routes;

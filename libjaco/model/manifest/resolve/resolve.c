@@ -74,6 +74,7 @@ void jaco_resolve_run(struct resolve *resolve)
 		.acme_email = overlay->acme_email,
 		.has_backup = overlay->backup.is_written,
 		.is_protected = overlay->is_protected && !overlay->preview.of,
+		.protect_exclude = overlay->protect_exclude,
 		.protect_notes = resolve->compose->protect_notes,
 		.preview_of = overlay->preview.of,
 		.preview_ms = overlay->preview.keep.is_set ? overlay->preview.keep.value : WEEK_MS,

@@ -102,6 +102,9 @@ static bool backup_check_part(const struct backups *backups, const struct jaco_b
 	if (part->kind == JACO_BACKUP_STATE || part->path ||
 	    (all && jaco_yaml_get(all, part->part)))
 		return true;
+	if (is_volume &&
+	    jaco_yaml_get(jaco_yaml_get(backups->compose, JACO_ANONYMOUS_KEY), part->part))
+		return true;
 	if (part->is_drill) /* reported with the backup */
 		return false;
 	jaco_findings_error(backups->read->findings,

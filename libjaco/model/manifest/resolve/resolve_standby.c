@@ -117,11 +117,12 @@ static void standby_check_mounts(const struct group *group, const struct jaco_se
 		enum jaco_mounts_role role = jaco_mounts_role(s, mount);
 
 		if (jaco_pieces_name(mount) || role == JACO_MOUNTS_INPUT ||
-		    role == JACO_MOUNTS_SCRATCH)
+		    role == JACO_MOUNTS_SCRATCH || role == JACO_MOUNTS_ANONYMOUS)
 			continue;
 		jaco_resolve_warn(group->resolve, group->pos, group->owner->name, "standby",
-				  "the standby does not have what %s writes to %s. It covers only "
-				  "named volumes, and directories next to the compose file",
+				  "the standby does not have what %s writes to %s, and does not "
+				  "take over while there are files. It covers only volumes, and "
+				  "directories next to the compose file",
 				  s->name, mount->target);
 	}
 }

@@ -1,0 +1,31 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * cover.h - extends the protection of a deployment to what only the cluster knows.  Pure.
+ *
+ * An anonymous volume is covered by giving it a name, as jaco import does.  It keeps its name in
+ * the engine, so its container keeps running, and from then on it is a piece like any other.  Each
+ * revision takes these names over from the one before, until a switch gives the volume a record
+ * (data/volume.h). */
+#pragma once
+
+#include "daemons/raftd/admission/documents.h"
+#include "daemons/raftd/request/api_facts.h"
+
+/* Add to @files the volumes that @old has covered and @manifest mounts.  @old may be NULL. */
+void cover_keep(const struct api_facts *facts, const struct jaco_manifest *old,
+		const struct jaco_manifest *manifest, struct documents *files,
+		struct wire_dict *out_engine_names);
+
+/* Set @files->derived.  @manifest is that of @files so far, and @deployed may be NULL. */
+void cover_derive(const struct api_facts *facts, const struct jaco_manifest *manifest,
+		  const struct jaco_manifest *deployed, struct documents *files);
+
+/* The value of deployment.expanded for protection that is derived now. */
+bool cover_is_complete(const struct api_facts *facts);
+
+/* Should @deployment get more protection, and is nothing else happening to it? */
+bool cover_is_due(const struct api_facts *facts, const struct wire_deployment *deployment);
+
+/* Give @revision, the current one of @deployment, that protection.  Errors: it does not load. */
+int cover_revise(const struct api_facts *facts, const struct wire_deployment *deployment,
+		 struct wire_revision *revision, struct jaco_err *err);

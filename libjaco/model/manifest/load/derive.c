@@ -1,0 +1,385 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * derive.c - decides the backups and standbys that protect: true stands for. */
+#include "libjaco/model/manifest/load/derive.h"
+
+#include <string.h>
+
+#include "libjaco/base/path.h"
+#include "libjaco/base/str.h"
+#include "libjaco/model/manifest/data/mounts.h"
+#include "libjaco/model/manifest/data/pieces.h"
+#include "libjaco/model/manifest/data/protect.h"
+#include "libjaco/model/manifest/load/load.h"
+#include "libjaco/model/recipe/recipe.h"
+
+struct protect {
+	const struct jaco_derive *in;
+	const struct jaco_manifest *manifest; /* without backups and standbys */
+	struct jaco_yaml_node *exclude;
+	struct jaco_yaml_node *keys;
+	struct jaco_strings grouped; /* data whose standby is decided */
+};
+
+/* The entry @key of @parent, which is added if it is missing; with NULL, a new element. */
+static struct jaco_yaml_node *protect_open(const struct protect *p, struct jaco_yaml_node *parent,
+					   const char *key, enum jaco_yaml_kind kind)
+{
+	struct jaco_yaml_node *node = key ? jaco_yaml_get(parent, key) : NULL;
+
+	if (!node) {
+		node = jaco_yaml_new(p->in->arena, kind, p->keys->pos);
+		jaco_yaml_append(p->in->arena, parent, key, p->keys->pos, node);
+	}
+	return node;
+}
+
+static void protect_put(const struct protect *p, struct jaco_yaml_node *parent, const char *key,
+			const char *text)
+{
+	struct jaco_yaml_node *node = protect_open(p, parent, key, JACO_YAML_SCALAR);
+
+	node->text = text;
+	node->is_plain = jaco_str_eq(text, "true");
+}
+
+/* The first reason counts. */
+static void protect_note(const struct protect *p, const struct jaco_mount *mount, const char *why)
+{
+	struct jaco_yaml_node *notes = protect_open(p, p->keys, "notes", JACO_YAML_MAP);
+	const char *name = mount->directory ? mount->directory->path : mount->source;
+
+	if (!jaco_yaml_get(notes, name))
+		protect_put(p, notes, name, why);
+}
+
+/* Does @list have the data of @mount, by any of its names? */
+static bool protect_lists(struct jaco_yaml_node *list, const struct jaco_mount *mount)
+{
+	const struct jaco_directory *directory = mount->directory;
+
+	return jaco_load_find_item(list, mount->source) ||
+	       (directory && (jaco_load_find_item(list, directory->name) ||
+			      jaco_load_find_item(list, directory->source) ||
+			      jaco_load_find_item(list, directory->path)));
+}
+
+/* Calls @fn for each mount with data. */
+static void protect_walk(struct protect *p,
+			 void (*fn)(struct protect *p, const struct jaco_service *service,
+				    const struct jaco_mount *mount, enum jaco_protect_way way))
+{
+	for (size_t i = 0; i < p->manifest->n_services; i++)
+		for (size_t k = 0; k < p->manifest->services[i].n_mounts; k++) {
+			const struct jaco_service *service = &p->manifest->services[i];
+			const struct jaco_mount *mount = &service->mounts[k];
+			const char *why;
+			enum jaco_protect_way way =
+				jaco_protect_choose(p->manifest, service, mount, &why);
+
+			if (way != JACO_PROTECT_NONE && !protect_lists(p->exclude, mount))
+				fn(p, service, mount, way);
+		}
+}
+
+/* --- absolute paths --- */
+
+static bool protect_overlaps(const struct protect *p, const char *path)
+{
+	for (size_t i = 0; i < p->manifest->n_directories; i++)
+		if (jaco_path_is_below(p->manifest->directories[i].path, path))
+			return true;
+	for (size_t i = 0; i < p->manifest->n_services; i++)
+		for (size_t k = 0; k < p->manifest->services[i].n_mounts; k++) {
+			const struct jaco_mount *other = &p->manifest->services[i].mounts[k];
+
+			if (jaco_protect_is_path(&p->manifest->services[i], other) &&
+			    jaco_path_is_below(path, other->source) &&
+			    !jaco_str_eq(path, other->source) && !protect_lists(p->exclude, other))
+				return true;
+		}
+	return false;
+}
+
+static bool protect_is_shared(const struct protect *p, const struct jaco_mount *mount)
+{
+	return p->in->is_shared(p->in->ctx, mount->source);
+}
+
+/* As a directory, an absolute path can be moved and have a standby. */
+static void protect_add_path(struct protect *p, const struct jaco_service *service,
+			     const struct jaco_mount *mount, enum jaco_protect_way way)
+{
+	if (jaco_pieces_name(mount) || way == JACO_PROTECT_SCRATCH ||
+	    jaco_manifest_path(p->manifest, mount->source) || protect_overlaps(p, mount->source))
+		return;
+	if (protect_is_shared(p, mount))
+		protect_note(p, mount, "it is on a file server, which needs its own backup");
+	else if (p->in->on_path)
+		p->in->on_path(p->in->ctx, service, mount);
+}
+
+/* --- backups --- */
+
+static void protect_add_backup(struct protect *p, const struct jaco_service *service,
+			       const struct jaco_mount *mount, enum jaco_protect_way way)
+{
+	const struct jaco_yaml_node *own = jaco_yaml_get(p->in->jaco, "backup");
+	bool is_listed = jaco_load_find_item(jaco_yaml_get(own, "databases"), service->name);
+	const char *name = jaco_pieces_name(mount);
+	struct jaco_yaml_node *backup, *list, *item;
+	const struct jaco_service *namesake;
+
+	if (!name || way == JACO_PROTECT_SCRATCH || jaco_read_is_off(own) ||
+	    protect_lists(jaco_yaml_get(own, "volumes"), mount) ||
+	    (is_listed && way == JACO_PROTECT_STOPPED))
+		return;
+	namesake = jaco_manifest_service(p->manifest, name);
+	if (way != JACO_PROTECT_DUMP && namesake && namesake != service &&
+	    jaco_recipe_find(namesake)) {
+		protect_note(p, mount, "no backup: it has the name of a database; rename it");
+		return;
+	}
+	backup = protect_open(p, p->keys, "backup", JACO_YAML_MAP);
+	list = protect_open(p, backup, way == JACO_PROTECT_DUMP ? "databases" : "volumes",
+			    JACO_YAML_SEQ);
+	item = jaco_load_find_item(list, way == JACO_PROTECT_DUMP ? service->name : name);
+	if (way == JACO_PROTECT_DUMP) {
+		if (is_listed)
+			item = jaco_load_find_item(jaco_yaml_get(own, "databases"), service->name);
+		if (!item)
+			protect_put(p, list, NULL, service->name);
+		if (jaco_str_eq(jaco_recipe_find(service)->type, "postgres") &&
+		    !jaco_yaml_get(item, "dump"))
+			protect_put(p, backup, "point_in_time", "7d");
+	} else if (!item || way == JACO_PROTECT_STOPPED) {
+		item = item ? item : protect_open(p, list, NULL, JACO_YAML_MAP);
+		protect_put(p, item, "name", name);
+		protect_put(p, item, "stop", way == JACO_PROTECT_STOPPED ? "true" : "auto");
+	}
+}
+
+/* --- standbys --- */
+
+/* The services that share some data, and so move together. */
+struct protect_group {
+	struct jaco_strings data;
+	const struct jaco_service *owner;
+	const char *obstacle;
+	bool stays;                  /* one of them has failover: stay */
+	size_t n_services, n_pieces; /* the second without logs and sockets */
+};
+
+static const struct jaco_yaml_node *protect_get_own(const struct protect *p, const char *service,
+						    const char *key)
+{
+	return jaco_yaml_get(jaco_load_find_item(jaco_yaml_get(p->in->jaco, "services"), service),
+			     key);
+}
+
+/* A standby is made while its owner runs, so that is a service which does not complete. */
+static int protect_rank(const struct protect *p, const struct jaco_service *s)
+{
+	if (!s || s->job || s->is_one_shot || s->replicas == 0)
+		return 0;
+	return protect_get_own(p, s->name, "standby") ? 3 : jaco_service_may_complete(s) ? 1 : 2;
+}
+
+static void protect_add_member(const struct protect *p, struct protect_group *group,
+			       const struct jaco_service *s, enum jaco_access access)
+{
+	const struct jaco_yaml_node *written = protect_get_own(p, s->name, "standby");
+	const struct jaco_yaml_node *failover = protect_get_own(p, s->name, "failover");
+	struct jaco_arena *arena = p->in->arena;
+
+	group->n_services += !s->job;
+	group->stays |= failover && jaco_str_eq(failover->text, "stay");
+	group->obstacle = group->obstacle ? group->obstacle : jaco_protect_find_obstacle(s, arena);
+	if (jaco_read_is_off(written))
+		group->obstacle = jaco_arena_printf(arena, "%s has standby: false", s->name);
+	if (access == JACO_ACCESS_WRITE && protect_rank(p, s) > protect_rank(p, group->owner))
+		group->owner = s;
+	for (size_t i = 0; i < s->n_mounts; i++) {
+		const struct jaco_mount *mount = &s->mounts[i];
+		const char *name = jaco_pieces_name(mount), *why;
+		const struct jaco_volume *volume =
+			name ? jaco_manifest_volume(p->manifest, name) : NULL;
+
+		group->n_pieces +=
+			jaco_protect_choose(p->manifest, s, mount, &why) > JACO_PROTECT_SCRATCH;
+		if (name ? protect_lists(p->exclude, mount)
+			 : jaco_protect_is_uncovered(mount) && !protect_is_shared(p, mount))
+			group->obstacle =
+				jaco_arena_printf(arena, "%s also needs %s, which is not covered%s",
+						  s->name, jaco_mounts_backup_name(mount),
+						  name ? "" : "; add :ro if it only reads that");
+		else if (volume && volume->driver_opts.n > 0)
+			group->obstacle = jaco_arena_printf(
+				arena, "%s mounts %s, which has driver_opts", s->name, name);
+	}
+}
+
+/* A cluster that has lost a server keeps its standbys. */
+static bool protect_has_servers(const struct protect *p, const struct jaco_service *owner)
+{
+	const struct jaco_manifest *deployed = p->in->deployed;
+	const struct jaco_service *before =
+		deployed ? jaco_manifest_service(deployed, owner->name) : NULL;
+	size_t n = p->in->n_servers;
+
+	return n == 0 || n >= JACO_DERIVE_SERVERS || (before && before->standby_of) ||
+	       protect_get_own(p, owner->name, "standby");
+}
+
+static struct protect_group protect_find_group(struct protect *p, const struct jaco_service *first)
+{
+	struct jaco_arena *arena = p->in->arena;
+	struct protect_group group = {.owner = NULL};
+
+	jaco_pieces_add_names(&group.data, first, arena);
+	jaco_pieces_join(&group.data, p->manifest, JACO_STANDBY_DATA_MAX, arena);
+	for (size_t i = 0; i < p->manifest->n_services; i++) {
+		const struct jaco_service *s = &p->manifest->services[i];
+		enum jaco_access access = jaco_pieces_access_to_any(p->manifest, s, &group.data);
+
+		if (access)
+			protect_add_member(p, &group, s, access);
+	}
+	if (group.data.n > JACO_STANDBY_DATA_MAX)
+		group.obstacle = "its services share too many volumes";
+	else if (!group.owner)
+		group.obstacle = "only jobs and one-shot services write to it";
+	else if (!group.obstacle && !protect_has_servers(p, group.owner))
+		group.obstacle = "it is made once there are three servers";
+	return group;
+}
+
+/* Replication loses nothing, and so takes over without a setting.  But it copies one volume. */
+static void protect_add_standby(struct protect *p, const struct jaco_service *service,
+				const struct jaco_mount *mount, enum jaco_protect_way way)
+{
+	const char *name = jaco_pieces_name(mount);
+	const struct jaco_recipe *recipe;
+	struct protect_group group;
+	struct jaco_yaml_node *item;
+	bool is_postgres, is_replicated;
+
+	if (!name || way == JACO_PROTECT_SCRATCH || jaco_strings_has(&p->grouped, name))
+		return;
+	group = protect_find_group(p, service);
+	if (group.obstacle) {
+		protect_note(p, mount,
+			     jaco_arena_printf(p->in->arena, "no standby: %s", group.obstacle));
+		return;
+	}
+	for (size_t i = 0; i < group.data.n; i++)
+		jaco_strings_add(p->in->arena, &p->grouped, group.data.items[i]);
+	recipe = jaco_recipe_find(group.owner);
+	is_postgres =
+		recipe && jaco_str_eq(recipe->unfit ? recipe->unfit : recipe->type, "postgres");
+	is_replicated = is_postgres && way == JACO_PROTECT_DUMP && group.n_services == 1 &&
+			group.n_pieces == 1 && service->network_mode == JACO_NETMODE_NETWORKS;
+	item = protect_open(p, protect_open(p, p->keys, "services", JACO_YAML_SEQ), NULL,
+			    JACO_YAML_MAP);
+	protect_put(p, item, "name", group.owner->name);
+	protect_put(p, item, "standby", is_postgres && !is_replicated ? "copy" : "true");
+	if (!is_replicated && !group.stays)
+		protect_put(p, item, "failover", "reschedule");
+}
+
+/* --- the rest --- */
+
+static void protect_explain(const struct protect *p, const struct jaco_service *service)
+{
+	bool is_free = (jaco_protect_is_cache(service, true) || service->is_stateful) &&
+		       !service->job && !service->is_one_shot;
+
+	for (size_t i = 0; i < service->n_mounts; i++) {
+		const struct jaco_mount *mount = &service->mounts[i];
+		const char *why;
+		enum jaco_protect_way way = jaco_protect_choose(p->manifest, service, mount, &why);
+
+		is_free &= mount->read_only || way == JACO_PROTECT_SCRATCH ||
+			   (jaco_mounts_is_scratch(mount->target) &&
+			    !jaco_path_is_below(mount->target, "/dev"));
+		if (mount->source && protect_lists(p->exclude, mount))
+			protect_note(p, mount, "it is excluded");
+		else if (way == JACO_PROTECT_SCRATCH)
+			protect_note(p, mount, why);
+		else if (way == JACO_PROTECT_STOPPED)
+			protect_note(p, mount,
+				     jaco_arena_printf(p->in->arena,
+						       "%s stops briefly for each backup: %s",
+						       service->name, why));
+	}
+	/* A socket, or the volume that a cache's image declares, would tie it to a lost node. */
+	if (is_free && !jaco_load_find_item(jaco_yaml_get(p->keys, "services"), service->name)) {
+		struct jaco_yaml_node *item =
+			protect_open(p, protect_open(p, p->keys, "services", JACO_YAML_SEQ), NULL,
+				     JACO_YAML_MAP);
+
+		protect_put(p, item, "name", service->name);
+		protect_put(p, item, "failover", "reschedule");
+	}
+}
+
+static void protect_check_exclude(const struct protect *p)
+{
+	bool is_list = p->exclude && p->exclude->kind == JACO_YAML_SEQ;
+
+	for (size_t i = 0; p->exclude && i < (is_list ? p->exclude->n : 1); i++) {
+		const struct jaco_yaml_node *item =
+			is_list ? p->exclude->entries[i].value : p->exclude;
+		bool is_piece = item->text && jaco_pieces_access_by_any(p->manifest, item->text);
+
+		for (size_t k = 0; is_piece && k < p->manifest->n_directories; k++)
+			is_piece =
+				!jaco_path_is_below(item->text, p->manifest->directories[k].path);
+		if (item->text && *item->text && !is_piece &&
+		    !jaco_manifest_volume(p->manifest, item->text) &&
+		    !jaco_manifest_directory(p->manifest, item->text))
+			jaco_findings_error(
+				p->in->findings, JACO_VALIDATION_FAILED, item->pos,
+				"protect.exclude",
+				"write a volume, or a directory that is in no other one",
+				"\"%.200s\" is no piece of data", item->text);
+	}
+}
+
+/* False if the files have an error, which the final reading reports. */
+static bool protect_read(struct protect *p)
+{
+	struct jaco_findings ignored = JACO_FINDINGS_INIT(p->in->arena);
+	struct jaco_yaml_node *plain = jaco_yaml_copy(p->in->arena, p->in->jaco);
+	const struct jaco_yaml_node *services = jaco_yaml_get(plain, "services");
+	struct jaco_err err = JACO_ERR_INIT;
+
+	(void)jaco_yaml_remove(plain, "protect");
+	(void)jaco_yaml_remove(plain, "backup");
+	for (size_t i = 0; services && i < services->n; i++)
+		if (jaco_yaml_get(services->entries[i].value, "standby"))
+			(void)jaco_yaml_remove(services->entries[i].value, "standby");
+	return jaco_load_trees(plain, p->in->compose, &ignored, p->in->findings != NULL,
+			       &p->manifest, &err) == 0;
+}
+
+struct jaco_yaml_node *jaco_derive_keys(const struct jaco_derive *in)
+{
+	const struct jaco_yaml_node *written = jaco_yaml_get(in->jaco, "protect");
+	struct protect p = {.in = in,
+			    .exclude = jaco_yaml_get(written, "exclude"),
+			    .keys = jaco_yaml_new(in->arena, JACO_YAML_MAP, written->pos)};
+
+	if (!protect_read(&p))
+		return NULL;
+	protect_walk(&p, protect_add_path);
+	if (in->on_path && !protect_read(&p))
+		return NULL;
+	if (in->findings)
+		protect_check_exclude(&p);
+	protect_walk(&p, protect_add_backup);
+	protect_walk(&p, protect_add_standby);
+	for (size_t i = 0; i < p.manifest->n_services; i++)
+		protect_explain(&p, &p.manifest->services[i]);
+	return p.keys;
+}

@@ -1,0 +1,33 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * derive.h - turns protect: true into keys of jaco.yaml.  Pure.
+ *
+ * The cluster derives them at each apply, and again when it finds more data or gets a third server.
+ * They are stored with the revision, which therefore keeps its meaning in later versions.  The
+ * command derives what it can know, for jaco config and for the clusters of earlier versions. */
+#pragma once
+
+#include "libjaco/model/manifest/manifest.h"
+#include "libjaco/model/manifest/yaml/yaml.h"
+
+/* On two, the fence of a standby can stop a service whose node works. */
+#define JACO_DERIVE_SERVERS 3
+
+struct jaco_derive {
+	struct jaco_arena *arena;
+	const struct jaco_yaml_node *jaco; /* it has protect: */
+	const struct jaco_yaml_node *compose;
+	const struct jaco_manifest *deployed; /* or NULL */
+	size_t n_servers;                     /* 0: unknown */
+	bool (*is_shared)(void *ctx, const char *path); /* is it on a network file system? */
+	void *ctx;
+
+	/* Only the command has these two. */
+	struct jaco_findings *findings;
+	/* It may list the absolute path of @mount in @compose as a directory. */
+	void (*on_path)(void *ctx, const struct jaco_service *service,
+			const struct jaco_mount *mount);
+};
+
+/* The value of JACO_PROTECT_KEY or JACO_DERIVED_KEY; NULL if the files have an error. */
+struct jaco_yaml_node *jaco_derive_keys(const struct jaco_derive *in);

@@ -1,0 +1,37 @@
+# SPDX-License-Identifier: Apache-2.0
+"""protect: true covers a real PostgreSQL that has only the volume of its image."""
+import json
+import os
+
+import pytest
+
+from lab import wait_for, write_manifest
+from lab_cluster import Cluster
+from lab_log import Shop
+
+pytestmark = pytest.mark.newer_engine
+OVERLAY = 'deployment: shop\nprotect: true\nbackup: {schedule: "0 0 29 2 *", drill: off}\n'
+
+
+def wait_for_standby(host):
+    wait_for("the standby", lambda: [row["state"] for row in json.loads(
+        host.jaco("status", "shop", "-o", "json").stdout).get("standbys", ())] == ["synchronous"])
+
+
+def test_database_without_a_named_volume_is_backed_up_switched_and_restored():
+    if os.geteuid() != 0:
+        pytest.skip("needs root: network namespaces and an engine")
+    with Cluster(count=3, config="") as cluster:
+        shop, n1 = Shop(cluster), cluster.n1
+        compose = "".join(line for line in shop.compose.splitlines(True) if "volumes:" not in line)
+        n1.apply(write_manifest(n1, "shop", compose, OVERLAY))
+        shop.sql("create table orders as select 1 as id")
+        home, started = shop.host(), shop.sql("select pg_postmaster_start_time()")
+        wait_for_standby(n1)
+        n1.do("backup", "run", "shop")
+        assert shop.sql("select pg_postmaster_start_time()") == started
+        shop.sql("insert into orders values (2)")
+        n1.do("promote", "shop/db")
+        assert shop.host() is not home and shop.sql("table orders").split() == ["1", "2"]
+        n1.do("backup", "restore", "shop/db", "--yes", "--wait")
+        assert shop.sql("table orders").split() == ["1"]
