@@ -8,6 +8,7 @@
 
 #include "libjaco/base/buf.h"
 #include "libjaco/base/digest.h"
+#include "libjaco/base/path.h"
 #include "libjaco/base/str.h"
 
 bool jaco_replica_id_render(char out[static JACO_REPLICA_ID_BYTES], const char *deployment,
@@ -126,4 +127,25 @@ void jaco_bridge_name_render(char out[static JACO_BRIDGE_NAME_BYTES], const char
 	/* 36 further windows of the network's digest before a name could repeat */
 	(void)jaco_str_format(out, JACO_BRIDGE_NAME_BYTES, "jaco-%.4s-%.4s", hex_deployment,
 			      hex_network + extra % (2 * JACO_SHA1_BYTES - 3));
+}
+
+void jaco_covered_name_render(char out[static JACO_NAME_MAX + 1], const char *service,
+			      const char *path, bool is_written)
+{
+	char digest[JACO_SHA256_TEXT_BYTES];
+	jaco_auto(jaco_buf) struct jaco_buf text = JACO_BUF_INIT;
+
+	jaco_buf_printf(&text, "%s:%d:%s", service, is_written, path);
+	jaco_sha256_text(text.data, text.n, digest);
+	(void)jaco_str_format(out, JACO_NAME_MAX + 1, "%.16s-%.12s-%.8s", service,
+			      jaco_path_name(path), digest);
+	for (char *at = out; *at; at++)
+		*at = jaco_ascii_is_alnum(*at) ? jaco_ascii_lower(*at) : '-';
+}
+
+bool jaco_covered_name_is(const char *name)
+{
+	const char *dash = strrchr(name, '-');
+
+	return dash && strlen(dash + 1) == 8 && strspn(dash + 1, "0123456789abcdef") == 8;
 }

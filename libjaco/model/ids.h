@@ -91,3 +91,11 @@ void jaco_replica_volume_render(char out[static JACO_REPLICA_VOLUME_BYTES], cons
  * collide by using digits further along. */
 void jaco_bridge_name_render(char out[static JACO_BRIDGE_NAME_BYTES], const char *deployment,
 			     const char *network, unsigned extra);
+
+/* "db-data-1a2b3c4d": the cluster's name for an anonymous volume.  It is the same on a restored
+ * cluster.  @is_written: the compose file had that mount, and not only the image. */
+void jaco_covered_name_render(char out[static JACO_NAME_MAX + 1], const char *service,
+			      const char *path, bool is_written);
+
+/* Has @name that form? */
+bool jaco_covered_name_is(const char *name);

@@ -136,8 +136,11 @@ static bool needs_is_left(const struct jaco_copies *copies, const struct jaco_ne
 		      jaco_str_eq(copy->node, move->from) &&
 		      (!piece || jaco_records_is_user(piece, service));
 	bool is_carried = piece && piece->name && wire_strs_has(&move->carried, piece->name);
+	const struct wire_service *user = jaco_records_service(copies->deployment, service);
+	const struct wire_need *need = JACO_FIND(user->needs.v, user->needs.n, .what, copy->place);
+	bool is_provided = to && need && need->settings && !needs_is_lacking(copies, need, to);
 
-	if (!is_own || is_carried || (*copy->place == '/' && !copy->id))
+	if (!is_own || is_provided || is_carried || (*copy->place == '/' && !copy->id))
 		return false;
 	return !to ||
 	       !(jaco_copies_locate(copies, service, copy->place) >> (to - copies->members) & 1);

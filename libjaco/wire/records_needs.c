@@ -17,6 +17,7 @@
 
 struct needs {
 	const struct jaco_manifest *manifest;
+	const struct jaco_service *service;
 	struct wire_service *out;
 	struct jaco_arena *arena;
 };
@@ -61,13 +62,23 @@ static void needs_add_volume(const struct needs *needs, const struct jaco_mount 
 }
 
 /* The files of logs and sockets come from the service itself. */
+static void needs_add_path(const struct needs *needs, const struct jaco_mount *mount)
+{
+	bool is_scratch =
+		jaco_mounts_is_scratch(mount->target) || jaco_mounts_is_scratch(mount->source);
+	bool is_output =
+		is_scratch && !mount->read_only && !jaco_str_starts(mount->source, "/dev/");
+	struct wire_need need = {.kind = JACO_NEED_FILES, .what = mount->source};
+
+	need.settings = jaco_mounts_role(needs->service, mount) == JACO_MOUNTS_INPUT;
+	if (!is_output && !jaco_mounts_is_time_zone(mount->source))
+		needs_add(needs, need);
+}
+
 static void needs_add_mount(const struct needs *needs, const struct jaco_mount *mount)
 {
-	if (mount->type == JACO_MOUNT_BIND && !mount->directory &&
-	    (mount->read_only || !jaco_mounts_is_scratch(mount->target) ||
-	     jaco_str_starts(mount->source, "/dev/")))
-		needs_add(needs,
-			  (struct wire_need){.kind = JACO_NEED_FILES, .what = mount->source});
+	if (mount->type == JACO_MOUNT_BIND && !mount->directory)
+		needs_add_path(needs, mount);
 	if (mount->type == JACO_MOUNT_VOLUME && mount->source)
 		needs_add_volume(needs, mount);
 	if (mount->type == JACO_MOUNT_VOLUME && mount->subpath)
@@ -86,7 +97,7 @@ void jaco_records_set_needs(struct wire_service *out, const struct jaco_manifest
 			    const struct jaco_service *service, struct jaco_arena *arena)
 {
 	const struct jaco_opt_i64 *cpus = &service->resources.nano_cpus;
-	const struct needs needs = {manifest, out, arena};
+	const struct needs needs = {manifest, service, out, arena};
 
 	if (service->backup || service->placement == JACO_PLACE_GLOBAL)
 		return;

@@ -111,6 +111,7 @@ static struct wire_piece piece_describe(const struct jaco_manifest *manifest,
 		bool writes = jaco_pieces_access(service, piece.place, reach) == JACO_ACCESS_WRITE;
 
 		piece.name = piece.name ? piece.name : jaco_pieces_name(use->mount);
+		piece.covered |= use->mount->is_covered && !use->mount->is_withdrawn;
 		piece.excluded |= jaco_protect_is_excluded(manifest, use->mount);
 		piece_add_user(writes ? &piece.writers : &piece.readers, service->name);
 		piece.disposable |= writes && !service->job && !service->failover_stay;

@@ -61,6 +61,16 @@ def test_path_that_all_nodes_or_none_have_ties_nothing(site, nodes):
     assert not site.lose(site.node_of("web"))
 
 
+@pytest.mark.parametrize("mount, nodes", [("/etc/timezone:/etc/timezone:ro", ["n1"]), ("/var/log/app:/app/logs", []),
+                                          ("/srv/conf:/etc/app", NODES)])
+def test_time_zone_logs_and_settings_of_every_node_delay_no_takeover(site, mount, nodes):
+    for node in nodes:
+        site.cluster.put_files(node, mount.split(":")[0])
+    site.disposable.add("/srv/conf")
+    site.apply({"web": app("files:/data", mount)}, STANDBY)
+    assert not site.lose(site.node_of("web"))
+
+
 def test_service_that_shares_new_data_goes_to_the_node_of_the_device(site):
     site.cluster.put_files("n2", STICK)
     site.apply({"api": app("files:/data"), **NEEDY[STICK]}, "")

@@ -196,6 +196,64 @@ def test_named_volume_takes_over_the_data_of_a_covered_one(application, switches
     application.wait(SETTLE_S)
 
 
+def test_replicas_never_share_a_covered_volume_unasked(application):
+    def shape(*volumes):
+        return {"web": app(*volumes, image="example/volume", deploy={"replicas": 3})}
+    application.apply({"web": app(image="example/volume")})
+    assert "protected anonymous volume" in application.cluster.jaco("scale", "gen/web", "3")[2]
+    application.jaco("promote", "gen/web")
+    application.save(shape())
+    assert "mount a named volume there" in application.cluster.jaco("apply")[2]
+    application.apply(shape("files:" + OWN))
+    assert len(application.running) == 3
+
+
+def list_mounts(application, shape):
+    """Applies @shape, and returns what each new container finds."""
+    application.save(shape)
+    application.jaco("apply", "--wait")
+    application.cluster.settle(SETTLE_S, None)
+    return {event["env"]["SERVICE"]: event["found"] for event in application.cluster.take_events()
+            if event["event"] == "start"}
+
+
+def test_covered_volume_is_unmounted_when_the_file_no_longer_has_it(application):
+    list_mounts(application, {"web": app("files:/data", "/app/modules")})
+    application.jaco("promote", "gen/web")
+    assert list(list_mounts(application, {"web": app("files:/data", image="example/app:2")})["web"]) == ["/data"]
+
+
+def test_covered_volume_changes_nothing_for_volumes_from(application):
+    for release in "1", "2":
+        found = list_mounts(application, {"web": app("/shared", image="example/volume:" + release),
+                                          "side": app(image="example/app:" + release, volumes_from=["web"])})
+    assert list(found["side"]) == ["/shared"] and found["side"]["/shared"] and all(found["web"].values())
+
+
+def test_replicated_database_becomes_a_copy_only_on_request(application):
+    shape = {"web": app(), "db": postgres(image="postgres:17-volume")}
+    application.apply(shape)
+    status, output, _ = application.cluster.jaco("status", "--exit-code")
+    assert status != 0 and "standby: copy" in output
+    application.apply(shape, "protect: true\nservices: [{name: db, standby: copy}]")
+    assert not application.lose(application.node_of("db"))
+
+
+def test_old_copy_stays_until_the_standby_with_more_data_is_complete(application):
+    def list_volumes():
+        return {row["volume"] for row in json.loads(application.jaco("get", "volumes", "-o", "json"))}
+    application.apply({"web": app("files:/data")})
+    copy, = list_volumes() - {"jaco_gen_files"}
+    others = set(NODES) - {application.node_of("web")}
+    for node in others:
+        application.jaco("node", "cordon", node)
+    application.apply({"web": app("files:/data", image="example/volume")})
+    assert copy in list_volumes()
+    application.jaco("node", "uncordon", others.pop())
+    application.wait(SETTLE_S)
+    assert copy not in list_volumes()
+
+
 def test_third_server_brings_the_standbys_and_status_names_the_data_until_then(application):
     def list_exposed():
         return [row["cause"] for row in json.loads(application.jaco("status", "-o", "json")).get("conditions", ())
@@ -203,14 +261,17 @@ def test_third_server_brings_the_standbys_and_status_names_the_data_until_then(a
     application.cluster.power("n3", False)
     application.wait(SETTLE_S)
     application.jaco("node", "remove", "n3", "--force")
-    application.apply({"web": app("files:/data"), "films": app("big:/data")}, "protect: {exclude: [big]}")
+    application.apply({"web": app("files:/data"), "films": app("big:/data"), "worker": app("work:/data")},
+                      "protect: {exclude: [big]}")
+    application.jaco("scale", "gen/worker", "2")
+    application.wait(SETTLE_S)
     containers = dict(application.running)
-    assert list_exposed() == ["files"]
+    assert [set(cause.split(", ")) for cause in list_exposed()] == [{"files", "work"}]
     application.cluster.install("n3")
     application.cluster.power("n3", True)
     application.wait(SETTLE_S)
     assert application.rows()["files"]["standby"] in NODES and application.running == containers
-    assert not list_exposed()
+    assert list_exposed() == ["work"]
 
 
 def test_cache_with_a_volume_in_its_image_moves_like_a_service_without_data(application):

@@ -335,6 +335,10 @@ static int admission_check(struct apply *apply, struct jaco_err *err)
 	if (admission_check_size(apply, err) < 0 || preview_check(apply, err) < 0 ||
 	    admission_check_pull(apply, err) < 0)
 		return jaco_err_pass(err);
+	if (!cause->undoes)
+		cover_check_replicas(apply->manifest, &apply->findings);
+	if (apply->findings.n_errors > 0)
+		return jaco_findings_to_err(&apply->findings, err);
 	if (claim_certificate_check(apply->facts, apply->call, apply->manifest, &apply->old,
 				    &apply->findings, err) < 0)
 		return admission_refuse(apply, err);

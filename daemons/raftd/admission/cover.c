@@ -1,12 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "daemons/raftd/admission/cover.h"
 
-#include <string.h>
-
 #include "daemons/raftd/admission/feature_gate.h"
 #include "daemons/raftd/request/deployment.h"
-#include "libjaco/base/digest.h"
-#include "libjaco/base/path.h"
 #include "libjaco/base/str.h"
 #include "libjaco/model/manifest/data/protect.h"
 #include "libjaco/model/manifest/load/derive.h"
@@ -30,12 +26,6 @@ static bool cover_is_redundant(const struct api_facts *facts, const char *deploy
 	return false;
 }
 
-/* A mount that only the image declares has the position of its service. */
-static bool cover_is_written(const struct jaco_service *service, const struct jaco_mount *mount)
-{
-	return mount->pos.line != service->pos.line || mount->pos.column != service->pos.column;
-}
-
 /* @mount is a covered one of @before. */
 static bool cover_stays(const struct api_facts *facts, const struct jaco_manifest *manifest,
 			const struct jaco_service *before, const struct jaco_mount *mount)
@@ -43,8 +33,11 @@ static bool cover_stays(const struct api_facts *facts, const struct jaco_manifes
 	const struct jaco_service *now = jaco_manifest_service(manifest, before->name);
 	const struct jaco_mount *own =
 		now ? JACO_FIND(now->mounts, now->n_mounts, .target, mount->target) : NULL;
-	bool is_removed = !own && cover_is_written(before, mount);
+	char if_written[JACO_NAME_MAX + 1];
+	bool is_removed;
 
+	jaco_covered_name_render(if_written, before->name, mount->target, true);
+	is_removed = !own && jaco_str_eq(if_written, mount->source);
 	if (!now || (own && (own->source || own->type != JACO_MOUNT_VOLUME)) ||
 	    JACO_FIND(now->tmpfs, now->n_tmpfs, .target, mount->target))
 		return false;
@@ -60,21 +53,35 @@ void cover_keep(const struct api_facts *facts, const struct jaco_manifest *old,
 		for (size_t k = 0; k < old->services[i].n_mounts; k++) {
 			const struct jaco_service *service = &old->services[i];
 			const struct jaco_mount *mount = &service->mounts[k];
-			const struct jaco_volume *volume =
-				mount->engine_name ? jaco_manifest_volume(old, mount->source)
-						   : NULL;
-			const char *at = volume ? volume->anonymous_at : NULL;
 
-			if (!at || wire_dict_get(&files->anonymous, volume->name) ||
-			    !jaco_str_eq(at, jaco_arena_printf(facts->arena, "%s:%s", service->name,
-							       mount->target)) ||
+			if (!mount->is_covered || wire_dict_get(&files->anonymous, mount->source) ||
 			    !cover_stays(facts, manifest, service, mount))
 				continue;
-			wire_dict_add(&files->anonymous, volume->name, at, facts->arena);
-			wire_dict_add(out_engine_names, volume->name, volume->engine_name,
+			wire_dict_add(&files->anonymous, mount->source,
+				      jaco_manifest_volume(old, mount->source)->anonymous_at,
+				      facts->arena);
+			wire_dict_add(out_engine_names, mount->source, mount->engine_name,
 				      facts->arena);
 			JACO_SORT(files->anonymous.v, files->anonymous.n, key);
 		}
+}
+
+void cover_check_replicas(const struct jaco_manifest *manifest, struct jaco_findings *findings)
+{
+	for (size_t i = 0; i < manifest->n_services; i++) {
+		const struct jaco_service *s = &manifest->services[i];
+
+		for (size_t k = 0; !jaco_protect_is_single(s) && k < s->n_mounts; k++)
+			if (s->mounts[k].is_covered && !s->mounts[k].is_withdrawn)
+				jaco_findings_error(
+					findings, JACO_VALIDATION_FAILED, s->pos,
+					jaco_arena_printf(findings->arena, "services.%s", s->name),
+					"to share it, mount a named volume there, which takes over "
+					"the data; to do without it, mount a tmpfs",
+					"several replicas would write to the protected anonymous "
+					"volume at %.200s",
+					s->mounts[k].target);
+	}
 }
 
 /* --- the keys of protect: --- */
@@ -106,6 +113,27 @@ static bool cover_is_same(const struct jaco_yaml_node *a, const struct jaco_yaml
 	return true;
 }
 
+/* The services that keep several replicas from jaco scale. */
+static struct jaco_strings cover_list_scaled(const struct api_facts *facts,
+					     const struct jaco_manifest *manifest,
+					     const struct jaco_manifest *deployed)
+{
+	const struct wire_deployment *record =
+		jaco_keys_find_deployment(facts->view, manifest->deployment);
+	struct jaco_strings names = {.n = 0};
+
+	for (size_t i = 0; deployed && deployed->is_protected && i < deployed->n_services; i++) {
+		const struct jaco_service *before = &deployed->services[i];
+		const struct jaco_service *now = jaco_manifest_service(manifest, before->name);
+		const struct wire_service *service = jaco_records_service(record, before->name);
+
+		if (service && service->scaled && service->replicas > 1 && now &&
+		    now->replicas == before->replicas)
+			jaco_strings_add(facts->arena, &names, before->name);
+	}
+	return names;
+}
+
 void cover_derive(const struct api_facts *facts, const struct jaco_manifest *manifest,
 		  const struct jaco_manifest *deployed, struct documents *files)
 {
@@ -117,13 +145,15 @@ void cover_derive(const struct api_facts *facts, const struct jaco_manifest *man
 	if (!manifest->is_protected || !sent || !feature_gate_is_open(facts, JACO_FEATURE_COVER))
 		return;
 	paths.copies = api_facts_get_copies(facts, &named);
-	keys = jaco_derive_keys(&(struct jaco_derive){.arena = facts->arena,
-						      .jaco = files->jaco_tree,
-						      .compose = documents_complete_tree(files),
-						      .deployed = deployed,
-						      .n_servers = paths.copies.n_members,
-						      .is_shared = cover_is_shared,
-						      .ctx = &paths});
+	keys = jaco_derive_keys(
+		&(struct jaco_derive){.arena = facts->arena,
+				      .jaco = files->jaco_tree,
+				      .compose = documents_complete_tree(files),
+				      .deployed = deployed,
+				      .scaled = cover_list_scaled(facts, manifest, deployed),
+				      .n_servers = paths.copies.n_members,
+				      .is_shared = cover_is_shared,
+				      .ctx = &paths});
 	files->derived = keys && !cover_is_same(keys, sent) ? keys : NULL;
 }
 
@@ -136,23 +166,22 @@ bool cover_is_complete(const struct api_facts *facts)
 
 /* --- new volumes --- */
 
-/* "db-data-1a2b3c".  It is the same on a restored cluster, and short enough for a job. */
-static const char *cover_name(const char *service, const char *target, struct jaco_arena *arena)
+/* @manifest may be NULL if the name does not matter. */
+static const char *cover_name(const struct jaco_manifest *manifest, const char *service,
+			      const char *target, struct jaco_arena *arena)
 {
-	const char *at = jaco_arena_printf(arena, "%s:%s", service, target);
-	char digest[JACO_SHA256_TEXT_BYTES], *name;
+	const struct jaco_service *s = manifest ? jaco_manifest_service(manifest, service) : NULL;
+	char *name = jaco_arena_alloc(arena, JACO_NAME_MAX + 1);
 
-	jaco_sha256_text(at, strlen(at), digest);
-	name = jaco_arena_printf(arena, "%.16s-%.12s-%.6s", service, jaco_path_name(target),
-				 digest);
-	for (char *c = name; *c; c++)
-		*c = jaco_ascii_is_alnum(*c) ? jaco_ascii_lower(*c) : '-';
+	jaco_covered_name_render(name, service, target,
+				 s && JACO_FIND(s->mounts, s->n_mounts, .target, target));
 	return name;
 }
 
 static void cover_add_container(const struct api_facts *facts,
 				const struct wire_deployment *deployment,
-				const struct wire_replica *replica, struct documents *files)
+				const struct wire_replica *replica,
+				const struct jaco_manifest *manifest, struct documents *files)
 {
 	const struct wire_service *service = jaco_records_service(deployment, replica->service);
 	const struct wire_obs_gen *seen;
@@ -171,7 +200,7 @@ static void cover_add_container(const struct api_facts *facts,
 		if (*target != '/' || jaco_records_piece(deployment, place) ||
 		    !(has_files || service->covers_empty))
 			continue;
-		name = cover_name(service->name, target, facts->arena);
+		name = cover_name(manifest, service->name, target, facts->arena);
 		wire_dict_add(&files->anonymous, name,
 			      jaco_arena_printf(facts->arena, "%s:%s", service->name, target),
 			      facts->arena);
@@ -180,7 +209,7 @@ static void cover_add_container(const struct api_facts *facts,
 }
 
 static void cover_add_new(const struct api_facts *facts, const struct wire_deployment *deployment,
-			  struct documents *files)
+			  const struct jaco_manifest *manifest, struct documents *files)
 {
 	for (size_t i = 0; i < deployment->services.n; i++) {
 		const struct wire_service *service = &deployment->services.v[i];
@@ -190,7 +219,7 @@ static void cover_add_new(const struct api_facts *facts, const struct wire_deplo
 			continue;
 		prefix = deploy_replicas_prefix(facts->arena, deployment->name, service->name);
 		JACO_VIEW_FOREACH_RECORD(facts->view, prefix, wire_replica, replica)
-			cover_add_container(facts, deployment, replica, files);
+			cover_add_container(facts, deployment, replica, manifest, files);
 	}
 }
 
@@ -220,7 +249,8 @@ static bool cover_is_calm(const struct api_facts *facts, const struct wire_deplo
 			continue;
 		if (is_rolling || !jaco_str_eq(replica->phase, "settled") ||
 		    gen->revision != deployment->revision ||
-		    (service->covers && jaco_liveness_is_lost(facts->view, gen->host)))
+		    ((service->covers || service->standby_of) &&
+		     jaco_liveness_is_lost(facts->view, gen->host)))
 			return false;
 	}
 	return true;
@@ -232,7 +262,7 @@ bool cover_is_due(const struct api_facts *facts, const struct wire_deployment *d
 		deployment->protect && !deployment->expanded && cover_is_complete(facts);
 	struct documents found = {.arena = facts->arena};
 
-	cover_add_new(facts, deployment, &found);
+	cover_add_new(facts, deployment, NULL, &found);
 	return (has_new_server || found.anonymous.n > 0) && !deployment->deleting &&
 	       feature_gate_is_open(facts, JACO_FEATURE_COVER) && cover_is_calm(facts, deployment);
 }
@@ -266,7 +296,7 @@ int cover_revise(const struct api_facts *facts, const struct wire_deployment *de
 		if (manifest->volumes[i].is_kept)
 			wire_dict_add(&files.volumes, manifest->volumes[i].name,
 				      manifest->volumes[i].engine_name, facts->arena);
-	cover_add_new(facts, deployment, &files);
+	cover_add_new(facts, deployment, manifest, &files);
 	JACO_SORT(files.anonymous.v, files.anonymous.n, key);
 	cover_derive(facts, manifest, manifest, &files);
 	revision->volumes = files.volumes;

@@ -16,6 +16,9 @@ void cover_keep(const struct api_facts *facts, const struct jaco_manifest *old,
 		const struct jaco_manifest *manifest, struct documents *files,
 		struct wire_dict *out_engine_names);
 
+/* Add an error for each covered volume that several replicas would share. */
+void cover_check_replicas(const struct jaco_manifest *manifest, struct jaco_findings *findings);
+
 /* Set @files->derived.  @manifest is that of @files so far, and @deployed may be NULL. */
 void cover_derive(const struct api_facts *facts, const struct jaco_manifest *manifest,
 		  const struct jaco_manifest *deployed, struct documents *files);

@@ -38,17 +38,11 @@ static const char *rerun_derive_hash(const char *hash, uint64_t revision, struct
 }
 
 /* Such a container may have been created before the volume had a name, see cover.h. */
-static bool rerun_has_covered(const struct jaco_manifest *manifest, const struct jaco_service *s)
+static bool rerun_has_covered(const struct jaco_service *service)
 {
-	for (size_t i = 0; i < s->n_mounts; i++) {
-		const struct jaco_volume *volume =
-			s->mounts[i].engine_name
-				? jaco_manifest_volume(manifest, s->mounts[i].source)
-				: NULL;
-
-		if (volume && volume->anonymous_at)
+	for (size_t i = 0; i < service->n_mounts; i++)
+		if (service->mounts[i].is_covered)
 			return true;
-	}
 	return false;
 }
 
@@ -67,7 +61,7 @@ static const char *rerun_choose_hash(const struct rerun_release *release,
 		const char *then = wire_dict_get(&release->restored->specs, service->name);
 
 		if (jaco_str_eq(before->spec_hash, after->spec_hash) && !after->is_one_shot &&
-		    rerun_has_covered(release->after, after))
+		    rerun_has_covered(after))
 			return old->spec_hash;
 		return then ? then : service->spec_hash;
 	}

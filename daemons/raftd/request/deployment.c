@@ -185,6 +185,14 @@ int deploy_may_scale(const struct wire_deployment *deployment, const struct wire
 	if (service->placement == JACO_PLACE_GLOBAL)
 		return jaco_err_set(err, JACO_VALIDATION_FAILED,
 				    "%s is global: one replica runs on every node", service->name);
+	for (size_t i = 0; replicas > 1 && i < deployment->pieces.n; i++)
+		if (deployment->pieces.v[i].covered &&
+		    wire_strs_has(&deployment->pieces.v[i].writers, service->name))
+			return jaco_err_set(
+				err, JACO_VALIDATION_FAILED,
+				"%s has a protected anonymous volume, %s. To give up its "
+				"protection, set the replicas in the files and run jaco apply",
+				service->name, deployment->pieces.v[i].name);
 	if (service->single && replicas > 1)
 		return jaco_err_set(err, JACO_VALIDATION_FAILED,
 				    "%s has %s, so it cannot have more than one replica",

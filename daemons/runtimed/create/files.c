@@ -8,6 +8,7 @@
 #include "daemons/runtimed/create/tar.h"
 #include "daemons/runtimed/engine/json_out.h"
 #include "libjaco/base/str.h"
+#include "libjaco/model/manifest/data/mounts.h"
 
 static json_t *bind_text(const struct jaco_mount *m)
 {
@@ -134,13 +135,25 @@ static bool is_mounted(const struct jaco_service *service, const char *path)
 	       JACO_FIND(service->tmpfs, service->n_tmpfs, .target, path);
 }
 
+static bool files_is_declared(const struct engine_image *image, const char *target)
+{
+	for (size_t i = 0; i < image->n_volumes; i++) {
+		const char *path = image->volumes[i];
+
+		if (jaco_str_starts(path, target) &&
+		    !path[strlen(target) + strspn(path + strlen(target), "/")])
+			return true;
+	}
+	return false;
+}
+
 /* Many files mount the time zone, and not every distribution has both of its files.  The engine
  * would create a directory of that name, which breaks the container and programs of the host. */
 bool create_omits_mount(const struct create_input *in, const struct jaco_mount *m)
 {
-	return m->type == JACO_MOUNT_BIND && in->is_file &&
-	       (jaco_str_eq(m->source, "/etc/timezone") ||
-		jaco_str_eq(m->source, "/etc/localtime")) &&
+	if (m->is_withdrawn)
+		return in->image && !files_is_declared(in->image, m->target);
+	return m->type == JACO_MOUNT_BIND && in->is_file && jaco_mounts_is_time_zone(m->source) &&
 	       !in->is_file(m->source);
 }
 

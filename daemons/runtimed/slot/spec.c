@@ -47,7 +47,7 @@ static void parse(struct spec *spec, const struct wire_revision *record)
 	struct jaco_err err = JACO_ERR_INIT;
 
 	spec->time_ms = (int64_t)record->time;
-	spec->is_strict = record->strict;
+	spec->is_strict = record->strict && !record->release; /* a takeover must not fail for it */
 	spec_copy_pins(spec, record);
 	/* The texts of a manifest point into its documents, and the view may drop the record. */
 	own.jaco.data = jaco_arena_strndup(&spec->arena, record->jaco.data, record->jaco.n);

@@ -322,7 +322,7 @@ static void standby_retire(struct tracked *one)
 		one->is_cleaned = !jaco_str_eq(one->standby.record->node, rt->daemon->host);
 		one->due_ms = 0;
 	}
-	if (!one->is_cleaned && standby_may_start_task(one))
+	if (!one->is_cleaned && !one->standby.record->outgrown && standby_may_start_task(one))
 		standby_remove_next(one, NULL);
 }
 

@@ -375,12 +375,46 @@ static bool keeper_has_better(const struct keeper *keeper, const struct jaco_sta
 	return home && keeper_choose_node(keeper, home);
 }
 
+/* Has the complete copy of @record only a part of the data that @owner has now? */
+static bool keeper_is_outgrown(const struct wire_standby *record, const struct wire_service *owner)
+{
+	if (!owner || !owner->standby || !record->complete || record->kind != JACO_STANDBY_COPY)
+		return false;
+	for (size_t i = 0; i < record->volumes.n; i++)
+		if (!jaco_str_eq(wire_dict_get(&owner->standby->data, record->volumes.v[i].name),
+				 record->volumes.v[i].from))
+			return false;
+	return owner->standby->data.n > record->volumes.n;
+}
+
+/* Such a copy is the only second one until its successor is complete, unless that needs its room.
+ * If the primary's node is removed, it is left as unused data. */
+static void keeper_check_outgrown(const struct keeper *keeper, const struct wire_standby *record,
+				  const struct wire_deployment *deployment)
+{
+	struct jaco_standby_seen next =
+		jaco_standby_find(keeper->view, deployment, record->service);
+	bool is_in_the_way = next.record && next.copy.problem && !next.is_primary_away &&
+			     jaco_str_eq(next.record->node, record->node);
+	struct wire_standby released = *record;
+
+	released.has = 0;
+	released.outgrown = false;
+	if (!world_node(keeper->world, record->from_node))
+		keeper_write(keeper, record, true);
+	else if (!deployment || deployment->deleting || is_in_the_way ||
+		 (next.record && next.record->complete) ||
+		 !keeper_is_outgrown(record, jaco_records_service(deployment, record->service)))
+		keeper_write(keeper, &released, false);
+}
+
 static void keeper_retire(const struct keeper *keeper, const struct wire_standby *record)
 {
 	struct wire_standby next = *record;
 
 	next.has = 0; /* what is cleared is left out */
 	next.retired = true;
+	next.outgrown = keeper_is_outgrown(record, keeper->owner);
 	next.synchronous = false;
 	keeper_write(keeper, &next, false);
 }
@@ -507,6 +541,10 @@ static void keeper_check(struct keeper *keeper, const struct wire_standby *recor
 							       record->operation, keeper->arena));
 	bool is_superseded;
 
+	if (record->outgrown) {
+		keeper_check_outgrown(keeper, record, deployment);
+		return;
+	}
 	if (record->retired) {
 		if ((seen.primary.cleaned || !world_node(keeper->world, record->from_node)) &&
 		    (seen.copy.cleaned || !world_node(keeper->world, record->node)))

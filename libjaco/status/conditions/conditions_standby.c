@@ -5,6 +5,7 @@
 #include "libjaco/base/time.h"
 #include "libjaco/daemon/holder.h"
 #include "libjaco/daemon/keys.h"
+#include "libjaco/rules/gate.h"
 #include "libjaco/rules/liveness.h"
 #include "libjaco/rules/loss.h"
 #include "libjaco/rules/standby.h"
@@ -136,12 +137,15 @@ static void standby_add_gap(const struct standby_check *check)
 {
 	const struct jaco_needs_gap *gap = &check->seen.gap;
 	const char *node = check->seen.record->node;
-	enum jaco_conditions_id id = JACO_CONDITIONS_STANDBY_UNFIT;
+	enum jaco_conditions_id id = JACO_CONDITIONS_STANDBY_UNCOVERED;
 
-	if (!gap->need)
-		id = jaco_records_piece(check->deployment, gap->place)
-			     ? JACO_CONDITIONS_STANDBY_PARTIAL
-			     : JACO_CONDITIONS_STANDBY_UNCOVERED;
+	if (gap->need)
+		id = JACO_CONDITIONS_STANDBY_UNFIT;
+	else if (jaco_records_piece(check->deployment, gap->place) ||
+		 check->seen.record->kind == JACO_STANDBY_POSTGRES)
+		id = JACO_CONDITIONS_STANDBY_PARTIAL;
+	else if (jaco_gate_find_old_node(check->list->view, JACO_FEATURE_COVER))
+		id = JACO_CONDITIONS_STANDBY_WIDENING;
 	(void)standby_add(check, id, node, jaco_needs_describe(gap, node, check->list->arena));
 }
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * compose_anonymous.c - declares and mounts the anonymous volumes that jaco import took over, so
- * that everything else treats them as named volumes. */
+ * compose_anonymous.c - declares and mounts the anonymous volumes that jaco import took over or the
+ * cluster protects, so that everything else treats them as named volumes. */
 #include <string.h>
 
 #include "libjaco/base/str.h"
@@ -68,6 +68,8 @@ static void anonymous_read_entry(struct jaco_read *read, struct compose_doc *doc
 	const char *at = NULL, *colon;
 	struct jaco_service *service;
 	struct jaco_mount *mount;
+	char if_written[JACO_NAME_MAX + 1];
+	size_t n_written;
 
 	if (!jaco_read_text(read, entry->value, &at))
 		return;
@@ -80,12 +82,16 @@ static void anonymous_read_entry(struct jaco_read *read, struct compose_doc *doc
 	}
 	service = anonymous_find_service(doc,
 					 jaco_arena_strndup(read->arena, at, (size_t)(colon - at)));
+	n_written = service ? service->n_mounts : 0;
 	mount = service ? anonymous_take_mount(read->arena, service,
 					       jaco_compose_clean_path(read->arena, colon + 1))
 			: NULL;
 	if (!mount)
 		return;
 	mount->source = entry->key;
+	mount->is_covered = jaco_covered_name_is(entry->key);
+	jaco_covered_name_render(if_written, service->name, mount->target, true);
+	mount->is_withdrawn = service->n_mounts > n_written && jaco_str_eq(if_written, entry->key);
 	anonymous_declare(read, doc, entry)->anonymous_at = at;
 }
 

@@ -30,6 +30,11 @@ bool jaco_mounts_is_scratch(const char *target)
 	return mounts_is_below(target, scratch);
 }
 
+bool jaco_mounts_is_time_zone(const char *path)
+{
+	return jaco_str_eq(path, "/etc/timezone") || jaco_str_eq(path, "/etc/localtime");
+}
+
 bool jaco_mounts_is_named_like_file(const char *path)
 {
 	const char *name = jaco_path_name(path);

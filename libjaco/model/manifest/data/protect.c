@@ -113,8 +113,7 @@ bool jaco_protect_is_uncovered(const struct jaco_mount *mount)
 	if (!path || mount->read_only || mount->directory || jaco_mounts_is_scratch(mount->target))
 		return false;
 	return !jaco_pieces_is_system(path) ||
-	       (jaco_str_starts(path, "/etc/") && !jaco_str_eq(path, "/etc/localtime") &&
-		!jaco_str_eq(path, "/etc/timezone"));
+	       (jaco_str_starts(path, "/etc/") && !jaco_mounts_is_time_zone(path));
 }
 
 bool jaco_protect_is_path(const struct jaco_service *service, const struct jaco_mount *mount)
@@ -159,14 +158,20 @@ const char *jaco_protect_find_local(const struct jaco_service *service)
 	return NULL;
 }
 
-/* protect: itself gives failover: reschedule to a service that seems to write only to a socket. */
+bool jaco_protect_is_single(const struct jaco_service *s)
+{
+	return s->placement != JACO_PLACE_GLOBAL && s->replicas <= 1 && !s->per_host;
+}
+
+/* protect: itself gives failover: reschedule to a service that seems to write only to a socket.
+ * A second volume would turn PostgreSQL's replication into a copy, which the user must choose. */
 bool jaco_protect_covers(const struct jaco_manifest *manifest, const struct jaco_service *s)
 {
-	bool is_single = s->placement != JACO_PLACE_GLOBAL && s->replicas <= 1 && !s->per_host;
+	bool is_replicated = s->standby && s->standby->kind == JACO_STANDBY_POSTGRES;
 	bool is_disposable = s->failover_is_set && !s->failover_stay &&
 			     (!s->is_stateful || jaco_protect_is_cache(s, true));
 
-	if (!is_single || s->job || manifest->preview_of)
+	if (!jaco_protect_is_single(s) || is_replicated || s->job || manifest->preview_of)
 		return false;
 	for (size_t i = 0; s->n_mounts > 0 && !is_disposable && i < manifest->n_services; i++)
 		if (manifest->services[i].standby &&

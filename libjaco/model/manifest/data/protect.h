@@ -37,6 +37,9 @@ const char *jaco_protect_find_obstacle(const struct jaco_service *service,
 /* What @service uses of its own node, so that it may not work on another one; or NULL. */
 const char *jaco_protect_find_local(const struct jaco_service *service);
 
+/* Has @service at most one replica? */
+bool jaco_protect_is_single(const struct jaco_service *service);
+
 /* Does the cluster name and protect the anonymous volumes of @service? */
 bool jaco_protect_covers(const struct jaco_manifest *manifest, const struct jaco_service *service);
 

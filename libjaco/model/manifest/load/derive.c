@@ -7,6 +7,7 @@
 
 #include "libjaco/base/path.h"
 #include "libjaco/base/str.h"
+#include "libjaco/model/ids.h"
 #include "libjaco/model/manifest/data/mounts.h"
 #include "libjaco/model/manifest/data/pieces.h"
 #include "libjaco/model/manifest/data/protect.h"
@@ -195,6 +196,8 @@ static void protect_add_member(const struct protect *p, struct protect_group *gr
 	group->n_services += !s->job;
 	group->stays |= failover && jaco_str_eq(failover->text, "stay");
 	group->obstacle = group->obstacle ? group->obstacle : jaco_protect_find_obstacle(s, arena);
+	if (jaco_strings_has(&p->in->scaled, s->name))
+		group->obstacle = jaco_arena_printf(arena, "%s has several replicas", s->name);
 	if (jaco_read_is_off(written))
 		group->obstacle = jaco_arena_printf(arena, "%s has standby: false", s->name);
 	if (access == JACO_ACCESS_WRITE && protect_rank(p, s) > protect_rank(p, group->owner))
@@ -335,7 +338,7 @@ static void protect_check_exclude(const struct protect *p)
 		for (size_t k = 0; is_piece && k < p->manifest->n_directories; k++)
 			is_piece =
 				!jaco_path_is_below(item->text, p->manifest->directories[k].path);
-		if (item->text && *item->text && !is_piece &&
+		if (item->text && *item->text && !is_piece && !jaco_covered_name_is(item->text) &&
 		    !jaco_manifest_volume(p->manifest, item->text) &&
 		    !jaco_manifest_directory(p->manifest, item->text))
 			jaco_findings_error(

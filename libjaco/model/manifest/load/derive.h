@@ -18,6 +18,7 @@ struct jaco_derive {
 	const struct jaco_yaml_node *jaco; /* it has protect: */
 	const struct jaco_yaml_node *compose;
 	const struct jaco_manifest *deployed; /* or NULL */
+	struct jaco_strings scaled;           /* services with more replicas than the files say */
 	size_t n_servers;                     /* 0: unknown */
 	bool (*is_shared)(void *ctx, const char *path); /* is it on a network file system? */
 	void *ctx;

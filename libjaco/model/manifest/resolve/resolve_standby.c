@@ -62,8 +62,8 @@ static void standby_warn_unreplicated(const struct group *group)
 		if (jaco_mounts_is_configuration(&owner->mounts[i]))
 			jaco_resolve_warn(group->resolve, group->pos, owner->name, "standby",
 					  "PostgreSQL's replication does not copy volume %s at %s. "
-					  "If it has keys or settings, mount them as secrets or "
-					  "configs, or a promotion starts without them",
+					  "So its standby does not take over. Mount the files as "
+					  "secrets or configs, or write standby: copy",
 					  owner->mounts[i].source, owner->mounts[i].target);
 	if (extension)
 		jaco_resolve_warn(group->resolve, group->pos, owner->name, "standby",

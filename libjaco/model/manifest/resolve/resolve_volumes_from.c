@@ -96,7 +96,8 @@ static void name_anonymous(struct copying *copying, struct compose_service *sour
 	struct resolve *resolve = copying->resolve;
 
 	for (size_t i = 0; i < source->s.n_mounts; i++)
-		if (source->s.mounts[i].type != JACO_MOUNT_TMPFS && source->s.mounts[i].source)
+		if (source->s.mounts[i].type != JACO_MOUNT_TMPFS && source->s.mounts[i].source &&
+		    !source->s.mounts[i].is_covered)
 			return;
 	for (size_t i = 0; i < source->s.n_files; i++)
 		if (is_of_mount(&source->s.files[i]))
@@ -104,7 +105,7 @@ static void name_anonymous(struct copying *copying, struct compose_service *sour
 	for (size_t i = 0; i < source->s.n_mounts; i++) {
 		struct jaco_mount *mount = &source->s.mounts[i];
 
-		if (mount->type == JACO_MOUNT_TMPFS)
+		if (mount->type == JACO_MOUNT_TMPFS || mount->is_covered)
 			continue;
 		mount->source = name_volume(resolve->read->arena, source->s.name, mount->target);
 		(void)jaco_resolve_declare_volume(resolve, mount);
@@ -134,7 +135,7 @@ static bool copy_mounts(struct copying *copying, struct compose_service *service
 		/* a tmpfs is its container's own for the engine, too */
 		if (mount->type == JACO_MOUNT_TMPFS && !is_of_files(&source->s, mount))
 			continue;
-		if (mount->type != JACO_MOUNT_TMPFS && !mount->source) {
+		if (mount->type != JACO_MOUNT_TMPFS && (!mount->source || mount->is_covered)) {
 			n_anonymous++;
 			continue;
 		}
