@@ -16,6 +16,7 @@
 #include "libjaco/model/manifest/data/pieces.h"
 #include "libjaco/model/manifest/data/sources.h"
 #include "libjaco/rules/gate.h"
+#include "libjaco/rules/needs.h"
 #include "libjaco/wire/records.h"
 
 #define SOURCES_MAX   256 /* def/raftd.def */
@@ -234,12 +235,32 @@ static void mounted_on_seen(void *ctx, const void *event)
 		copy->places.v[i].place = jaco_arena_strdup(arena, row->places.v[i].place);
 }
 
+/* Add the paths that a service of @record needs, and did not need in @deployed. */
+static void mounted_add_needs(const struct wire_deployment *record,
+			      const struct wire_deployment *deployed, struct wire_strs *paths)
+{
+	for (size_t i = 0; i < record->services.n; i++) {
+		const struct wire_service *now = &record->services.v[i];
+		const struct wire_service *old = jaco_records_service(deployed, now->name);
+
+		for (size_t k = 0; k < now->needs.n && paths->n < LOOKED_MAX; k++) {
+			const struct wire_need *need = &now->needs.v[k];
+
+			if (jaco_needs_is_path(need) && !wire_strs_has(paths, need->what) &&
+			    !(old && JACO_FIND(old->needs.v, old->needs.n, .what, need->what)))
+				paths->v[paths->n++] = need->what;
+		}
+	}
+}
+
 /* A confined token may not look, and an older node cannot. */
 void mounted_look(struct cli *cli, const struct jaco_manifest *manifest, struct wire_apply *req)
 {
 	const struct wire_deployment *record = jaco_records_deployment(manifest, &cli->arena);
 	const char *paths[LOOKED_MAX];
 	struct wire_places_query query = {.paths.v = paths};
+	const struct jaco_manifest *deployed;
+	bool has_needs = false;
 
 	for (size_t i = 0; i < record->pieces.n && query.paths.n < LOOKED_MAX; i++) {
 		const struct wire_piece *piece = &record->pieces.v[i];
@@ -250,6 +271,12 @@ void mounted_look(struct cli *cli, const struct jaco_manifest *manifest, struct 
 		    !jaco_pieces_access_by_any(mounted_deployed(cli, record->name), piece->place))
 			paths[query.paths.n++] = piece->place;
 	}
+	for (size_t i = 0; i < record->services.n; i++)
+		has_needs |= record->services.v[i].needs.n > 0;
+	deployed = has_needs ? mounted_deployed(cli, record->name) : NULL;
+	if (deployed)
+		mounted_add_needs(record, jaco_records_deployment(deployed, &cli->arena),
+				  &query.paths);
 	req->seen.v = jaco_arena_alloc_n(&cli->arena, JACO_NODES_MAX + 1, sizeof(*req->seen.v));
 	if (query.paths.n > 0)
 		(void)cli_stream(cli, &wire_runtimed_volume_look, &query, mounted_on_seen,

@@ -180,7 +180,7 @@ const char *jaco_needs_name(const struct wire_need *need, struct jaco_arena *are
 	static const char *const nouns[JACO_NEED_END] = {[JACO_NEED_DEVICE] = "device",
 							 [JACO_NEED_DIRECTORY] = "directory",
 							 [JACO_NEED_VOLUME] = "external volume",
-							 [JACO_NEED_FILES] = "the files at",
+							 [JACO_NEED_FILES] = "the content of",
 							 [JACO_NEED_ENGINE] =
 								 "an engine that supports"};
 

@@ -277,13 +277,14 @@ static void sites_follow_need(const struct sites *sites, const struct wire_servi
 	bool writes_own_files = need->kind == JACO_NEED_FILES && service->stateful &&
 				(service->disposable || !jaco_records_fits_one_node(service));
 
-	if (!lacking || !(site->nodes & nodes) || is_piece || writes_own_files ||
-	    service->per_host || (stays && service->replicas > 1 && !service->together))
+	if (!lacking || !nodes || is_piece || writes_own_files || service->per_host ||
+	    (stays && service->replicas > 1 && !service->together))
 		return;
-	if (stays && (lacking & sites_bit(copies, jaco_copies_find_last(copies, service->name))))
+	if (stays && (site->nodes & nodes) &&
+	    (lacking & sites_bit(copies, jaco_copies_find_last(copies, service->name))))
 		return;
 	sites_narrow(site, (struct jaco_sites_tie){jaco_needs_name(need, copies->arena), nodes});
-	if (__builtin_popcountll(nodes) == 1) {
+	if (site->nodes == nodes && __builtin_popcountll(nodes) == 1) {
 		site->is_tied = true;
 		site->need = need;
 	}

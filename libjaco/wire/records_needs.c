@@ -8,8 +8,6 @@
 #include "libjaco/model/engine_api.h"
 #include "libjaco/model/ids.h"
 #include "libjaco/model/manifest/data/mounts.h"
-#include "libjaco/model/manifest/data/pieces.h"
-#include "libjaco/model/manifest/yaml/read.h"
 #include "libjaco/wire/records.h"
 
 #define NEEDS_MAX    64 /* service.needs in state.def */
@@ -30,15 +28,6 @@ static void needs_add(const struct needs *needs, struct wire_need need)
 		*JACO_ARENA_APPEND(needs->arena, out->needs.v, out->needs.n) = need;
 }
 
-/* The directory of the node that @volume binds, or NULL. */
-static const char *needs_find_bound(const struct jaco_volume *volume)
-{
-	const char *device = jaco_pairs_get(&volume->driver_opts, "device");
-	const char *options = jaco_pairs_get(&volume->driver_opts, "o");
-
-	return device && *device == '/' && options && strstr(options, "bind") ? device : NULL;
-}
-
 /* A volume that was moved or restored is a plain one, whatever the compose file says.  Nodes do not
  * list the volumes that the engine has named. */
 static void needs_add_volume(const struct needs *needs, const struct jaco_mount *mount)
@@ -52,11 +41,9 @@ static void needs_add_volume(const struct needs *needs, const struct jaco_mount 
 		need.what = volume->engine_name;
 		if (!jaco_volume_is_anonymous(need.what))
 			needs_add(needs, need);
-	} else if (needs_find_bound(volume)) {
-		need.what = needs_find_bound(volume);
+	} else if (jaco_mounts_find_bound(volume)) {
+		need.what = jaco_mounts_find_bound(volume);
 		need.kind = JACO_NEED_DIRECTORY;
-		needs_add(needs, need);
-		need.kind = JACO_NEED_FILES;
 		needs_add(needs, need);
 	}
 }

@@ -28,6 +28,14 @@ static const struct jaco_volume *piece_find_volume(const struct jaco_manifest *m
 						: NULL;
 }
 
+static const char *piece_find_bound(const struct jaco_manifest *manifest,
+				    const struct jaco_mount *mount)
+{
+	const char *path = jaco_mounts_find_bound(piece_find_volume(manifest, mount));
+
+	return path && !jaco_pieces_is_system(path) ? path : NULL;
+}
+
 /* A file server has its volumes on no node.  A path of the system is data if it has a backup. */
 static bool piece_is_tracked(const struct jaco_manifest *manifest, const struct jaco_mount *mount)
 {
@@ -75,7 +83,8 @@ static struct piece_uses piece_list_uses(const struct jaco_manifest *manifest,
 				continue;
 			if (!mount->directory || !mount->read_only || use.service->backup)
 				piece_add_use(&uses, use, arena);
-			use.place = mount->directory ? mount->directory->path : NULL;
+			use.place = mount->directory ? mount->directory->path
+						     : piece_find_bound(manifest, mount);
 			if (use.place)
 				piece_add_use(&uses, use, arena);
 		}
@@ -90,12 +99,14 @@ static void piece_add_user(struct wire_strs *users, const char *name)
 		users->v[users->n++] = name;
 }
 
-/* A volume with driver_opts is a view of data that is somewhere else. */
+/* A volume with driver_opts is a view of data that is somewhere else.  If it binds a directory,
+ * that is a second piece, with the name of the volume. */
 static struct wire_piece piece_describe(const struct jaco_manifest *manifest,
 					const struct piece_use *uses, size_t n,
 					struct jaco_arena *arena)
 {
-	const struct jaco_volume *volume = piece_find_volume(manifest, uses->mount);
+	const struct jaco_volume *volume =
+		*uses->place == '/' ? NULL : piece_find_volume(manifest, uses->mount);
 	struct wire_piece piece = {
 		.place = uses->place,
 		.writers.v = jaco_arena_alloc_n(arena, n, sizeof(char *)),
@@ -108,7 +119,9 @@ static struct wire_piece piece_describe(const struct jaco_manifest *manifest,
 		const struct jaco_service *service = use->service;
 		enum jaco_reach reach =
 			use->mount->directory ? JACO_REACH_INSIDE : JACO_REACH_EXACT;
-		bool writes = jaco_pieces_access(service, piece.place, reach) == JACO_ACCESS_WRITE;
+		const char *mounted =
+			use->mount->engine_name ? use->mount->engine_name : piece.place;
+		bool writes = jaco_pieces_access(service, mounted, reach) == JACO_ACCESS_WRITE;
 
 		piece.name = piece.name ? piece.name : jaco_pieces_name(use->mount);
 		piece.covered |= use->mount->is_covered && !use->mount->is_withdrawn;

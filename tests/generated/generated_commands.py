@@ -140,8 +140,9 @@ def list_standbys(life):
 
 @step(3)
 def promote(life, dice):
-    """Each standby that the files name must be ready."""
-    names = {s.name for s in life.project.active if s.standby} | {row["service"] for row in list_standbys(life)}
+    """Each standby that the files name must be ready, unless only one node can run the services."""
+    names = {s.name for s in life.project.active if s.standby and not life.project.has_local_needs}
+    names |= {row["service"] for row in list_standbys(life)}
     if names:
         life.must("promote", "%s/%s" % (NAME, dice.choice(sorted(names))), "--yes")
 

@@ -75,7 +75,8 @@ def corrected_mount_leaves_data(life, service, facts):
 
 @known("requests")
 def slow_start_with_data_outlasts_hold(life, service, facts):
-    return facts.how == "timed out" and bool(service.pieces) and facts.seconds < service.start_s - HOLD_S + 5
+    stops_first = bool(service.pieces) or service.has_device
+    return facts.how == "timed out" and stops_first and facts.seconds < service.start_s - HOLD_S + 5
 
 
 # --- failures ---

@@ -232,7 +232,7 @@ class Life:
             self.ledger.check_versions(revision.versions)
 
     def is_true_alarm(self, condition):
-        if condition.get("code") == "standby_missing":
+        if condition.get("code") in ("standby_missing", "standby_unfit"):
             return self.project.has_local_needs
         return bool(self.ledger.losses) and tells_of_loss(condition)
 

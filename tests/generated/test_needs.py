@@ -26,6 +26,11 @@ def refusal(site, *words):
     return errors
 
 
+def declare_files(site, **keys):
+    path = pathlib.Path(site.cluster.directory, "compose.yaml")
+    path.write_text(path.read_text().replace('"files": {}', '"files": ' + json.dumps(keys)))
+
+
 def alarms(site):
     rows = json.loads(site.jaco("status", "-o", "json")).get("conditions", ())
     return {row["code"] for row in rows if row["is_fault"]}
@@ -90,8 +95,7 @@ def test_device_that_no_node_has_fails_the_apply_at_once_until_it_is_plugged_in(
 
 def test_external_volume_that_no_node_has_fails_the_apply(site):
     site.save({"web": app("files:/data")}, "")
-    path = pathlib.Path(site.cluster.directory, "compose.yaml")
-    path.write_text(path.read_text().replace('"files": {}', '"files": {"external": true}'))
+    declare_files(site, external=True)
     assert "no node has external volume files" in refusal(site, "apply", "--wait")
 
 
@@ -112,6 +116,37 @@ def test_service_without_data_follows_a_new_device_and_blocks_the_drain(site, no
     site.apply({"web": app(devices=[STICK])}, "")
     assert site.node_of("web") == node
     assert "no other node has device " + STICK in refusal(site, "node", "drain", node)
+
+
+@pytest.mark.parametrize("path", NEEDY)
+def test_new_path_of_another_node_prints_the_move_of_the_data(site, path):
+    site.apply({"web": app("files:/data")}, "")
+    node = min(set(NODES) - {site.node_of("web")})
+    site.cluster.put_files(node, path)
+    site.save(NEEDY[path], "")
+    site.jaco(*refusal(site, "apply").split("first run: jaco ")[1].split())
+    site.apply(NEEDY[path], "")
+    assert site.node_of("web") == node
+
+
+def test_bound_volume_waits_for_the_disk_of_its_directory(site):
+    site.cluster.put_files("n2", "/srv/bound")
+    site.save({"web": app("files:/data")}, "")
+    declare_files(site, driver_opts={"type": "none", "o": "bind", "device": "/srv/bound"})
+    site.jaco("apply", "--wait")
+    site.wait(SETTLE_S)
+    site.cluster.power("n2", False)
+    site.cluster.unmount("n2", "directories")
+    site.cluster.power("n2", True)
+    site.wait(SETTLE_S)
+    assert not site.running and "data_missing" in alarms(site)
+    site.cluster.power("n2", False)
+    site.cluster.mount("n2")
+    site.cluster.power("n2", True)
+    site.wait(SETTLE_S)
+    site.jaco("volume", "move", "gen/files", "n3")
+    site.wait(SETTLE_S)
+    assert site.node_of("web") == "n3" and not alarms(site)
 
 
 def test_replica_that_never_ran_follows_its_constraint(site):

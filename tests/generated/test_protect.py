@@ -213,8 +213,8 @@ def list_mounts(application, shape):
     application.save(shape)
     application.jaco("apply", "--wait")
     application.cluster.settle(SETTLE_S, None)
-    return {event["env"]["SERVICE"]: event["found"] for event in application.cluster.take_events()
-            if event["event"] == "start"}
+    return {event["env"]["SERVICE"]: {path: marks for path, marks in event["found"].items() if "/etc/" not in path}
+            for event in application.cluster.take_events() if event["event"] == "start"}
 
 
 def test_covered_volume_is_unmounted_when_the_file_no_longer_has_it(application):

@@ -11,6 +11,7 @@
 #include "daemons/runtimed/volume/volumes.h"
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/keys.h"
+#include "libjaco/model/manifest/data/mounts.h"
 #include "libjaco/model/manifest/data/pieces.h"
 #include "libjaco/rules/expected.h"
 #include "libjaco/rules/operation.h"
@@ -44,6 +45,22 @@ static bool expected_is_own_anonymous(const struct slot *slot, const char *place
 	return jaco_str_starts(place, name);
 }
 
+/* Does a volume of @slot bind the directory @place? */
+static bool expected_is_bound(const struct slot *slot, const char *place)
+{
+	for (size_t i = 0; i < slot->service->n_mounts; i++) {
+		const struct jaco_mount *mount = &slot->service->mounts[i];
+		const struct jaco_volume *volume =
+			mount->engine_name
+				? jaco_manifest_volume(slot->spec->manifest, mount->source)
+				: NULL;
+
+		if (jaco_str_eq(jaco_mounts_find_bound(volume), place))
+			return true;
+	}
+	return false;
+}
+
 /* The next place after @after that @slot must find; NULL if there is none.  A container keeps its
  * volumes, but the engine creates a missing path again at each start. */
 static const char *expected_find_next(const struct slot *slot, const struct jaco_copies *copies,
@@ -64,6 +81,7 @@ static const char *expected_find_next(const struct slot *slot, const struct jaco
 				       copy->written || (piece && piece->name)
 					       ? JACO_REACH_INSIDE
 					       : JACO_REACH_EXACT) ||
+		    expected_is_bound(slot, copy->place) ||
 		    (jaco_copies_is_anonymous(copies, copy) &&
 		     expected_is_own_anonymous(slot, copy->place)))
 			next = copy->place;

@@ -29,6 +29,11 @@ static const char *protect_name_exposed(const struct jaco_copies *copies,
 	if (!piece)
 		return jaco_arena_printf(copies->arena, "an anonymous volume of %s",
 					 copy->users.v[0]);
+	if (piece->name && /* the backup of a bound volume does not list its directory */
+	    jaco_records_service(
+		    copies->deployment,
+		    jaco_arena_printf(copies->arena, JACO_BACKUP_JOB "%s", piece->name)))
+		return NULL;
 	if (piece->excluded || protect_has_standby(copies->deployment, piece->name))
 		return NULL;
 	return *piece->place == '/' ? piece->place : piece->name;

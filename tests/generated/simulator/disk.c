@@ -67,6 +67,8 @@ void disk_unmount(struct sim_node *node, bool is_of_engine)
 		json_object_del(node->disk, name);
 		(void)disk_ensure(node, name,
 				  json_string_value(json_object_get(entry, "deployment")));
+		json_object_set(json_object_get(node->disk, name), "device",
+				json_object_get(entry, "device"));
 		if (is_of_engine)
 			sim_set(json_object_get(node->disk, name), "created",
 				sim_number(entry, "created") - OLDER_MS);

@@ -124,6 +124,17 @@ const char *jaco_mounts_find_server(const struct jaco_volume *volume)
 		       : NULL;
 }
 
+const char *jaco_mounts_find_bound(const struct jaco_volume *volume)
+{
+	const char *device, *options;
+
+	if (!volume || volume->is_kept)
+		return NULL;
+	device = jaco_pairs_get(&volume->driver_opts, "device");
+	options = jaco_pairs_get(&volume->driver_opts, "o");
+	return device && *device == '/' && options && strstr(options, "bind") ? device : NULL;
+}
+
 int jaco_mounts_check(const struct jaco_manifest *manifest, const struct jaco_service *service,
 		      struct jaco_err *err)
 {

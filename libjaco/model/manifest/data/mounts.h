@@ -40,6 +40,9 @@ bool jaco_mounts_is_named_like_file(const char *path);
 /* The type of the file server that the compose file names for @volume, such as "nfs"; or NULL. */
 const char *jaco_mounts_find_server(const struct jaco_volume *volume);
 
+/* The directory of the node that @volume, which may be NULL, binds by its driver_opts; or NULL. */
+const char *jaco_mounts_find_bound(const struct jaco_volume *volume);
+
 /* Check that a dump can be restored into @service.  Errors: VALIDATION_FAILED, with a remedy. */
 int jaco_mounts_check(const struct jaco_manifest *manifest, const struct jaco_service *service,
 		      struct jaco_err *err);
