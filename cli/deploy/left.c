@@ -6,10 +6,13 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "cli/connect/pick.h"
 #include "cli/deploy/mounted.h"
 #include "cli/deploy/pushed.h"
+#include "cli/stream/stream.h"
 #include "cli/terminal/out.h"
 #include "cli/volume/inventory.h"
+#include "libjaco/base/path.h"
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/keys.h"
 #include "libjaco/model/manifest/data/pieces.h"
@@ -93,6 +96,99 @@ static bool left_is_for_one_push(struct cli *cli, const struct deploy_request *r
 	       strstr(left->now.place, request->message);
 }
 
+/* With data->from: is it the same data, at another path?  The files do not have the engine name of
+ * a volume that was moved or restored. */
+static bool left_is_shifted(const struct left *left)
+{
+	return jaco_str_eq(left_is_volume(left) ? left->data->name : left->data->place,
+			   left->now.mount->source);
+}
+
+/* With data->from: the path whose files the service would no longer find. */
+static const char *left_get_path(const struct left *left)
+{
+	const struct wire_left_data *data = left->data;
+
+	return left_is_shifted(left) || jaco_path_is_below(data->from, data->target) ? data->from
+										     : data->target;
+}
+
+/* Nodes do not report the directories inside a volume, so this reads the path as jaco cp does, up
+ * to the first file.  Without a running container or the right to do so, it may have files. */
+static bool left_may_have_files(struct cli *cli, const struct left *left)
+{
+	const char *ref =
+		jaco_arena_printf(&cli->arena, "%s/%s", left->deployment, left->data->service);
+	struct wire_exec_open open = {.path = left_get_path(left), .follow = true};
+	struct channel channel;
+	struct tar_reader reader = {.read = stream_read_channel, .ctx = &channel};
+	struct jaco_err err = JACO_ERR_INIT;
+	struct wire_replica_row row;
+	int rc;
+
+	if (pick_container(cli, ref, false, &row, &err) < 0)
+		return true;
+	open.node = row.node;
+	open.replica = row.id;
+	rc = channel_open_separate(&channel, cli, &open, &err);
+	if (rc >= 0)
+		do
+			rc = tar_next(&reader, &err);
+		while (rc > 0 && reader.entry.kind == TAR_DIR);
+	channel_close(&channel);
+	return rc != 0 && rc != -JACO_PATH_NOT_FOUND;
+}
+
+static bool left_needs_decision(struct cli *cli, const struct left *left)
+{
+	return left_has_data(cli, left) &&
+	       (left->data->from ? left_may_have_files(cli, left) : !left_has_successor(cli, left));
+}
+
+static const char *left_describe_path(struct cli *cli, const struct left *left)
+{
+	const struct wire_left_data *data = left->data;
+	const char *old =
+		left_is_anonymous(data->place)
+			? "an anonymous volume"
+			: jaco_arena_printf(&cli->arena, "%s%.100s",
+					    left_is_volume(left) ? "volume " : "", data->name);
+	const char *why =
+		left_is_shifted(left)
+			? jaco_arena_printf(&cli->arena, "%s moves to %.100s", old, data->target)
+			: jaco_arena_printf(
+				  &cli->arena, "they are in %s on %s, and %s%.100s hides them", old,
+				  data->node,
+				  left->now.mount->type == JACO_MOUNT_VOLUME ? "volume " : "",
+				  left->now.name);
+
+	return jaco_arena_printf(&cli->arena, "%s/%s would no longer find its files in %.100s: %s",
+				 left->deployment, data->service, left_get_path(left), why);
+}
+
+/* Only a new volume can take over an anonymous one: any other has files of its own. */
+static const char *left_advise_path(struct cli *cli, const struct left *left, const char *how)
+{
+	const struct wire_left_data *data = left->data;
+	const char *path = left_get_path(left);
+
+	if (left_is_shifted(left))
+		return jaco_arena_printf(&cli->arena,
+					 "To keep them in place, mount it at %.100s again. If the "
+					 "service expects them in %.100s, %s --no-adopt",
+					 path, data->target, how);
+	if (left_is_anonymous(data->place) && jaco_str_eq(path, data->from))
+		return jaco_arena_printf(
+			&cli->arena,
+			"To take them along, undo this change and mount a volume with "
+			"a new name at %.100s. To start without them, %s --no-adopt",
+			path, how);
+	return jaco_arena_printf(&cli->arena,
+				 "To start without them, %s --no-adopt. To take them along, save "
+				 "them with jaco cp before that, and copy them back afterwards",
+				 how);
+}
+
 /* The cluster has no record of an absolute path, so it may have files. */
 static const char *left_describe(struct cli *cli, const struct left *left)
 {
@@ -128,6 +224,8 @@ static const char *left_advise(struct cli *cli, const struct left *left, bool dr
 	const char *take,
 		*empty = jaco_arena_printf(&cli->arena, "To start empty, %s --no-adopt", how);
 
+	if (left->data->from)
+		return left_advise_path(cli, left, has_options ? how : "run jaco apply");
 	if (!has_options)
 		empty = "To start empty, first deploy once without that mount";
 	else if (!left_is_volume(left))
@@ -154,7 +252,8 @@ static const char *left_advise(struct cli *cli, const struct left *left, bool dr
 static int left_decide(struct cli *cli, const struct left *left, struct adopt_choice choice,
 		       bool dry_run, bool has_failed, struct jaco_err *err)
 {
-	const char *what = left_describe(cli, left);
+	const char *what =
+		left->data->from ? left_describe_path(cli, left) : left_describe(cli, left);
 
 	if (choice.is_accepted && left_can_take(left))
 		return 1;
@@ -174,7 +273,8 @@ static int left_decide(struct cli *cli, const struct left *left, struct adopt_ch
 		if (left_can_take(left) &&
 		    cli_confirm(cli, "Take the data along?", "adopt", err) > 0)
 			return 1;
-		if (cli_confirm(cli, "Start empty?", "no-adopt", err) > 0)
+		if (cli_confirm(cli, left->data->from ? "Apply anyway?" : "Start empty?",
+				"no-adopt", err) > 0)
 			return 0;
 	}
 	jaco_err_set(err, JACO_VALIDATION_FAILED, "not applied: %s", what);
@@ -233,10 +333,13 @@ static bool left_is_possible(struct cli *cli, const struct jaco_manifest *manife
 		const struct jaco_service *service = &manifest->services[i];
 		const struct jaco_service *before = jaco_manifest_service(old, service->name);
 
-		for (size_t k = 0; before && n == 0 && k < service->n_mounts; k++)
-			n = jaco_pieces_place(&service->mounts[k]) &&
-			    !service->mounts[k].read_only &&
-			    !jaco_sources_get_data(old, before, service->mounts[k].target).kind;
+		for (size_t k = 0; before && n == 0 && k < service->n_mounts; k++) {
+			const struct jaco_mount *mount = &service->mounts[k];
+			struct jaco_use use = jaco_sources_get_data(old, before, mount->target);
+
+			n = jaco_pieces_place(mount) && !mount->read_only &&
+			    !(use.mount && jaco_str_eq(use.mount->source, mount->source));
+		}
 	}
 	return n > 0;
 }
@@ -271,7 +374,7 @@ int left_offer(struct cli *cli, struct deploy_request *request,
 		int rc;
 
 		if (left.now.kind != JACO_USE_DATA || left_is_for_one_push(cli, request, &left) ||
-		    !left_has_data(cli, &left) || left_has_successor(cli, &left))
+		    !left_needs_decision(cli, &left))
 			continue;
 		rc = left_decide(cli, &left, request->adopt, req->dry_run, has_failed, err);
 		has_failed |= rc < 0;

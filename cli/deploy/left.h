@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * left.h - stops an apply that would give a service an empty volume or directory instead of its
+ * left.h - stops an apply that would give a service other files, or none, at a path where it has
  * data, and lets the user take that data along. */
 #pragma once
 

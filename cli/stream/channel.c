@@ -157,15 +157,32 @@ int channel_open_volume(struct channel *channel, struct cli *cli,
 	return channel_request(channel, &wire_runtimed_volume_open, &own, err);
 }
 
+static int channel_connect_own(struct channel *channel, struct jaco_err *err)
+{
+	jaco_timer_disarm(&channel->progress); /* only the command's own connection shows it */
+	channel->client = &channel->own;
+	return cli_connect_separate(channel->cli, channel->client, err);
+}
+
+int channel_open_separate(struct channel *channel, struct cli *cli,
+			  const struct wire_exec_open *open, struct jaco_err *err)
+{
+	struct wire_exec_open own = *open;
+
+	channel_init(channel, cli, open->node, open->replica);
+	if (channel_connect_own(channel, err) < 0)
+		return jaco_err_pass(err);
+	own.session = channel->session;
+	return channel_request(channel, &wire_runtimed_exec_open, &own, err);
+}
+
 int channel_open_backup(struct channel *channel, struct cli *cli,
 			const struct wire_backup_open *open, struct jaco_err *err)
 {
 	struct wire_backup_open own = *open;
 
 	channel_init(channel, cli, open->node, "-");
-	jaco_timer_disarm(&channel->progress); /* only the command's own connection shows it */
-	channel->client = &channel->own;
-	if (cli_connect_separate(cli, channel->client, err) < 0)
+	if (channel_connect_own(channel, err) < 0)
 		return jaco_err_pass(err);
 	own.session = channel->session;
 	return channel_request(channel, &wire_runtimed_backup_open, &own, err);

@@ -9,7 +9,7 @@
 struct channel {
 	struct cli *cli;
 	struct jaco_client *client; /* the command's connection, or &own */
-	struct jaco_client own;     /* used by channel_open_backup() */
+	struct jaco_client own;     /* a separate connection */
 	const char *node, *replica;
 	char session[33];
 	bool is_dir;      /* the path is a directory; valid once open */
@@ -31,6 +31,10 @@ struct channel {
  * Errors: PATH_NOT_FOUND, and those of exec.open. */
 int channel_open(struct channel *channel, struct cli *cli, const struct wire_exec_open *open,
 		 struct jaco_err *err);
+
+/* The same on a separate connection, so that the command can continue after an early close. */
+int channel_open_separate(struct channel *channel, struct cli *cli,
+			  const struct wire_exec_open *open, struct jaco_err *err);
 
 /* Like channel_open(), for a volume. */
 int channel_open_volume(struct channel *channel, struct cli *cli,

@@ -7,7 +7,6 @@ import re
 import types
 
 from generated_outage import HOLD_S
-from generated_project import OWN_TARGETS
 
 KNOWN = {}      # name: (the rules that it breaks, function)
 NEED_REAL_CONTAINERS = set()
@@ -61,13 +60,6 @@ def is_anonymous(service, piece):
 @known("data")
 def task_leaves_anonymous_volume(life, service, facts):
     return facts.is_empty and is_anonymous(service, facts.piece) and facts.node != facts.home and service.role == "task"
-
-
-@known("data")
-def corrected_mount_leaves_data(life, service, facts):
-    mounts = {s.own for revision in life.applied for s in revision.project.active if s.name == service.name}
-    return (facts.piece.startswith("own ") and facts.node == facts.home and "named" in mounts
-            and len(mounts & set(OWN_TARGETS)) > 1 and not life.failures)
 
 
 # --- releases ---

@@ -65,6 +65,13 @@ def test_service_with_its_own_data_is_refused_until_the_printed_move(life, own):
     assert life.has_moved_data
 
 
+@pytest.mark.parametrize("before, after", [("above", "named"), ("below", "named"), ("named", "above"),
+                                           ("named", "below")])
+def test_mount_that_is_corrected_by_one_level_is_refused(life, before, after):
+    apply(life, Service("db", own=before))
+    assert not life.apply(Project((Service("db", own=after),)))
+
+
 def test_first_writer_of_a_directory_joins_its_reader(life):
     reader = replace(WEB, reads=("relative",))
     apply_apart(life, reader, Service("db"))

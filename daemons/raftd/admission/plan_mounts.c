@@ -1,12 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * plan_mounts.c - says in the plan what each new or changed mount is, on which node, and whether it
- * starts empty.  Also finds the data that an empty volume or directory would replace. */
+ * starts empty.  Also finds the data that a mount would replace, hide or shift. */
 #include <string.h>
 
 #include "daemons/raftd/data/directory.h"
 #include "daemons/raftd/admission/colocate.h"
 #include "daemons/raftd/admission/plan_rows.h"
+#include "libjaco/base/path.h"
 #include "libjaco/daemon/keys.h"
 #include "libjaco/model/manifest/data/mounts.h"
 #include "libjaco/model/manifest/data/pieces.h"
@@ -462,6 +463,168 @@ static void mounts_add_others(struct mount_plan *plan, const struct jaco_service
 	}
 }
 
+/* --- paths that would show other files --- */
+
+/* Data that the user has prepared is meant to replace the old files.  Data that services have used
+ * is not, since it has the files of another path or time. */
+static bool mounts_is_prepared(struct mount_plan *plan, const struct jaco_use *use,
+			       const char *node)
+{
+	bool is_volume = use->mount->type == JACO_MOUNT_VOLUME;
+
+	if (is_volume && wire_dict_get(&plan->apply->req->volumes, use->name))
+		return true;
+	return !jaco_sources_is_known(plan->old, use) &&
+	       !(is_volume && jaco_copies_is_recorded(plan->copies, use->place, true)) &&
+	       !mounts_starts_empty(plan, use, node);
+}
+
+/* Fill @out if @now hides files of the volume @copy, which was at @path. */
+static bool mounts_covers_anonymous(struct mount_plan *plan, const struct jaco_use *now,
+				    struct wire_copy copy, const char *path,
+				    struct wire_left_data *out)
+{
+	const struct jaco_copies_member *member = jaco_copies_member(plan->copies, copy.node);
+	const struct wire_obs_place *files =
+		member ? jaco_copies_find_place(member, copy.place) : NULL;
+
+	*out = (struct wire_left_data){.name = JACO_SOURCES_ANONYMOUS,
+				       .place = JACO_SOURCES_ANONYMOUS,
+				       .node = copy.node,
+				       .from = path};
+	return member && !(files && files->content == JACO_CONTENT_EMPTY) &&
+	       !jaco_str_eq(copy.place, now->place) && !mounts_is_prepared(plan, now, copy.node);
+}
+
+static struct wire_left_data mounts_describe_left(struct mount_plan *plan,
+						  const struct jaco_use *old)
+{
+	return (struct wire_left_data){.name = old->name,
+				       .place = jaco_pieces_place(old->mount),
+				       .node = mounts_find_home(plan, old->service),
+				       .from = old->mount->target};
+}
+
+/* The same for a volume or directory of the files.  Unused data may return to the place of @old. */
+static bool mounts_covers_named(struct mount_plan *plan, const struct jaco_use *now,
+				const struct jaco_use *old, struct wire_left_data *out)
+{
+	if (!jaco_sources_covers(plan->now, now, old) ||
+	    (jaco_str_eq(old->mount->target, now->mount->target) &&
+	     !jaco_sources_is_known(plan->old, now)))
+		return false;
+	*out = mounts_describe_left(plan, old);
+	return out->node && !mounts_is_prepared(plan, now, out->node);
+}
+
+/* The nearest mount at or above the target of @now had the files of that path.  Nodes report the
+ * volumes of an image only by a hash of their path, so each parent is tried. */
+static bool mounts_covers_outer(struct mount_plan *plan, const struct jaco_service *before,
+				const struct jaco_use *now, struct wire_left_data *out)
+{
+	char *path = jaco_arena_strdup(plan->arena, now->mount->target);
+
+	for (char *slash; (slash = strrchr(path, '/')); *slash = '\0') {
+		struct jaco_use old = jaco_sources_get(plan->old, before, path);
+		struct wire_copy copy;
+
+		if (old.mount)
+			return mounts_covers_named(plan, now, &old, out);
+		copy = colocate_find_anonymous(plan->apply, before->name, path);
+		if (copy.place)
+			return mounts_covers_anonymous(plan, now, copy, path, out);
+	}
+	return false;
+}
+
+/* A mount below the target of @now keeps its files, unless it is removed too. */
+static bool mounts_covers_inner(struct mount_plan *plan, const struct jaco_service *before,
+				const struct jaco_use *now, struct wire_left_data *out)
+{
+	for (size_t i = 0; i < before->n_mounts; i++) {
+		const char *path = before->mounts[i].target;
+		struct wire_copy copy;
+		struct jaco_use old;
+
+		if (!jaco_path_is_below(path, now->mount->target) ||
+		    JACO_FIND(now->service->mounts, now->service->n_mounts, .target, path))
+			continue;
+		old = jaco_sources_get(plan->old, before, path);
+		copy = colocate_find_anonymous(plan->apply, before->name, path);
+		if (old.mount ? mounts_covers_named(plan, now, &old, out)
+			      : mounts_covers_anonymous(plan, now, copy, path, out))
+			return true;
+	}
+	return false;
+}
+
+static void mounts_add_left(const struct jaco_use *now, struct wire_left_data left,
+			    struct wire_applied *out)
+{
+	left.service = now->service->name;
+	left.target = now->mount->target;
+	left.shifted = true; /* an older client must not offer --adopt either */
+	for (size_t i = 0; i < out->left.n; i++)
+		if (jaco_str_eq(out->left.v[i].service, left.service) &&
+		    jaco_str_eq(out->left.v[i].target, left.target))
+			return;
+	if (left.node && out->left.n < JACO_SOURCES_LEFT_MAX &&
+	    strlen(left.name) <= JACO_PATH_MAX && strlen(left.place) <= JACO_PATH_MAX &&
+	    strlen(left.from) <= JACO_PATH_MAX)
+		out->left.v[out->left.n++] = left;
+}
+
+/* Data with a row is not listed as unchanged. */
+static void mounts_add_changed(struct mount_plan *plan, const struct jaco_use *use,
+			       const char *effect)
+{
+	const char *object = mounts_name_object(plan, use);
+
+	if (!plan_rows_find(plan->rows, object))
+		plan_rows_add(plan->rows, plan->arena, JACO_DIFF_CHANGED, object, effect);
+}
+
+static void mounts_add_covering(struct mount_plan *plan, const struct jaco_use *now,
+				struct wire_left_data left, struct wire_applied *out)
+{
+	struct jaco_use outer = jaco_sources_get(plan->now, now->service, left.from);
+	const char *effect =
+		jaco_arena_printf(plan->arena, "%s no longer sees any earlier files in %.200s",
+				  now->service->name, now->mount->target);
+
+	mounts_add_changed(plan, now, effect);
+	if (outer.kind == JACO_USE_DATA)
+		mounts_add_changed(plan, &outer, effect);
+	mounts_add_left(now, left, out);
+}
+
+/* A major upgrade of a database writes its files anew, wherever they are mounted. */
+static void mounts_on_target(struct mount_plan *plan, const struct jaco_use *now,
+			     struct wire_applied *out)
+{
+	const struct jaco_service *before = jaco_manifest_service(plan->old, now->service->name);
+	struct wire_left_data left;
+	struct jaco_use old;
+
+	if (!jaco_sources_is_new_at_target(plan->old, now) ||
+	    strlen(now->mount->target) > JACO_PATH_MAX ||
+	    jaco_str_eq(plan->apply->upgrade.plan.service, now->service->name))
+		return;
+	if (mounts_covers_outer(plan, before, now, &left) ||
+	    mounts_covers_inner(plan, before, now, &left)) {
+		mounts_add_covering(plan, now, left, out);
+		return;
+	}
+	old = jaco_sources_find_shifted(plan->old, now);
+	if (old.kind != JACO_USE_DATA)
+		return;
+	mounts_add_changed(plan, now,
+			   jaco_arena_printf(plan->arena,
+					     "%s finds its files in %.200s, not %.200s",
+					     before->name, now->mount->target, old.mount->target));
+	mounts_add_left(now, mounts_describe_left(plan, &old), out);
+}
+
 void plan_mounts_list(const struct apply *apply, struct plan_rows *rows, struct wire_applied *out)
 {
 	const struct wire_apply *req = apply->req;
@@ -479,10 +642,12 @@ void plan_mounts_list(const struct apply *apply, struct plan_rows *rows, struct 
 	for (size_t i = 0; i < req->sources.n; i++)
 		if (*req->sources.v[i].source != '/')
 			mounts_add_source(&plan, &req->sources.v[i]);
-	out->kept_data.v = jaco_arena_alloc_n(plan.arena, KEPT_MAX, sizeof(*out->kept_data.v));
-	if (apply->diff.n > 0)
-		mounts_visit_data(&plan, plan.now, mounts_on_kept, out);
 	mounts_list_left(&plan, out);
 	for (size_t i = 0; i < plan.now->n_services; i++)
 		mounts_add_others(&plan, &plan.now->services[i], out);
+	if (plan.old && !plan.now->preview_of)
+		mounts_visit_data(&plan, plan.now, mounts_on_target, out);
+	out->kept_data.v = jaco_arena_alloc_n(plan.arena, KEPT_MAX, sizeof(*out->kept_data.v));
+	if (apply->diff.n > 0)
+		mounts_visit_data(&plan, plan.now, mounts_on_kept, out);
 }

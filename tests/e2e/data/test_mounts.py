@@ -157,7 +157,7 @@ def test_apply_stops_before_a_changed_name_leaves_data_behind(cluster):
     assert "an empty anonymous volume at /db" in project.jaco("apply", "--adopt", status=65).stderr
 
     # the old name still means that volume, and another target loses nothing
-    project.describe(["./data-shop:/data", "store:/db/18", "db:/other"], service="web")
+    project.describe(["./data-shop:/data", "store:/store", "db:/other"], service="web")
     plan = json.loads(project.jaco("diff", "-o", "json").stdout)
     assert "left" not in plan and "the same as volume store" in json.dumps(plan)
 
@@ -182,6 +182,24 @@ def test_apply_stops_before_a_changed_name_leaves_data_behind(cluster):
     assert project.run("cat /more/rows") == "row\n"
     for name in "shop", "ballast":
         cluster.n1.delete(name)
+
+
+def test_mount_inside_a_volume_is_refused_only_if_it_hides_files(cluster):
+    project = Project(cluster, "wiki")
+    project.describe(["data:/data"])
+    project.apply()
+    project.run("mkdir -p /data/bare/tree /data/pages; echo row >/data/pages/rows")
+    harmless = ["data:/data", "bare:/data/bare", "new:/data/new"]
+    project.describe(harmless)
+    assert "will stop" not in project.jaco("diff").stderr
+    project.describe(harmless + ["pages:/data/pages"])
+    assert "its files in /data/pages" in project.jaco("apply", "--adopt", status=65).stderr
+    project.jaco("cp", "wiki/app:/data/pages", "saved")
+    project.apply("--no-adopt")
+    assert not project.answer.get("kept_data")
+    project.jaco("cp", "saved/.", "wiki/app:/data/pages")
+    assert project.run("cat /data/pages/rows") == "row\n"
+    cluster.n1.delete("wiki")
 
 
 def test_terminal_offers_to_take_the_data_along(cluster):

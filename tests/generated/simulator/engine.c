@@ -4,6 +4,7 @@
  * runtimed would send to Docker. */
 #include <string.h>
 
+#include "cli/stream/channel.h"
 #include "libjaco/base/path.h"
 #include "libjaco/base/random.h"
 #include "libjaco/base/str.h"
@@ -352,6 +353,14 @@ struct engine_call *engine_volume_remove(struct engine *engine, const char *name
 
 	json_object_del(((struct request *)call)->node->disk, name);
 	return call;
+}
+
+/* The model has marks instead of files, so a command cannot look into a container. */
+int channel_open_separate(struct channel *channel, struct cli *cli,
+			  const struct wire_exec_open *open, struct jaco_err *err)
+{
+	*channel = (struct channel){.cli = NULL};
+	return jaco_err_set(err, JACO_UNAVAILABLE, "the model has no files");
 }
 
 /* --- the engine itself --- */

@@ -317,3 +317,56 @@ struct jaco_replacement *jaco_sources_list_replaced(const struct jaco_manifest *
 		}
 	return list;
 }
+
+/* --- paths that show other files --- */
+
+static bool sources_is_same_data(const struct jaco_mount *a, const struct jaco_mount *b)
+{
+	return jaco_pieces_place(a) && jaco_str_eq(jaco_pieces_place(a), jaco_pieces_place(b));
+}
+
+bool jaco_sources_is_new_at_target(const struct jaco_manifest *before, const struct jaco_use *now)
+{
+	const struct jaco_service *same = jaco_manifest_service(before, now->service->name);
+	const struct jaco_mount *old;
+
+	if (!same || !sources_is_precious(now))
+		return false;
+	old = JACO_FIND(same->mounts, same->n_mounts, .target, now->mount->target);
+	return !old || !sources_is_same_data(old, now->mount);
+}
+
+/* Does the service of @now still have the data of @old in its place? */
+static bool sources_stays(const struct jaco_mount *old, const struct jaco_use *now)
+{
+	const struct jaco_mount *heir =
+		JACO_FIND(now->service->mounts, now->service->n_mounts, .target, old->target);
+
+	return heir && sources_is_same_data(old, heir);
+}
+
+struct jaco_use jaco_sources_find_shifted(const struct jaco_manifest *before,
+					  const struct jaco_use *now)
+{
+	const struct jaco_service *same = jaco_manifest_service(before, now->service->name);
+
+	for (size_t i = 0; same && i < same->n_mounts; i++) {
+		const struct jaco_mount *old = &same->mounts[i];
+
+		if (sources_is_same_data(old, now->mount) && sources_replaces(old, now->mount) &&
+		    jaco_str_eq(old->subpath, now->mount->subpath) && !sources_stays(old, now))
+			return sources_describe(before, same, old);
+	}
+	return (struct jaco_use){.kind = JACO_USE_NOTHING};
+}
+
+bool jaco_sources_covers(const struct jaco_manifest *after, const struct jaco_use *now,
+			 const struct jaco_use *old)
+{
+	if (!sources_is_precious(old) || sources_is_same_data(old->mount, now->mount) ||
+	    !sources_replaces(old->mount, now->mount) ||
+	    sources_is_narrowed(now->mount, old->mount))
+		return false;
+	return !jaco_path_is_below(old->mount->target, now->mount->target) ||
+	       !sources_find(after, jaco_pieces_place(old->mount), true);
+}

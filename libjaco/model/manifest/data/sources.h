@@ -60,3 +60,17 @@ struct jaco_replacement {
 struct jaco_replacement *jaco_sources_list_replaced(const struct jaco_manifest *before,
 						    const struct jaco_manifest *after,
 						    struct jaco_arena *arena, size_t *out_n);
+
+/* Is @now data that its service writes to, and did not have at that target in @before?  False for a
+ * new service. */
+bool jaco_sources_is_new_at_target(const struct jaco_manifest *before, const struct jaco_use *now);
+
+/* The mount of @before that has moved up or down to become @now, so that each of its files gets
+ * another path.  Its kind is JACO_USE_NOTHING if there is none. */
+struct jaco_use jaco_sources_find_shifted(const struct jaco_manifest *before,
+					  const struct jaco_use *now);
+
+/* Would @now, of @after, hide files of @old, an earlier mount of the same service?  It does if it
+ * is mounted inside @old, or in its place or above it while no service writes to @old any more. */
+bool jaco_sources_covers(const struct jaco_manifest *after, const struct jaco_use *now,
+			 const struct jaco_use *old);
