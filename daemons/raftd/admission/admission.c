@@ -29,6 +29,7 @@
 #include "daemons/raftd/admission/plan_answer.h"
 #include "daemons/raftd/admission/preview.h"
 #include "daemons/raftd/admission/protection.h"
+#include "daemons/raftd/admission/renamed.h"
 #include "daemons/raftd/admission/revision.h"
 #include "daemons/raftd/admission/secret.h"
 #include "daemons/raftd/admission/together.h"
@@ -482,6 +483,7 @@ static int admission_plan(struct apply *apply, struct wire_applied *plan, struct
 	if (admission_check_hash(apply->req->plan, apply->plan, err) < 0)
 		return jaco_err_pass(err);
 	protection_warn(apply);
+	renamed_warn(apply);
 	jaco_initial_warn(apply->old_manifest, apply->manifest, &apply->findings);
 	*plan = (struct wire_applied){.plan = apply->plan,
 				      .dry_run = apply->req->dry_run,

@@ -5,6 +5,7 @@
 #include "daemons/raftd/admission/claim_certificate.h"
 #include "daemons/raftd/admission/cover.h"
 #include "daemons/raftd/admission/inherit.h"
+#include "daemons/raftd/admission/renamed.h"
 #include "daemons/raftd/admission/rerun.h"
 #include "daemons/raftd/admission/revision.h"
 #include "daemons/raftd/admission/secret.h"
@@ -174,6 +175,7 @@ int commit_revision(struct apply *apply, struct wire_applied *answer, struct dra
 	put_revision(txn, apply, deployment);
 	if (commit_put_data(apply, deployment, txn, err) < 0)
 		return jaco_err_pass(err);
+	renamed_put(txn, apply);
 	claim_ingress(txn, apply, deployment);
 	upgrade_put(txn, apply, deployment);
 	put_audit(txn, apply, deployment->revision);

@@ -8,6 +8,7 @@
 
 #include "daemons/runtimed/prepare/files.h"
 #include "libjaco/base/str.h"
+#include "libjaco/daemon/keys.h"
 #include "libjaco/io/fs.h"
 
 #define DEADLINE_MS 10000
@@ -58,6 +59,19 @@ static void backup_add_variable(struct jaco_buf *out, const struct wire_pair *pa
 	jaco_buf_add_str(out, "'\n");
 }
 
+/* The part comes from the command: the state's job also lists those of deleted deployments. */
+static void backup_add_former_names(struct jaco_buf *out, const struct slot *slot)
+{
+	const struct jaco_argv *command = &slot->service->command;
+	const struct wire_expected *record =
+		command->n > 1 ? jaco_keys_find_expected(slot->rt->view, command->items[1]) : NULL;
+	jaco_auto(jaco_buf) struct jaco_buf names = JACO_BUF_INIT;
+
+	for (size_t i = 0; record && i < record->former.n; i++)
+		jaco_buf_printf(&names, ",%s/%s", record->deployment, record->former.v[i]);
+	backup_add_variable(out, &(struct wire_pair){"FORMER_NAMES", jaco_buf_str(&names)});
+}
+
 static int backup_write_file(const char *dir, const char *name, const void *data, size_t n,
 			     struct jaco_err *err)
 {
@@ -80,6 +94,7 @@ static int backup_write_files(const struct slot *slot, const struct wire_backup_
 	(void)jaco_str_format(above, sizeof(above), "%.*s", (int)(strrchr(dir, '/') - dir), dir);
 	for (size_t i = 0; i < storage->env.n; i++)
 		backup_add_variable(&env, &storage->env.v[i]);
+	backup_add_former_names(&env, slot);
 	if (jaco_fs_mkdirs(above, 0700, err) < 0 || jaco_fs_mkdirs(dir, 0755, err) < 0 ||
 	    backup_write_file(dir, "storage", env.data, env.n, err) < 0 ||
 	    backup_write_file(dir, "log", backup_log_sh, strlen(backup_log_sh), err) < 0 ||

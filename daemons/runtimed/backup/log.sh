@@ -28,10 +28,10 @@ base_ms=86400000 base_bytes=2000000000 # a new base backup is due after this muc
 
 # log_ask QUESTION [NUMBER...]
 log_ask() {
-	restic snapshots --no-lock --json --tag "$part:log" --tag "$part:base" >/tmp/list || exit
+	tagged :log tagged :base restic snapshots --no-lock --json >/tmp/list || exit
 	question=$1
 	shift
-	ask "log-$question" "$part" "$@" || exit
+	ask "log-$question" "$all_names" "$@" || exit
 }
 
 log_spans() {
@@ -225,7 +225,7 @@ log_fetch() {
 log_drill() {
 	began=$(date +%s)
 	if ! log_plan 0 0; then
-		ask log-last "$part" >/tmp/last
+		ask log-last "$all_names" >/tmp/last
 		# shellcheck disable=SC2086
 		read -r _ _ $fields </tmp/last || base=0
 		[ "$base" = 0 ] || { echo "the saved log lacks its base backup or a part" >&2 && return 1; }

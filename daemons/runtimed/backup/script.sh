@@ -30,6 +30,7 @@ set -a
 . /jaco/storage
 set +a
 export RESTIC_CACHE_DIR=/tmp/restic RESTIC_PROGRESS_FPS=0.01
+all_names=$part${FORMER_NAMES:-} # of a part that was renamed; each former one follows a comma
 wait=--retry-lock=30m
 limit= # a timeout command for restic
 if [ "${CA_CERT:-}" ]; then # of a private CA
@@ -125,13 +126,24 @@ ask() {
 	done
 }
 
+# tagged SUFFIX COMMAND...: run the command with a --tag for each name of the part.
+tagged() {
+	tag_suffix=$1 tag_names=$all_names,
+	shift
+	while [ "$tag_names" ]; do
+		set -- "$@" --tag "${tag_names%%,*}$tag_suffix"
+		tag_names=${tag_names#*,}
+	done
+	"$@"
+}
+
 snapshots() {
-	restic snapshots "$wait" --json --tag "$part" "$@"
+	tagged '' restic snapshots "$wait" --json "$@"
 }
 
 newest() {
 	snapshots --latest 1 >/tmp/list
-	ask find "$part" latest | cut -d ' ' -f 1
+	ask find "$all_names" latest | cut -d ' ' -f 1
 }
 
 # Wait for a running prune.  A lock that has not been refreshed for half an hour was left by a killed restic, and is
@@ -255,11 +267,11 @@ save_images() {
 # read-only or locked by a dead server is read without one.
 list_backups() {
 	limit="timeout -s KILL 10"
-	restic snapshots --json --tag "$part" >/tmp/list 2>/dev/null || true
+	tagged '' restic snapshots --json >/tmp/list 2>/dev/null || true
 	limit=
 	if [ "$status" = 11 ]; then # a prune may be removing files, and only a drill has time for a long one
 		[ "$action" != drill ] || unlock
-		restic snapshots --retry-lock=30s --json --tag "$part" >/tmp/list 2>/dev/null || true
+		tagged '' restic snapshots --retry-lock=30s --json >/tmp/list 2>/dev/null || true
 	fi
 	[ "$status" = 0 ] || wait=--no-lock
 	[ "$wait" != --no-lock ] || snapshots >/tmp/list
@@ -267,7 +279,7 @@ list_backups() {
 
 # Set $id, $bytes and $kind to those of backup $1 of the part; a guessed id could belong to another deployment.
 choose_backup() {
-	ask find "$part" "$1" >/tmp/found
+	ask find "$all_names" "$1" >/tmp/found
 	! read -r id bytes kind </tmp/found || return 0
 	if [ "$1" = latest ]; then echo "$part has no backup"; else echo "$part has no backup $1"; fi >&2
 	return 1
@@ -299,8 +311,8 @@ mark() {
 
 # Remove the backups that the options do not keep, except for the most recent ones.
 remove_old() {
-	snapshots --tag "$part.confirmed" --tag jaco.pruned >/tmp/list
-	ask old "$part" >/tmp/found
+	tagged .confirmed snapshots --tag jaco.pruned >/tmp/list
+	ask old "$all_names" >/tmp/found
 	read -r shrink is_prune_due </tmp/found
 	if [ "$shrink" != 0 ]; then
 		echo "the data shrank by $shrink%" >&2
@@ -312,7 +324,9 @@ remove_old() {
 		[ "$before" != --keep-last ] || [ "$word" -lt "$recent" ] || recent=$word
 		before=$word
 	done
-	alone forget --host jaco --tag "$part" --group-by tags "$@" --keep-last "$recent" || { [ $? = 11 ]; return; }
+	group_by=tags
+	[ "$all_names" = "$part" ] || group_by=host # or each former name would keep its last backups for ever
+	tagged '' alone forget --host jaco --group-by $group_by "$@" --keep-last "$recent" || { [ $? = 11 ]; return; }
 	[ "$is_prune_due" = 0 ] ||
 		{ alone prune && alone forget --tag jaco.pruned --unsafe-allow-remove-all && mark jaco.pruned; } || [ $? = 11 ]
 }
@@ -489,7 +503,7 @@ restore_directory() {
 # A database that has only a log so far is tested with that.
 drill() {
 	list_backups
-	ask find "$part" latest >/tmp/found
+	ask find "$all_names" latest >/tmp/found
 	if [ -s /tmp/found ] || [ ! -p /jaco/replay ]; then
 		choose_backup latest
 		if [ -p /jaco/dump ]; then drill_dump "$id" "$@"; else drill_files "$id"; fi

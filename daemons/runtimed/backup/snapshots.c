@@ -69,9 +69,14 @@ static enum snapshot_kind snapshots_read_kind(const char *tag, const char *part)
 					       [SNAPSHOT_LOG] = ":log",
 					       [SNAPSHOT_CONFIRMED] = ".confirmed"};
 
-	for (size_t i = 0; jaco_str_starts(tag, part) && i < JACO_ARRAY_SIZE(suffixes); i++)
-		if (jaco_str_eq(tag + strlen(part), suffixes[i]))
-			return (enum snapshot_kind)i;
+	while (*part) {
+		size_t n = strcspn(part, ",");
+
+		for (size_t i = 0; strncmp(tag, part, n) == 0 && i < JACO_ARRAY_SIZE(suffixes); i++)
+			if (jaco_str_eq(tag + n, suffixes[i]))
+				return (enum snapshot_kind)i;
+		part += n + (part[n] == ',');
+	}
 	return jaco_str_eq(tag, "jaco.pruned") ? SNAPSHOT_PRUNED : SNAPSHOT_KIND_END;
 }
 

@@ -43,7 +43,8 @@ struct snapshots {
 };
 
 /* Read the output of `restic snapshots --json`.  Snapshots that JACO did not write for @part are
- * left out, so they are neither restored nor removed.  Errors: VALIDATION_FAILED. */
+ * left out, so they are neither restored nor removed.  A part that was renamed has all its names,
+ * separated by commas.  Errors: VALIDATION_FAILED. */
 int snapshots_read(const char *json, size_t n, const char *part, struct jaco_arena *arena,
 		   struct snapshots *out, struct jaco_err *err);
 

@@ -272,6 +272,36 @@ def test_a_scheduled_first_backup_saves_the_state_too(host, recovery):
     host.delete("blog")
 
 
+@pytest.mark.parametrize("old, part", [("uploads", "volumes: [uploads]"),
+                                       ("web", "databases: [{service: web, dump: cat /srv/a, load: cat >/srv/a}]")],
+                         ids=["volume", "service"])
+def test_backups_follow_their_data_to_a_new_name(host, recovery, old, part):
+    def apply(name):
+        overlay = OVERLAY.replace(": shop", ": wiki").replace("volumes: [uploads]", part)
+        host.do("apply", lab.write_manifest(host, "wiki", APP.replace(old, name), overlay.replace(old, name)),
+                "--adopt", "--wait")
+
+    def save(name):
+        host.do("run", "wiki/backup-" + name)
+
+    new = old + "2"
+    service = "wiki/web".replace(old, new)
+    apply(old)
+    host.do("exec", "wiki/web", "--", "sh", "-c", "echo one >/srv/a")
+    save(old)
+    apply(new)
+    (first,) = backups(host, "wiki/" + new)
+    host.do("exec", service, "--", "sh", "-c", "echo two >/srv/a")
+    host.do("backup", "restore", "wiki/" + new, "--yes", "--wait")
+    assert host.do("exec", service, "--", "cat", "/srv/a") == "one\n"
+    for _ in range(3):
+        save(new)
+    apply(old)
+    kept = [row["id"] for row in backups(host, "wiki/" + old)]
+    assert len(kept) == 3 and first["id"] not in kept
+    host.delete("wiki")
+
+
 def leave_lock(host, recovery, seconds, exclusive=True):
     """As a restic that was killed so long ago while it pruned.  Its hostname is not that of the next container."""
     keys = json.loads(restic(host, recovery, "cat", "masterkey").stdout)
