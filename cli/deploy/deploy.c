@@ -170,6 +170,7 @@ static int apply(struct cli *cli, struct deploy_request *request, struct traffic
 				 .dry_run = dry_run,
 				 .plan = request->plan,
 				 .pull = request->is_pull,
+				 .hostnames = request->hostnames,
 				 .networks = request->networks};
 	int rc = prepare_files(cli, &request->files, dry_run, &findings, &resolved, err);
 

@@ -10,6 +10,7 @@ struct deploy_request {
 	struct manifest_request files;
 	struct adopt_choice adopt;
 	struct adopt_anonymous anonymous;
+	struct wire_dict hostnames; /* of imported containers, by service */
 	struct wire_strs networks; /* shared networks to create */
 	const char *message; /* may be NULL */
 	const char *plan;    /* apply only if the plan has this hash; may be NULL */

@@ -25,7 +25,8 @@
 #include "libjaco/base/str.h"
 #include "libjaco/model/manifest/yaml/read.h"
 
-#define LABEL "label=com.docker.compose.project"
+#define LABEL           "label=com.docker.compose.project"
+#define SHORT_ID_DIGITS 12
 
 struct project {
 	struct import_project of; /* includes its containers */
@@ -91,6 +92,40 @@ static int project_check_data(struct cli *cli, const struct project *project, st
 	if (import_read(argv, &text, err) < 0)
 		return jaco_err_pass(err);
 	return import_check_data(cli, jaco_arena_strdup(&cli->arena, jaco_buf_str(&text)), err);
+}
+
+static bool import_has_writable_mount(const json_t *container)
+{
+	const json_t *mount;
+	size_t i;
+
+	json_array_foreach(json_object_get(container, "Mounts"), i, mount)
+	{
+		if (json_is_true(json_object_get(mount, "RW")))
+			return true;
+	}
+	return false;
+}
+
+/* Data may be named after the host name that the engine chose.  Any other one is in the files. */
+static void project_keep_hostnames(struct cli *cli, struct project *project)
+{
+	const json_t *item;
+	size_t i;
+
+	json_array_foreach(project->of.containers, i, item)
+	{
+		const char *name = import_text(import_get(item, "Config"), "Hostname");
+		const char *service = import_label(item, "service");
+
+		if (strlen(name) != SHORT_ID_DIGITS ||
+		    !jaco_str_starts(import_text(item, "Id"), name) || import_is_one_off(item) ||
+		    !import_has_writable_mount(item) ||
+		    import_count_replicas(&project->of, service) > 1)
+			continue;
+		wire_dict_add(&project->request.hostnames, service, name, &cli->arena);
+		out_say(cli, "%s keeps its host name %s", service, name);
+	}
 }
 
 /* --- project files --- */
@@ -373,6 +408,7 @@ static int import_project(struct cli *cli, struct project *project, struct jaco_
 		return jaco_err_pass(err);
 	if (networks_find_shared(cli, &project->of, &project->request.networks, err) < 0)
 		return jaco_err_pass(err);
+	project_keep_hostnames(cli, project);
 	rc = deploy_plan(cli, project->request, err);
 	if (rc != 0 || cli_opt(cli, "dry-run"))
 		return rc;

@@ -24,6 +24,7 @@
 #include "daemons/raftd/admission/followed.h"
 #include "daemons/raftd/admission/foresee.h"
 #include "daemons/raftd/admission/held.h"
+#include "daemons/raftd/admission/hostnames.h"
 #include "daemons/raftd/admission/images.h"
 #include "daemons/raftd/admission/inherit.h"
 #include "daemons/raftd/admission/plan_answer.h"
@@ -271,7 +272,7 @@ static int admission_complete(struct apply *apply, struct jaco_err *err)
 	admission_keep_images(apply);
 	if (admission_keep_anonymous(apply, err) < 0)
 		return jaco_err_pass(err);
-	if (apply->files.images.n + apply->files.anonymous.n > 0 &&
+	if ((hostnames_keep(apply) || apply->files.images.n + apply->files.anonymous.n > 0) &&
 	    admission_resolve(apply, err) < 0)
 		return jaco_err_pass(err);
 	if (admission_choose_volumes(apply, err) < 0)

@@ -17,7 +17,7 @@ struct documents {
 	struct wire_bin jaco, compose;                   /* as they were parsed */
 	struct jaco_yaml_node *jaco_tree, *compose_tree; /* NULL: it does not parse */
 	struct jaco_findings malformed;                  /* why not */
-	bool is_edited; /* @compose_tree has other secrets than @compose */
+	bool is_edited; /* @compose_tree has other secrets or host names than @compose */
 
 	/* Added by the cluster.  The first three are appended to the stored compose document. */
 	struct wire_dict anonymous; /* an imported or covered volume -> "<service>:<path>" */

@@ -148,11 +148,16 @@ def test_a_running_project_is_imported(cluster, tmp_path):
                 for service, path in (("db", "/listed/note"), ("tool", "/data/note"))]
 
     assert read_anonymous() == ["kept\n"] * 2
+    assert "is up to date" in n1.do("apply", str(tmp_path), "--env-file", str(tmp_path / "prod.env"),
+                                    "--profile", "tools")
     names = dict(re.findall(r"anonymous volume at (\S+) of \w+ becomes the volume (\S+)", done.stdout))
     assert sorted(names) == ["/data", "/listed"], done.stdout
     (tmp_path / "docker-compose.yml").write_text(PROJECT.replace("profiles: [tools]", "profiles: [tools], user: '0'"))
     n1.do("apply", str(tmp_path), "--env-file", str(tmp_path / "prod.env"), "--profile", "tools", "--wait")
     assert read_anonymous() == ["kept\n"] * 2
+    for service in "db", "tool":
+        hostname = n1.api.inspect("my_old_%s_1" % service)["Config"]["Hostname"]
+        assert n1.do("exec", "my-old/" + service, "--", "cat", "/etc/hostname").strip() == hostname
     n1.do("volume", "move", "my-old/" + names["/data"], "n2", "--yes")
     assert [r["node"] for r in n1.replicas("my-old/tool")] == ["n2"] and read_anonymous() == ["kept\n"] * 2
     n1.delete("my-old")
