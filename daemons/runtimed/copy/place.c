@@ -112,8 +112,8 @@ int place_create(int base, const char *type, const char *name, const char *attrs
 	if (jaco_str_eq(type, "file"))
 		return place_create_file(dir, name, &wanted, err);
 	return jaco_err_set(err, JACO_PATH_NOT_FOUND,
-			    "the file is missing on this node. Copy it there, or add :ro to its "
-			    "mount so that apply sends it");
+			    "the file is missing on this node. Copy it there, or mount it with "
+			    ":ro and apply from a machine that can read it");
 }
 
 /* An earlier attempt of the same move may have used the name. */

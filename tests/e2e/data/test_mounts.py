@@ -127,6 +127,24 @@ def test_file_with_content_is_never_replaced_by_an_empty_one(cluster):
     cluster.n1.delete("geo")
 
 
+def test_files_that_another_checkout_lacks_do_not_become_directories(cluster):
+    project = Project(cluster, "proxy")
+    files = {"state": "", "Caddyfile": "text", "site.conf": "text"}
+    for name, text in files.items():
+        (project.files / name).write_text(text)
+    project.describe(["./state:/state", "./Caddyfile:/Caddyfile", "./site.conf:/site.conf:ro"])
+    project.apply()
+    (project.files / "state").unlink()
+    assert project.apply() == {}
+    for name in "Caddyfile", "site.conf":
+        (project.files / name).unlink()
+    plan = project.jaco("apply", "--no-wait").stdout
+    assert plan.count("which must have it") == 2 and "file ./state" in plan, plan
+    wait_for("the reason", lambda: "the file is missing on this node" in json.dumps(cluster.n1.replicas("proxy")))
+    assert [path.name for path in project.on_node.iterdir()] == ["state"]
+    cluster.n1.delete("proxy")
+
+
 def test_apply_stops_before_a_changed_name_leaves_data_behind(cluster):
     project = Project(cluster, "shop")
     project.describe(["./data:/data", "db:/db"])

@@ -166,6 +166,10 @@ struct jaco_client_source *jaco_client_add_source(struct jaco_client *client, co
 const char *jaco_client_keep_imported(struct jaco_client *client,
 				      struct jaco_client_source *source);
 
+/* Is the source at @path missing here, while the deployed @service has a file at @target? */
+bool jaco_client_is_missing_file(const struct jaco_client *client, const char *service,
+				 const char *path, const char *target);
+
 /* Is the writable source at @path a file that starts empty on its node? */
 bool jaco_client_is_created(const struct jaco_client *client, const char *path);
 

@@ -372,6 +372,14 @@ static bool is_directory(const struct jaco_client *client, const char *path)
 	return found < 0 ? !jaco_mounts_is_named_like_file(path) : found == 0;
 }
 
+/* A name such as Caddyfile or .env does not show that a missing source is a file. */
+static bool source_is_directory(const struct jaco_client *client, const char *service,
+				const struct source *source)
+{
+	return is_directory(client, source->path) &&
+	       !jaco_client_is_missing_file(client, service, source->path, source->target);
+}
+
 /* Directories beside the compose file that some service writes to: who only reads there wants what
  * it writes, such as certificates. */
 static struct jaco_strings list_written(struct jaco_client *client,
@@ -392,7 +400,7 @@ static struct jaco_strings list_written(struct jaco_client *client,
 				continue;
 			source = read_source(client, item);
 			if (!source.is_read_only && !source.is_script &&
-			    is_directory(client, source.path))
+			    source_is_directory(client, services->entries[i].key, &source))
 				jaco_strings_add(client->arena, &out, source.path);
 		}
 	}
@@ -538,7 +546,7 @@ static void fold_writer(struct folding *folding, const struct jaco_yaml_entry *s
 
 	if (source_of(item)->path != JACO_YAML_PATH_BESIDE || source.is_read_only)
 		return;
-	if (!source.is_script && is_directory(client, source.path)) {
+	if (!source.is_script && source_is_directory(client, service->key, &source)) {
 		jaco_client_add_directory(client, source.path, service->key, pos,
 					  mounted_before(client, service->key, source.target) ==
 						  JACO_MOUNTED_PATH);

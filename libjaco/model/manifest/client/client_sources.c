@@ -148,6 +148,40 @@ bool jaco_client_is_created(const struct jaco_client *client, const char *path)
 	       sources_look(client, path, &info) > 0 && info.bytes == 0;
 }
 
+bool jaco_client_is_missing_file(const struct jaco_client *client, const char *service,
+				 const char *path, const char *target)
+{
+	const struct jaco_manifest *deployed;
+	const struct jaco_node_path *before;
+	const struct jaco_service *old;
+	struct jaco_file_info info;
+
+	if (client->options->preview || client->options->has_no_directory ||
+	    sources_look(client, path, &info) >= 0)
+		return false;
+	deployed = jaco_client_deployed(client);
+	if (!deployed)
+		return false;
+	before = jaco_manifest_path(deployed, jaco_client_relative(client, path));
+	if (before)
+		return before->type == JACO_PATH_FILE || before->type == JACO_PATH_REQUIRED;
+	old = jaco_manifest_service(deployed, service);
+	target = jaco_compose_clean_path(client->arena, target);
+	return old && JACO_FIND(old->files, old->n_files, .target, target);
+}
+
+/* A file inside a directory of data comes with that directory. */
+static bool sources_is_single_file(const struct jaco_client *client,
+				   const struct jaco_client_source *source)
+{
+	struct jaco_file_info info;
+
+	return !jaco_client_is_data(client, source->path, true) &&
+	       (sources_look(client, source->path, &info) > 0 ||
+		jaco_client_is_missing_file(client, source->s.service, source->path,
+					    source->s.target));
+}
+
 /* Does the deployed revision mount a path of the node at the target of @source? */
 static bool sources_replaces_path(const struct jaco_client *client,
 				  const struct jaco_client_source *source)
@@ -169,6 +203,10 @@ static bool sources_describe_new(const struct jaco_client *client,
 	struct jaco_file_info info = {.bytes = 0};
 	int found = sources_look(client, source->path, &info);
 
+	if (found < 0 && sources_is_single_file(client, source)) {
+		*out = (struct jaco_node_path){.type = JACO_PATH_REQUIRED};
+		return true;
+	}
 	if (found < 0 ||
 	    (client->options->is_at_home &&
 	     !(found > 0 && info.bytes == 0 && sources_replaces_path(client, source))) ||
@@ -195,12 +233,14 @@ static bool sources_describe(struct jaco_client *client, const struct jaco_clien
 	struct jaco_file_info info;
 	const char *path;
 
-	if (!text || !source->is_written || client->options->preview ||
+	if (!text || client->options->preview ||
+	    !(source->is_written || sources_is_single_file(client, source)) ||
 	    jaco_client_is_placed(client, source->path) || !sources_can_list(source->path))
 		return false;
 	path = jaco_arena_strndup(client->arena, text->text, strcspn(text->text, ":"));
 	if (before && before->type != JACO_PATH_IMPORTED &&
-	    !(client->options->is_at_home && sources_look(client, before->path, &info) < 0)) {
+	    (!client->options->is_at_home || sources_look(client, before->path, &info) >= 0 ||
+	     (before->type != JACO_PATH_DIRECTORY && jaco_str_eq(before->path, path)))) {
 		*out = *before;
 		kept = before->path;
 	} else if (sources_is_mounted(jaco_client_deployed(client), path) ||

@@ -40,7 +40,8 @@ static void directories_resolve_paths(struct resolve *resolve)
 					     sizeof(*manifest->paths));
 	for (size_t i = 0; i < doc->n_paths; i++)
 		if (directories_is_mounted(doc, doc->paths[i].path,
-					   doc->paths[i].type != JACO_PATH_IMPORTED))
+					   doc->paths[i].type == JACO_PATH_DIRECTORY ||
+						   doc->paths[i].type == JACO_PATH_FILE))
 			manifest->paths[manifest->n_paths++] = doc->paths[i];
 	JACO_SORT(manifest->paths, manifest->n_paths, path);
 }
