@@ -283,22 +283,35 @@ void mounted_look(struct cli *cli, const struct jaco_manifest *manifest, struct 
 				 &(struct looking){cli, req}, NULL);
 }
 
-static void mounted_on_shared(void *is_shared, const void *event)
+static void mounted_on_place(void *ctx, const void *event)
 {
 	const struct wire_places_seen *row = event;
+	struct wire_obs_place *any = ctx;
 
-	*(bool *)is_shared |= row->places.n > 0 && row->places.v[0].shared;
+	any->shared |= row->places.n > 0 && row->places.v[0].shared;
+	any->file |= row->places.n > 0 && row->places.v[0].file;
+}
+
+/* What holds for @path on any node. */
+static struct wire_obs_place mounted_ask_nodes(struct cli *cli, const char *path)
+{
+	struct wire_places_query query = {.paths = {.v = &path, .n = 1}};
+	struct wire_obs_place any = {.place = path};
+
+	if (mounted_count_servers(cli))
+		(void)cli_stream(cli, &wire_runtimed_volume_look, &query, mounted_on_place, &any,
+				 NULL);
+	return any;
 }
 
 bool mounted_is_shared(void *ctx, const char *path)
 {
-	struct wire_places_query query = {.paths = {.v = &path, .n = 1}};
-	bool is_shared = false;
+	return mounted_ask_nodes(ctx, path).shared;
+}
 
-	if (mounted_count_servers(ctx))
-		(void)cli_stream(ctx, &wire_runtimed_volume_look, &query, mounted_on_shared,
-				 &is_shared, NULL);
-	return is_shared;
+bool mounted_is_file(void *ctx, const char *path)
+{
+	return mounted_ask_nodes(ctx, path).file;
 }
 
 size_t mounted_count_servers(void *ctx)

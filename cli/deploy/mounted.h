@@ -48,3 +48,4 @@ bool mounted_is_tracked(void *cli, const char *path);
 /* For jaco_manifest_options; @ctx is the command. */
 size_t mounted_count_servers(void *ctx);
 bool mounted_is_shared(void *ctx, const char *path);
+bool mounted_is_file(void *ctx, const char *path);

@@ -120,7 +120,7 @@ struct jaco_copies_found jaco_copies_look(const struct jaco_copies *copies,
 
 	if (seen)
 		return (struct jaco_copies_found){seen->content, seen->id, .is_given = true,
-						  .is_shared = seen->shared};
+						  .is_shared = seen->shared, .is_file = seen->file};
 	if (*place != '/' && member->volumes)
 		return copies_find_volume(member->volumes, copies->deployment->name, place);
 	return (struct jaco_copies_found){.is_pending = can_report && !member->is_lost};
@@ -138,6 +138,16 @@ uint64_t jaco_copies_list_reporters(const struct jaco_copies *copies, const char
 		if (found.content == content && (found.is_given || !must_be_given))
 			nodes |= UINT64_C(1) << i;
 	}
+	return nodes;
+}
+
+uint64_t jaco_copies_list_providers(const struct jaco_copies *copies, const char *place)
+{
+	uint64_t nodes = jaco_copies_list_reporters(copies, place, JACO_CONTENT_FILLED, true);
+
+	for (size_t i = 0; i < copies->n_members; i++)
+		if (jaco_copies_look(copies, &copies->members[i], place).is_file)
+			nodes |= UINT64_C(1) << i;
 	return nodes;
 }
 

@@ -41,6 +41,7 @@ struct jaco_copies_found {
 	bool is_pending; /* with unknown: a report is on its way */
 	bool is_given;   /* a path, or a volume that the deployment did not create */
 	bool is_shared;  /* on a network file system */
+	bool is_file;    /* even an empty one counts, or the engine would make a directory of it */
 };
 
 enum jaco_copy_state {
@@ -116,6 +117,9 @@ bool jaco_copies_is_recorded(const struct jaco_copies *copies, const char *place
 /* The members whose reports have @content at @place.  With @must_be_given, only given data. */
 uint64_t jaco_copies_list_reporters(const struct jaco_copies *copies, const char *place,
 				    enum jaco_content content, bool must_be_given);
+
+/* The members that have files at @place, or a single one of any size. */
+uint64_t jaco_copies_list_providers(const struct jaco_copies *copies, const char *place);
 
 /* Has @service, or any service if that is NULL, used a copy at @place? */
 bool jaco_copies_is_used(const struct jaco_copies *copies, const char *service, const char *place);

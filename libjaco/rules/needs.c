@@ -23,17 +23,18 @@ static bool needs_is_lacking(const struct jaco_copies *copies, const struct wire
 {
 	const struct wire_obs_engine *engine =
 		jaco_view_getf(copies->view, "/obs/node/%s/engine", member->node->host);
-	enum jaco_content content = need->what
-					    ? jaco_copies_look(copies, member, need->what).content
-					    : JACO_CONTENT_UNKNOWN;
+	struct jaco_copies_found found = need->what
+						 ? jaco_copies_look(copies, member, need->what)
+						 : (struct jaco_copies_found){JACO_CONTENT_UNKNOWN};
 
 	switch (need->kind) {
 	case JACO_NEED_DEVICE:
 	case JACO_NEED_DIRECTORY:
 	case JACO_NEED_VOLUME:
-		return content == JACO_CONTENT_MISSING;
+		return found.content == JACO_CONTENT_MISSING;
 	case JACO_NEED_FILES:
-		return content == JACO_CONTENT_MISSING || content == JACO_CONTENT_EMPTY;
+		return found.content == JACO_CONTENT_MISSING ||
+		       (found.content == JACO_CONTENT_EMPTY && !found.is_file);
 	case JACO_NEED_CPUS:
 		return engine && jaco_str_eq(engine->kind, "docker") && engine->cpus &&
 		       engine->cpus < need->amount;
@@ -72,7 +73,7 @@ uint64_t jaco_needs_list_lacking(const struct jaco_copies *copies, const struct 
 	uint64_t nodes = needs_list_without(copies, need);
 
 	if (nodes && need->kind == JACO_NEED_FILES &&
-	    !jaco_copies_list_reporters(copies, need->what, JACO_CONTENT_FILLED, false))
+	    !jaco_copies_list_providers(copies, need->what))
 		return 0;
 	if (needs_are_all(copies, nodes) &&
 	    (need->kind == JACO_NEED_ENGINE ||
@@ -107,6 +108,8 @@ static bool needs_had_files(const struct jaco_copies *copies, const char *servic
 	const struct jaco_copies_member *member = jaco_copies_member(copies, host);
 	const struct wire_piece *piece = jaco_records_piece(copies->deployment, path);
 
+	if (member && jaco_copies_look(copies, member, path).is_file)
+		return true;
 	if (piece && piece->writers.n > 0)
 		return false; /* it is data */
 	return jaco_copies_is_used(copies, service, path) ||

@@ -133,6 +133,8 @@ static void sites_follow(const struct sites *sites, const struct wire_piece *pie
 	bool is_given = !piece->name && piece->writers.n == 0; /* no command moves it */
 	bool is_path = *piece->place == '/';
 
+	if (!nodes && is_path && !jaco_copies_is_recorded(copies, piece->place, false))
+		nodes = jaco_copies_list_providers(copies, piece->place);
 	if (nodes && is_path && is_given)
 		nodes |= sites_list_blind(copies);
 	if (nodes && binds) {

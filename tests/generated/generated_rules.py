@@ -42,7 +42,6 @@ class Ledger:
         self.losses = []                                # the pieces that have lost writes in a takeover
         self.running = {}                               # by container: its start
         self.started, self.starts, self.completed = [], collections.Counter(), set()
-        self.refusals = []                              # starts on a node that lacks a device or a directory
 
     def forget(self, piece, but=None):
         """Its next container gets another volume, so the running one is no second writer.  Returns the marks."""
@@ -110,7 +109,6 @@ class Ledger:
     def take(self, event):
         env = event["env"]
         if event["event"] == "refusal":
-            self.refusals.append(event)
             return
         if event["event"] == "exit":
             start = self.running.pop(event["id"], event)

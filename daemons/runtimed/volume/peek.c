@@ -25,7 +25,7 @@ struct peek {
 	char *path;
 	enum jaco_content content;
 	uint64_t id;
-	bool is_shared;
+	bool is_shared, is_file;
 };
 
 /* Has the directory @name in @parent only directories?  The engine creates such trees for mounts.
@@ -92,6 +92,7 @@ static void peek_look(struct peek *peek)
 	}
 	peek->id = jaco_hash(JACO_HASH_START, facts, sizeof(facts)) >> 12; /* exact in JSON */
 	peek->is_shared = peek_is_shared(peek->path);
+	peek->is_file = S_ISREG(st.stx_mode);
 	peek->content = JACO_CONTENT_FILLED;
 	if (S_ISREG(st.stx_mode) ? st.stx_size == 0
 				 : peek_is_bare(AT_FDCWD, peek->path, 0, &n_left))
@@ -130,6 +131,7 @@ bool peek_read(const struct peek *peek, struct wire_obs_place *out)
 	out->content = peek->content;
 	out->id = peek->id;
 	out->shared = peek->is_shared;
+	out->file = peek->is_file;
 	return true;
 }
 

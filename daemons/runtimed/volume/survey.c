@@ -159,7 +159,8 @@ static void survey_answer(struct survey_request *request)
 		places[row.places.n++] = (struct wire_obs_place){.place = request->paths.v[i],
 								 .content = found.content,
 								 .id = found.id,
-								 .shared = found.is_shared};
+								 .shared = found.is_shared,
+								 .file = found.is_file};
 	}
 	if (is_pending)
 		return;
@@ -215,7 +216,8 @@ struct jaco_copies_found survey_look(struct runtimed *rt, const char *path, int6
 	if (look && look->seen_ms < since_ms)
 		return (struct jaco_copies_found){.is_pending = true};
 	return look ? (struct jaco_copies_found){look->seen.content, look->seen.id,
-						 .is_given = true, .is_shared = look->seen.shared}
+						 .is_given = true, .is_shared = look->seen.shared,
+						 .is_file = look->seen.file}
 		    : (struct jaco_copies_found){JACO_CONTENT_UNKNOWN};
 }
 

@@ -332,9 +332,10 @@ struct jaco_manifest_options {
 	/* The deployed revision, or NULL.  The callback may be NULL too. */
 	const struct jaco_manifest *(*deployed)(void *ctx, const char *deployment);
 	/* For protect: the number of servers, 0 if unknown, and whether a node has @path on a
-	 * network file system.  Both may be NULL. */
+	 * network file system, or as a single file.  Each may be NULL. */
 	size_t (*count_servers)(void *ctx);
 	bool (*is_shared)(void *ctx, const char *path);
+	bool (*is_node_file)(void *ctx, const char *path);
 	/* NULL: only small files are sent, in the document.  Errors: LIMIT_EXCEEDED, and others. */
 	int (*pack)(void *ctx, const struct jaco_parcel *parcel, struct jaco_packed *out,
 		    struct jaco_err *err);

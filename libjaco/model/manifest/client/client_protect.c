@@ -20,6 +20,9 @@ static void protect_on_path(void *ctx, const struct jaco_service *service,
 {
 	struct jaco_client *client = ctx;
 
+	if (client->options->is_node_file &&
+	    client->options->is_node_file(client->options->read_ctx, mount->source))
+		return;
 	for (size_t i = 0; i < client->n_sources; i++)
 		if (jaco_str_eq(client->sources[i].s.service, service->name) &&
 		    jaco_str_eq(client->sources[i].s.target, mount->target))
