@@ -33,6 +33,8 @@ struct protection {
 	const struct jaco_manifest *manifest;
 	struct jaco_copies copies; /* with the record of @manifest */
 	bool is_plan, has_storage;
+	struct wire_places_seen *looks; /* at the paths that its services need */
+	size_t n_looks;
 	struct wire_protection_row *v;
 	size_t n;
 };
@@ -92,6 +94,53 @@ static void protection_add_age(const struct protection *p, const struct jaco_sta
 	row->loss = row->loss_ms ? text : "the last changes";
 }
 
+static void protection_on_look(void *ctx, const void *event)
+{
+	struct protection *p = ctx;
+	struct wire_places_seen row;
+
+	if (jaco_copy_msg(&wire_places_seen_desc, event, &p->cli->arena, &row, NULL) >= 0)
+		*JACO_ARENA_APPEND(&p->cli->arena, p->looks, p->n_looks) = row;
+}
+
+/* The nodes report a path only once it is deployed, so a plan asks them. */
+static void protection_look(struct protection *p, const struct wire_deployment *record)
+{
+	struct wire_places_query query = {.paths.n = 0};
+
+	for (size_t i = 0; i < record->services.n; i++) {
+		const struct wire_service *service = &record->services.v[i];
+
+		for (size_t k = 0; service->standby_of && k < service->needs.n; k++)
+			if (jaco_needs_is_path(&service->needs.v[k]))
+				wire_strs_add(&query.paths, service->needs.v[k].what,
+					      &p->cli->arena);
+	}
+	if (query.paths.n > 0)
+		(void)cli_stream(p->cli, &wire_runtimed_volume_look, &query, protection_on_look, p,
+				 NULL);
+}
+
+static const char *protection_describe_tie(const struct protection *p,
+					   const struct wire_service *owner)
+{
+	struct jaco_arena *arena = &p->cli->arena;
+	struct jaco_copies copies = jaco_copies_read(p->copies.view, p->copies.deployment, arena);
+
+	for (size_t i = 0; i < copies.n_members; i++) {
+		const struct wire_places_seen *row =
+			JACO_FIND(p->looks, p->n_looks, .node, copies.members[i].node->host);
+		struct wire_obs_places *report = jaco_arena_alloc(arena, sizeof(*report));
+
+		if (!row)
+			continue;
+		report->places.v = row->places.v;
+		report->places.n = row->places.n;
+		copies.members[i].places = report;
+	}
+	return jaco_standby_describe_tie(&copies, owner);
+}
+
 static void protection_add_standby(const struct protection *p, const struct wire_service *owner,
 				   struct wire_protection_row *row)
 {
@@ -101,8 +150,9 @@ static void protection_add_standby(const struct protection *p, const struct wire
 	bool is_ready = seen.record && seen.record->complete && !seen.is_copy_away &&
 			jaco_standby_matches(seen.record, owner->standby);
 	const char *gap =
-		seen.gap.service ? jaco_needs_describe(&seen.gap, seen.record->node, &p->cli->arena)
-				 : jaco_standby_describe_tie(&p->copies, owner);
+		seen.record && seen.gap.service
+			? jaco_needs_describe(&seen.gap, seen.record->node, &p->cli->arena)
+			: protection_describe_tie(p, owner);
 
 	if (gap) {
 		row->standby = is_ready ? seen.record->node : NULL;
@@ -214,6 +264,8 @@ static int protection_print(struct protection *p, struct jaco_err *err)
 	struct wire_deployment *record = jaco_records_deployment(p->manifest, &p->cli->arena);
 	const struct wire_deployment *deployed;
 
+	if (p->is_plan)
+		protection_look(p, record);
 	if (deployment_view_open(p->cli, &view, name, err) < 0)
 		return jaco_err_pass(err);
 	deployed = jaco_keys_find_deployment(&view, name);

@@ -40,7 +40,7 @@ def alarms(site):
 @pytest.mark.parametrize("home, spare", [("n1", "n3"), ("n3", "n2")])
 def test_service_and_its_standby_go_to_the_nodes_that_have_the_path(site, path, home, spare):
     site.cluster.put_files(home, path)
-    site.apply(NEEDY[path])
+    assert "not covered" in site.apply(NEEDY[path])
     row = site.rows()["files"]
     assert site.node_of("web") == home and "standby" not in row and path in row["note"]
     assert alarms(site) == {"standby_missing"}
