@@ -13,6 +13,7 @@
 #include "libjaco/base/str.h"
 #include "libjaco/io/proc.h"
 #include "libjaco/io/sock.h"
+#include "libjaco/model/manifest/data/mounts.h"
 #include "libjaco/model/manifest/data/pieces.h"
 #include "libjaco/model/manifest/data/sources.h"
 #include "libjaco/rules/gate.h"
@@ -334,6 +335,23 @@ const char *mounted_find_data_node(struct cli *cli, const struct jaco_manifest *
 	return NULL;
 }
 
+/* The data that @mount of @copy and a service of @original would both write to; or NULL. */
+static const char *mounted_find_common(const struct jaco_manifest *copy,
+				       const struct jaco_mount *mount,
+				       const struct jaco_manifest *original)
+{
+	const char *data = mount->read_only ? NULL : jaco_pieces_place(mount);
+	const char *bound =
+		data && mount->engine_name
+			? jaco_mounts_find_bound(jaco_manifest_volume(copy, mount->source))
+			: NULL;
+
+	for (size_t i = 0; bound && i < original->n_volumes; i++)
+		if (jaco_str_eq(bound, jaco_mounts_find_bound(&original->volumes[i])))
+			return bound;
+	return jaco_pieces_access_by_any(original, data) == JACO_ACCESS_WRITE ? data : NULL;
+}
+
 int mounted_check_copy(struct cli *cli, const struct jaco_resolved *resolved, struct jaco_err *err)
 {
 	const struct jaco_manifest *copy = resolved->manifest, *original = NULL;
@@ -343,10 +361,9 @@ int mounted_check_copy(struct cli *cli, const struct jaco_resolved *resolved, st
 	for (size_t i = 0; original && i < copy->n_services; i++)
 		for (size_t k = 0; k < copy->services[i].n_mounts; k++) {
 			const struct jaco_mount *mount = &copy->services[i].mounts[k];
-			const char *data = mount->read_only ? NULL : jaco_pieces_place(mount);
+			const char *data = mounted_find_common(copy, mount, original);
 
-			if (jaco_pieces_access_by_any(original, data) != JACO_ACCESS_WRITE ||
-			    (!mount->directory && jaco_pieces_is_system(data)))
+			if (!data || (!mount->directory && jaco_pieces_is_system(data)))
 				continue;
 			jaco_err_set(err, JACO_CONFLICT, "%s/%s would write to %.200s, as %s does",
 				     copy->deployment, copy->services[i].name, data,

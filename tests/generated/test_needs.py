@@ -149,6 +149,14 @@ def test_bound_volume_waits_for_the_disk_of_its_directory(site):
     assert site.node_of("web") == "n3" and not alarms(site)
 
 
+def test_copy_may_not_write_to_the_bound_directory_of_its_original(site):
+    site.cluster.put_files("n2", "/srv/bound")
+    site.save({"web": app("files:/data")}, "")
+    declare_files(site, driver_opts={"type": "none", "o": "bind", "device": "/srv/bound"})
+    site.jaco("apply", "--wait")
+    assert "would write to /srv/bound, as gen does" in refusal(site, "apply", "--name", "staging")
+
+
 def test_replica_that_never_ran_follows_its_constraint(site):
     def shape(node):
         return {"web": app("files:/data", needs=["db"], deploy={"placement": {"constraints": [
