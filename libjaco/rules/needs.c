@@ -13,9 +13,25 @@
 #include <inttypes.h>
 
 #include "libjaco/base/str.h"
+#include "libjaco/model/manifest/data/pieces.h"
 #include "libjaco/wire/records.h"
 
 /* --- one need --- */
+
+/* A sandbox may hide /tmp, so a node does not call a path there missing.  But if another node sees
+ * that path, it is not hidden. */
+static struct jaco_copies_found needs_look(const struct jaco_copies *copies,
+					   const struct jaco_copies_member *member,
+					   const char *what)
+{
+	struct jaco_copies_found found = jaco_copies_look(copies, member, what);
+
+	if (found.content == JACO_CONTENT_UNKNOWN && jaco_copies_find_place(member, what) &&
+	    jaco_pieces_is_hidden(what) && !jaco_str_starts(what, "/dev/") &&
+	    jaco_copies_list_providers(copies, what))
+		found.content = JACO_CONTENT_MISSING;
+	return found;
+}
 
 /* Podman accepts any number of CPUs. */
 static bool needs_is_lacking(const struct jaco_copies *copies, const struct wire_need *need,
@@ -23,9 +39,7 @@ static bool needs_is_lacking(const struct jaco_copies *copies, const struct wire
 {
 	const struct wire_obs_engine *engine =
 		jaco_view_getf(copies->view, "/obs/node/%s/engine", member->node->host);
-	struct jaco_copies_found found = need->what
-						 ? jaco_copies_look(copies, member, need->what)
-						 : (struct jaco_copies_found){JACO_CONTENT_UNKNOWN};
+	struct jaco_copies_found found = needs_look(copies, member, need->what ? need->what : "");
 
 	switch (need->kind) {
 	case JACO_NEED_DEVICE:

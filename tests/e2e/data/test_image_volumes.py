@@ -52,3 +52,12 @@ def test_empty_file_of_one_node_never_becomes_a_directory(cluster):
     assert set(cluster.where("files").values()) == {"n3"}
     n1.do("exec", "files/writer", "--", "test", "-f", "/file")
     assert not n1.get("status", "files").get("standbys")
+
+
+def test_plan_has_no_standby_for_a_service_that_reads_a_path_of_one_node(cluster):
+    n1, path = cluster.n1, cluster.n2.dir + "/private/settings"
+    sh(*cluster.n2.enter("cp", "/etc/passwd", path))
+    compose = {"services": {"web": {"image": "jaco/test:1", "volumes": ["data:/data", path + ":/settings:ro"]}},
+               "volumes": {"data": {}}}
+    plan = n1.do("diff", write_manifest(n1, "reader", json.dumps(compose), "deployment: reader\nprotect: true\n"))
+    assert "not covered: web needs the content of " + path in plan
