@@ -106,7 +106,7 @@ volumes: {a: {}, b: {}, keys: {}}
         print("\n" + re.search("hide this message:\n(.*)", said)[1], file=f)
     said = jaco(node, "apply", str(tmp_path), "--dry-run")
     assert sorted(re.findall(r"ADDED +job backup-(\S+)", said)) == ["a", "b", "keys", "srv-c"], said
-    assert re.search("/srv/c .*no standby: that needs three servers", said), said
+    assert re.search("/srv/c .*no standby: it is made once there are three servers", said), said
 
 
 def test_dry_runs_refuse_what_raftd_refuses_and_change_nothing(two):
