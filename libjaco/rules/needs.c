@@ -86,6 +86,8 @@ uint64_t jaco_needs_list_lacking(const struct jaco_copies *copies, const struct 
 {
 	uint64_t nodes = needs_list_without(copies, need);
 
+	if (!need->what && need->kind != JACO_NEED_CPUS)
+		return 0;
 	if (nodes && need->kind == JACO_NEED_FILES &&
 	    !jaco_copies_list_providers(copies, need->what))
 		return 0;
@@ -137,7 +139,7 @@ static bool needs_is_missed(const struct jaco_copies *copies, const struct jaco_
 
 	if (!to || (need->volume && wire_strs_has(&move->carried, need->volume)))
 		return false;
-	if (need->kind != JACO_NEED_FILES)
+	if (need->kind != JACO_NEED_FILES || !need->what)
 		return needs_is_unmet(copies, need, to);
 	return needs_is_lacking(copies, need, to) &&
 	       needs_had_files(copies, service, need->what, move->from);
