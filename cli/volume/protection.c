@@ -22,6 +22,7 @@
 /* With default timeouts; jaco-internals(7) has their parts. */
 #define REPLICATION_OUTAGE "10s"
 #define COPY_OUTAGE        "45s"
+#define MANUAL_OUTAGE      "until jaco promote"
 
 static const struct out_column columns[] = {
 	{"DATA", "data"},       {"SIZE", "size"},     {"NODE", "node"},
@@ -87,11 +88,12 @@ static void protection_add_age(const struct protection *p, const struct jaco_sta
 			       struct wire_protection_row *row)
 {
 	int64_t age_ms = seen->copy.copied ? jaco_time_wall_ms() - (int64_t)seen->copy.copied : 0;
-	char *text = jaco_arena_alloc(&p->cli->arena, JACO_DURATION_TEXT_BYTES);
 
 	row->loss_ms = (uint64_t)JACO_MAX((int64_t)seen->copy.lag_ms, age_ms);
-	jaco_duration_render(text, (int64_t)(row->loss_ms + 999) / 1000 * 1000);
-	row->loss = row->loss_ms ? text : "the last changes";
+	row->loss = row->loss_ms ? jaco_standby_format_span((int64_t)row->loss_ms, &p->cli->arena)
+				 : "the last changes";
+	if (jaco_standby_is_behind(seen, jaco_time_wall_ms()))
+		row->outage = MANUAL_OUTAGE;
 }
 
 static void protection_on_look(void *ctx, const void *event)
@@ -167,10 +169,13 @@ static void protection_add_standby(const struct protection *p, const struct wire
 		row->outage = REPLICATION_OUTAGE;
 		return;
 	}
-	row->loss = "10s; more if large or busy";
-	row->outage = owner->standby->failover ? COPY_OUTAGE : "until jaco promote";
+	row->loss = "about 10s";
+	row->outage = owner->standby->failover ? COPY_OUTAGE : MANUAL_OUTAGE;
 	if (is_ready)
 		protection_add_age(p, &seen, row);
+	row->loss = jaco_arena_printf(
+		&p->cli->arena, "%s (limit %s)", row->loss,
+		jaco_standby_format_span(jaco_standby_max_loss_ms(owner->standby), &p->cli->arena));
 }
 
 /* The data survives, but nobody can tell whether the service works on another node. */

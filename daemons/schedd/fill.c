@@ -284,13 +284,11 @@ static void fill_standby(struct world_service *service, const struct jaco_view *
 			 const struct wire_deployment *deployment)
 {
 	struct jaco_standby_seen seen = jaco_standby_find(view, deployment, service->name);
-	const struct wire_service *owner =
-		seen.record ? jaco_records_service(deployment, seen.record->service) : NULL;
 
 	service->is_promotable =
 		seen.takeover.serves_drain || (seen.record && seen.record->operation);
-	service->fails_over = owner && owner->standby && owner->standby->failover &&
-			      seen.takeover.loses && !seen.takeover.refusal && !seen.gap.service;
+	service->fails_over = seen.facts.may_lose && seen.takeover.loses &&
+			      !seen.takeover.refusal && !seen.gap.service;
 }
 
 static void fill_services(struct world *world, const struct jaco_view *view,

@@ -19,9 +19,14 @@
 
 #define INTERVAL_MIN_MS 7000 /* with the pass itself, a copy gets at most 10 s old */
 #define PASS_RATIO      5
-#define LATE_MIN_MS     180000
 #define FAILURES_MIN    4      /* exits in a row, until a service keeps failing */
 #define PROVEN_MS       600000 /* a release that fails later has worked */
+
+/* Keeps sums of reported times from overflowing. */
+static int64_t standby_bound_ms(uint64_t ms)
+{
+	return (int64_t)JACO_MIN(ms, (uint64_t)INT64_MAX / 8);
+}
 
 const char *jaco_standby_key(const char *deployment, uint64_t id, struct jaco_arena *arena)
 {
@@ -82,15 +87,23 @@ struct jaco_needs_gap jaco_standby_find_gap(const struct jaco_view *view,
 	return jaco_needs_find_gap(&copies, &move);
 }
 
-static void standby_see_gap(const struct jaco_view *view, struct jaco_standby_seen *seen)
+int64_t jaco_standby_max_loss_ms(const struct wire_standby_policy *policy)
+{
+	return policy && policy->max_loss_ms ? standby_bound_ms(policy->max_loss_ms)
+					     : JACO_TAKEOVER_LOSS_MS;
+}
+
+static void standby_see_policy(const struct jaco_view *view, struct jaco_standby_seen *seen)
 {
 	const struct wire_standby *record = seen->record;
 	const struct wire_deployment *deployment =
 		jaco_keys_find_deployment(view, record->deployment);
 	const struct wire_service *owner = jaco_records_service(deployment, record->service);
 
+	seen->max_loss_ms = jaco_standby_max_loss_ms(owner ? owner->standby : NULL);
 	if (!owner || !owner->standby)
 		return;
+	seen->facts.may_lose = owner->standby->failover;
 	seen->gap = jaco_standby_find_gap(view, deployment, owner->standby, record->from_node,
 					  record->node);
 	seen->facts.has_gap = seen->gap.service != NULL;
@@ -163,9 +176,33 @@ int64_t jaco_standby_pace(int64_t took_ms, int64_t frozen_ms, int64_t *credit_ms
 	return interval_ms;
 }
 
-int64_t jaco_standby_late_ms(const struct jaco_standby_seen *seen)
+/* A third of the allowed age is kept for a pass that takes longer. */
+int64_t jaco_standby_longest_interval_ms(int64_t took_ms, int64_t max_loss_ms)
 {
-	return JACO_MAX(LATE_MIN_MS, 2 * (int64_t)JACO_MIN(seen->copy.lag_ms, UINT32_MAX));
+	int64_t needed_ms = (max_loss_ms - JACO_TAKEOVER_PAUSE_MS) * 2 / 3 - took_ms;
+
+	return JACO_MAX(needed_ms, JACO_MAX(INTERVAL_MIN_MS, took_ms * 3 / 2));
+}
+
+int64_t jaco_standby_risk_ms(const struct jaco_standby_seen *seen, int64_t now_ms)
+{
+	int64_t age_ms = (seen->heard_ms ? seen->heard_ms : now_ms) + seen->skew_ms -
+			 standby_bound_ms(seen->copy.copied);
+
+	if (seen->takeover.is_synchronous)
+		return 0;
+	if (seen->copy.streaming && !seen->is_copy_away)
+		return JACO_TAKEOVER_PAUSE_MS;
+	if (!seen->copy.copied)
+		return INT64_MAX;
+	if (!seen->is_primary_away) /* it may be lost just before the next pass ends */
+		age_ms = JACO_MAX(age_ms, standby_bound_ms(seen->copy.lag_ms));
+	return JACO_MAX(age_ms, 0) + JACO_TAKEOVER_PAUSE_MS;
+}
+
+bool jaco_standby_is_behind(const struct jaco_standby_seen *seen, int64_t now_ms)
+{
+	return jaco_standby_risk_ms(seen, now_ms) > seen->max_loss_ms;
 }
 
 const struct wire_obs_standby *jaco_standby_find_report(const struct wire_standby *standby,
@@ -265,6 +302,19 @@ static bool standby_is_failing(const struct jaco_view *view, const struct wire_s
 	return false;
 }
 
+/* An older raftd reports only since when it misses the primary. */
+static void standby_see_times(const struct jaco_view *view, struct jaco_standby_seen *seen)
+{
+	const struct wire_obs_liveness *primary =
+		standby_see_node(view, seen->record->from_node).liveness;
+	const struct wire_obs_liveness *copy = standby_see_node(view, seen->record->node).liveness;
+
+	if (primary && primary->state == JACO_LIVENESS_UNREACHABLE)
+		seen->heard_ms = standby_bound_ms(primary->heard ? primary->heard : primary->since);
+	if (copy)
+		seen->skew_ms = JACO_MAX(JACO_MIN(copy->skew_ms, INT64_MAX / 8), -INT64_MAX / 8);
+}
+
 struct jaco_standby_seen jaco_standby_see(const struct jaco_view *view,
 					  const struct wire_standby *record)
 {
@@ -280,7 +330,8 @@ struct jaco_standby_seen jaco_standby_see(const struct jaco_view *view,
 					   standby_see_node(view, record->from_node),
 					   standby_see_node(view, record->node));
 		seen.facts.is_failing = standby_is_failing(view, record);
-		standby_see_gap(view, &seen);
+		standby_see_policy(view, &seen);
+		standby_see_times(view, &seen);
 	}
 	seen.takeover = jaco_takeover_decide(&seen.facts);
 	return seen;

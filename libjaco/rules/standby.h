@@ -41,6 +41,12 @@ const struct wire_obs_standby *jaco_standby_find_report(const struct wire_standb
  * @credit_ms, which starts at 0, so that a single long one does not delay the next pass. */
 int64_t jaco_standby_pace(int64_t took_ms, int64_t frozen_ms, int64_t *credit_ms);
 
+/* max_loss comes before that pace, but the disks rest for half the time of a pass. */
+int64_t jaco_standby_longest_interval_ms(int64_t took_ms, int64_t max_loss_ms);
+
+/* @policy may be NULL. */
+int64_t jaco_standby_max_loss_ms(const struct wire_standby_policy *policy);
+
 /* What the services of @policy would lack if their data went from one node to the other. */
 struct jaco_needs_gap jaco_standby_find_gap(const struct jaco_view *view,
 					    const struct wire_deployment *deployment,
@@ -53,7 +59,10 @@ struct jaco_standby_seen {
 	struct wire_obs_standby primary, copy;
 	bool is_primary_away, is_copy_away; /* its node is unreachable, or no longer a member */
 	struct jaco_needs_gap gap;
-	/* The caller may add is_forced, and the settings that allow an automatic takeover. */
+	int64_t max_loss_ms;
+	int64_t heard_ms; /* when the unreachable primary was last heard; 0: not known */
+	int64_t skew_ms;  /* the clock of the copy's node minus ours */
+	/* The caller may add is_forced, and what an automatic takeover depends on. */
 	struct jaco_takeover_facts facts;
 	struct jaco_takeover takeover; /* the verdict on these */
 };
@@ -72,8 +81,12 @@ const struct wire_operation *jaco_standby_find_promotion(const struct jaco_view 
 							 const char *deployment,
 							 const char *service);
 
-/* The age at which the copy is behind. */
-int64_t jaco_standby_late_ms(const struct jaco_standby_seen *seen);
+/* The longest span of writes that the loss of the primary's node costs, or has cost; INT64_MAX:
+ * not known.  For a copy, that is its age and the time until an isolated primary pauses. */
+int64_t jaco_standby_risk_ms(const struct jaco_standby_seen *seen, int64_t now_ms);
+
+/* Is that more than max_loss?  This decides takeovers, the state of a standby, and its alarm. */
+bool jaco_standby_is_behind(const struct jaco_standby_seen *seen, int64_t now_ms);
 
 /* Is the copy all that is left of the data, as far as anyone can tell? */
 bool jaco_standby_is_last(const struct jaco_standby_seen *seen);

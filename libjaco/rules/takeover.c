@@ -5,8 +5,9 @@
  * 1. A standby may take over if its node works and its copy is complete.  A broken copy is accepted
  *    only if the primary cannot do its part either.
  * 2. The takeover loses changes if the primary cannot send them and the copy is not synchronous.
- * 3. It is automatic for a drain, and after a fault of the primary's node.  If it loses changes,
- *    that needs failover: reschedule, and a primary that is gone and cannot acknowledge more.
+ * 3. It is automatic for a drain, and after a fault of the primary's node, if the standby's disk
+ *    has room.  If it loses changes, that needs failover: reschedule, a copy within max_loss, and a
+ *    primary that is gone and cannot acknowledge more.
  *
  * If the service would not be the same there, a takeover is never automatic.  A person can choose
  * it when the primary cannot do its part, provided that the service can start at all. */
@@ -20,12 +21,14 @@ static int64_t takeover_wait_ms(const struct jaco_takeover_facts *facts,
 	/* With only its engine dead, the service may still run and acknowledge changes. */
 	bool is_gone = facts->primary && facts->primary != JACO_TAKEOVER_NO_ENGINE;
 	bool is_loss_accepted =
-		!facts->has_gap && (!verdict->loses || (is_gone && facts->may_lose));
+		!facts->has_gap &&
+		(!verdict->loses || (is_gone && facts->may_lose && !facts->is_behind));
 	int64_t after_ms = facts->reschedule_after_ms;
 
 	if (facts->is_primary_draining && verdict->serves_drain && !is_gone)
 		return 0;
-	if (verdict->refusal || !facts->primary || after_ms < 0 || !is_loss_accepted)
+	if (verdict->refusal || !facts->primary || after_ms < 0 || !is_loss_accepted ||
+	    facts->is_standby_full)
 		return JACO_TAKEOVER_NEVER;
 	if (facts->primary == JACO_TAKEOVER_REMOVED)
 		return 0;
@@ -65,7 +68,8 @@ struct jaco_takeover jaco_takeover_decide(const struct jaco_takeover_facts *fact
 	verdict.copied = verdict.is_synchronous ? 0 : facts->copied;
 	verdict.loses = verdict.cause && !verdict.is_synchronous;
 	verdict.serves_drain = !verdict.refusal && !verdict.loses && facts->is_standby_active &&
-			       verdict.cause != JACO_TAKEOVER_NO_DATA && !facts->has_gap;
+			       verdict.cause != JACO_TAKEOVER_NO_DATA && !facts->has_gap &&
+			       !facts->is_standby_full;
 	verdict.escapes = takeover_escapes(facts, &verdict);
 	verdict.wait_ms = verdict.escapes ? 0 : takeover_wait_ms(facts, &verdict);
 	if (facts->primary == JACO_TAKEOVER_UNREACHABLE && verdict.wait_ms == JACO_TAKEOVER_NEVER)

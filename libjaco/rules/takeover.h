@@ -11,6 +11,9 @@
 #define JACO_TAKEOVER_MS    INT64_C(10000) /* until a synchronous standby takes over */
 /* Long enough to outlast a stalled leader.  A promotion that loses changes waits for it. */
 #define JACO_TAKEOVER_FENCE_MS INT64_C(30000)
+/* A primary that is cut off still acknowledges writes for this long. */
+#define JACO_TAKEOVER_PAUSE_MS INT64_C(6000)
+#define JACO_TAKEOVER_LOSS_MS INT64_C(30000) /* the default of max_loss */
 #define JACO_TAKEOVER_NEVER INT64_C(-1)
 
 /* Why the primary or the standby cannot do its part. */
@@ -38,6 +41,7 @@ struct jaco_takeover_facts {
 	/* Only for wait_ms and serves_drain. */
 	bool is_primary_down;        /* its machine has failed, and the timeouts are auto */
 	bool is_standby_full;        /* the disk of its node */
+	bool is_behind;              /* the copy may lack more than max_loss */
 	bool has_taken_over;         /* the primary itself took over a short time ago */
 	bool may_lose;               /* failover: reschedule */
 	int64_t reschedule_after_ms; /* negative: off */

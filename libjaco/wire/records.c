@@ -354,6 +354,7 @@ static struct wire_standby_policy *to_standby(const struct jaco_manifest *manife
 	out = jaco_arena_alloc(arena, sizeof(*out));
 	out->kind = standby->kind;
 	out->failover = standby->fails_over;
+	out->max_loss_ms = (uint64_t)standby->max_loss_ms;
 	out->services = (struct wire_strs){.v = standby->services.items, .n = standby->services.n};
 	out->data.v = jaco_arena_alloc_n(arena, standby->data.n + 1, sizeof(*out->data.v));
 	for (size_t i = 0; i < standby->data.n; i++) {

@@ -18,7 +18,7 @@ WAIT = "--wait", "--timeout", "10m"
 NEEDS_ACTION = 10
 REFUSALS = "would start with an empty|would no longer find its files|no command moves this data"
 LACKS = "this node lacks|no node with its data has"
-MANUAL_LOSS_S = 10      # what the manual promises for a standby; only a plan with protect prints a figure
+MANUAL_LOSS_S = 30      # what the manual promises for a standby; only a plan with protect prints a figure
 MARGIN_S = 10           # by which an outage may be longer than under docker compose
 
 

@@ -16,8 +16,8 @@ from life_judge import check_daemons, must_hold
 from life_losses_judge import Ack, find_fault, lost_seconds
 from life_step import Violation
 
-# The service that has the data, and the seconds of writes that it may lose.
-STORES = {"postgres": 0, "mariadb": 120, "sqlite": 120, "uploads": 120}
+# The service that has the data, and the seconds of writes that it may lose: the default of max_loss.
+STORES = {"postgres": 0, "mariadb": 30, "sqlite": 30, "uploads": 30}
 COMPOSE = """x-app: &app {image: "%(image)s", init: true, command: [serve], expose: ["8080"]}
 services:
   postgres:

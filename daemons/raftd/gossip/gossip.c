@@ -350,6 +350,16 @@ static bool gossip_has_news(const struct link_peer *peer)
 	       gossip_count_outages(peer) != peer->published_outages;
 }
 
+/* On the wall clock; 0: it is not unreachable.  The start of this process counts as hearing it. */
+static uint64_t gossip_last_heard(const struct link_peer *peer)
+{
+	struct jaco_time last = {.ns = JACO_MAX(peer->heard.ns, peer->vouched.ns)};
+
+	if (peer->liveness != JACO_LIVENESS_UNREACHABLE)
+		return 0;
+	return (uint64_t)(jaco_time_wall_ms() - jaco_time_diff_ms(jaco_time_now(), last));
+}
+
 static void publish_opinion(struct gossip *gossip, struct link_peer *peer)
 {
 	jaco_auto(jaco_buf) struct jaco_buf packed = JACO_BUF_INIT;
@@ -361,6 +371,7 @@ static void publish_opinion(struct gossip *gossip, struct link_peer *peer)
 					     .skew_ms = peer->skew_ms,
 					     .indirect = peer->is_indirect,
 					     .down = peer->is_down,
+					     .heard = gossip_last_heard(peer),
 					     .outages = gossip_count_outages(peer)};
 	struct record opinion = {.incarnation = gossip->node->records.incarnation,
 				 .sequence = ++gossip->node->records.sequence};

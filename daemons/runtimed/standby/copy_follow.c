@@ -201,7 +201,11 @@ static void follow_schedule(struct copy_follow *follow)
 	int64_t took_ms = runtimed_now(follow->standby->rt) - follow->begun_ms;
 	int64_t next_ms = follow->has_passed ? took_ms : 0;
 	int64_t frozen_ms = follow->has_passed ? follow->frozen_ms : 0;
-	int64_t interval_ms = INTERVAL(jaco_standby_pace(next_ms, frozen_ms, &follow->credit_ms));
+	int64_t max_loss_ms =
+		jaco_standby_see(follow->standby->rt->view, follow->standby->record).max_loss_ms;
+	int64_t pace_ms = jaco_standby_pace(next_ms, frozen_ms, &follow->credit_ms);
+	int64_t interval_ms =
+		INTERVAL(JACO_MIN(pace_ms, jaco_standby_longest_interval_ms(next_ms, max_loss_ms)));
 
 	follow->has_passed = true;
 	follow->due_ms = follow->sealing ? 0 : follow->begun_ms + interval_ms;

@@ -485,7 +485,7 @@ static void keeper_check_takeover(const struct keeper *keeper, struct jaco_stand
 		       : NULL;
 	seen->facts.has_taken_over =
 		last && !keeper_is_due(keeper, record_ms(last->since), STANDBY_CALM_MS);
-	seen->facts.may_lose = keeper->owner->standby->failover;
+	seen->facts.is_behind = jaco_standby_is_behind(seen, keeper->world->now_ms);
 	seen->facts.is_primary_down = primary && primary->is_down;
 	seen->facts.reschedule_after_ms = keeper->world->reschedule_after_ms;
 	verdict = jaco_takeover_decide(&seen->facts);
@@ -615,7 +615,7 @@ bool standby_is_routine(const struct wire_obs_standbys *a, const struct wire_obs
 }
 
 void standby_predict(struct wire_without_row *row, const struct jaco_view *view,
-		     int64_t reschedule_after_ms, struct jaco_arena *arena)
+		     const struct world *world, struct jaco_arena *arena)
 {
 	const struct wire_deployment *deployment = jaco_keys_find_deployment(view, row->deployment);
 	struct jaco_standby_seen seen = jaco_standby_find(view, deployment, row->service);
@@ -626,8 +626,8 @@ void standby_predict(struct wire_without_row *row, const struct jaco_view *view,
 
 	if (!owner || !owner->standby)
 		return;
-	seen.facts.may_lose = owner->standby->failover;
-	seen.facts.reschedule_after_ms = reschedule_after_ms;
+	seen.facts.is_behind = jaco_standby_is_behind(&seen, world->now_ms);
+	seen.facts.reschedule_after_ms = world->reschedule_after_ms;
 	/* The caller knows the voters, and overrules this if they lose their majority. */
 	cost = jaco_loss_decide(&(struct jaco_loss_facts){.standby = &seen.facts});
 	if (cost.outcome == JACO_LOSS_PLACEMENT)

@@ -37,4 +37,4 @@ bool standby_is_routine(const struct wire_obs_standbys *a, const struct wire_obs
 
 /* Fill in what becomes of @row, a replica on a node that fails, if it has a standby. */
 void standby_predict(struct wire_without_row *row, const struct jaco_view *view,
-		     int64_t reschedule_after_ms, struct jaco_arena *arena);
+		     const struct world *world, struct jaco_arena *arena);

@@ -413,6 +413,7 @@ struct jaco_backup {
 struct jaco_standby {
 	enum jaco_standby_kind kind;
 	bool fails_over;              /* failover: reschedule */
+	int64_t max_loss_ms;          /* the least of its writers; 0: not written */
 	struct jaco_strings data;     /* names of volumes, then of directories */
 	struct jaco_strings services; /* and jobs that mount any of them */
 };

@@ -60,6 +60,18 @@ static uint64_t standby_find_start(const struct standby_check *check)
 	return 0;
 }
 
+/* For a standby that is behind. */
+static const char *standby_describe_risk(const struct standby_check *check)
+{
+	struct jaco_arena *arena = check->list->arena;
+	int64_t risk_ms = jaco_standby_risk_ms(&check->seen, jaco_time_wall_ms());
+
+	return jaco_arena_printf(arena, "a takeover could lose %s of writes, and max_loss is %s",
+				 risk_ms == INT64_MAX ? "an unknown span"
+						      : jaco_standby_format_span(risk_ms, arena),
+				 jaco_standby_format_span(check->seen.max_loss_ms, arena));
+}
+
 static void standby_add_offer(const struct standby_check *check, enum jaco_conditions_id id)
 {
 	const struct jaco_standby_seen *seen = &check->seen;
@@ -72,6 +84,13 @@ static void standby_add_offer(const struct standby_check *check, enum jaco_condi
 	if (seen->gap.service)
 		cause = jaco_arena_printf(arena, "%s of its copy; but %s", cause,
 					  jaco_needs_describe(&seen->gap, node, arena));
+	else if (seen->is_primary_away && seen->facts.may_lose &&
+		 jaco_standby_is_behind(seen, jaco_time_wall_ms()))
+		cause = jaco_arena_printf(arena, "its standby on %s waits: %s", node,
+					  standby_describe_risk(check));
+	if (seen->facts.is_standby_full)
+		cause = jaco_arena_printf(arena, "%s; first make room on the full disk of %s",
+					  cause, node);
 	(void)standby_add(check, id, seen->record->from_node, cause);
 }
 
@@ -117,12 +136,12 @@ static const char *standby_describe_progress(const struct standby_check *check)
 }
 
 /* A standby that returns from a reboot is as old as the reboot was long. */
-static void standby_add_late(const struct standby_check *check, const char *cause)
+static void standby_add_late(const struct standby_check *check, enum jaco_conditions_id id,
+			     const char *cause)
 {
 	const struct wire_standby *record = check->seen.record;
 	struct jaco_conditions *list = check->list;
-	struct jaco_conditions_item *one =
-		standby_add(check, JACO_CONDITIONS_STANDBY_BEHIND, record->node, cause);
+	struct jaco_conditions_item *one = standby_add(check, id, record->node, cause);
 
 	if (!record->complete && !check->seen.is_copy_away) {
 		one->code = "standby_missing";
@@ -160,11 +179,12 @@ static void standby_add_lag(const struct standby_check *check)
 	struct jaco_arena *arena = check->list->arena;
 
 	if (seen->is_copy_away && jaco_planned_is_rebooting(check->list->view, record->node)) {
-		standby_add_late(check, jaco_arena_printf(arena, "%s is down", record->node));
+		standby_add_late(check, JACO_CONDITIONS_STANDBY_BEHIND,
+				 jaco_arena_printf(arena, "%s is down", record->node));
 	} else if (seen->is_copy_away) {
 		(void)standby_add(check, JACO_CONDITIONS_STANDBY_AWAY, record->node, "");
 	} else if (!record->complete && problem && is_late) {
-		standby_add_late(check, problem);
+		standby_add_late(check, JACO_CONDITIONS_STANDBY_BEHIND, problem);
 	} else if (!record->complete) {
 		(void)standby_add(check, JACO_CONDITIONS_STANDBY_COPYING, record->node,
 				  problem ? problem : standby_describe_progress(check));
@@ -179,16 +199,12 @@ static void standby_add_lag(const struct standby_check *check)
 						    record->node,
 						    jaco_standby_loss(seen->takeover.is_synchronous,
 								      seen->copy.copied, arena)));
-	} else if (is_late && !record->synchronous && !seen->copy.streaming &&
-		   standby_is_older(JACO_MAX(seen->copy.copied, started),
-				    jaco_standby_late_ms(seen))) {
-		standby_add_late(
-			check,
-			jaco_arena_printf(arena, "it lacks %s%s%s",
-					  jaco_standby_loss(false, seen->copy.copied, arena),
-					  problem ? ": " : "", problem ? problem : ""));
-	} else if (problem) {
-		(void)standby_add(check, JACO_CONDITIONS_STANDBY_DELAYED, record->node, problem);
+	} else if (started && jaco_standby_is_behind(seen, jaco_time_wall_ms())) {
+		standby_add_late(check,
+				 problem ? JACO_CONDITIONS_STANDBY_BEHIND
+					 : JACO_CONDITIONS_STANDBY_SLOW,
+				 jaco_arena_printf(arena, "%s%s%s", standby_describe_risk(check),
+						   problem ? ": " : "", problem ? problem : ""));
 	}
 }
 

@@ -17,10 +17,17 @@ const char *jaco_standby_loss(bool is_lossless, uint64_t copied, struct jaco_are
 	return jaco_arena_printf(arena, "the changes of the last %s", age);
 }
 
+const char *jaco_standby_format_span(int64_t ms, struct jaco_arena *arena)
+{
+	char *text = jaco_arena_alloc(arena, JACO_DURATION_TEXT_BYTES);
+
+	jaco_duration_render(text, (ms + 999) / 1000 * 1000);
+	return text;
+}
+
 static const char *standby_state(const struct jaco_standby_seen *seen)
 {
 	const struct wire_standby *record = seen->record;
-	int64_t age_ms = jaco_time_wall_ms() - (int64_t)seen->copy.copied;
 
 	if (record->operation)
 		return "promoting";
@@ -32,7 +39,7 @@ static const char *standby_state(const struct jaco_standby_seen *seen)
 		return "detached";
 	if (record->synchronous)
 		return "synchronous";
-	return seen->copy.streaming || age_ms < jaco_standby_late_ms(seen) ? "current" : "behind";
+	return jaco_standby_is_behind(seen, jaco_time_wall_ms()) ? "behind" : "current";
 }
 
 static struct wire_standby_row standby_row(const struct jaco_view *view,

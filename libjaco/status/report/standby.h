@@ -15,3 +15,6 @@ struct wire_standby_row *jaco_standby_rows(const struct jaco_view *view, const c
 /* Why no second member can run the services of @owner's standby; NULL if one can. */
 const char *jaco_standby_describe_tie(const struct jaco_copies *copies,
 				      const struct wire_service *owner);
+
+/* Rounded up to seconds: "1m10s". */
+const char *jaco_standby_format_span(int64_t ms, struct jaco_arena *arena);

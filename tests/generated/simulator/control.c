@@ -96,6 +96,8 @@ static void control_set_liveness(struct link_peer *peer, enum jaco_liveness stat
 					 .since = (uint64_t)jaco_time_wall_ms(),
 					 .down = state == JACO_LIVENESS_UNREACHABLE};
 
+	if (seen.down)
+		seen.heard = seen.since - SILENCE_MS;
 	peer->liveness = state;
 	control_report(peer->host, "liveness", &wire_obs_liveness_desc, &seen);
 }

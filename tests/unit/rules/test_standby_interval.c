@@ -45,19 +45,46 @@ JT_CASE(writers_are_frozen_for_at_most_one_percent_of_the_time)
 	}
 }
 
-JT_CASE(copy_with_a_long_interval_is_behind_later)
+JT_CASE(max_loss_shortens_the_interval)
+{
+	JT_EQ(jaco_standby_longest_interval_ms(3000, 30000), 13000);
+	JT_EQ(jaco_standby_longest_interval_ms(3000, 20000), 7000);
+	JT_EQ(jaco_standby_longest_interval_ms(3000, 306000), 197000);
+	JT_EQ(jaco_standby_longest_interval_ms(60000, 30000), 90000);
+}
+
+#define NOW      1000000
+#define AWAY(ms) .is_primary_away = true, .heard_ms = NOW - (ms)
+
+JT_CASE(standby_is_behind_if_it_may_lack_more_than_max_loss)
 {
 	static const struct {
-		uint64_t lag_ms;
-		int64_t late_ms;
-	} rows[] = {{0, 180000}, {7500, 180000}, {279000, 558000}, {UINT64_MAX, 2LL * UINT32_MAX}};
+		struct jaco_standby_seen seen;
+		bool is_behind;
+	} rows[] = {
+		{{.copy.copied = NOW - 24000}, false},
+		{{.copy.copied = NOW - 24001}, true},
+		{{.copy.copied = 0}, true},
+		{{.copy.streaming = true}, false},
+		{{.copy.streaming = true, .is_copy_away = true}, true},
+		{{.takeover.is_synchronous = true}, false},
+		{{.copy = {.copied = NOW, .lag_ms = 60000}}, true},
+		{{.copy = {.copied = NOW, .lag_ms = UINT64_MAX}}, true},
+		{{AWAY(90000), .copy = {.copied = NOW - 100000, .lag_ms = 60000}}, false},
+		{{AWAY(70000), .copy.copied = NOW - 100000}, true},
+		{{.copy.copied = NOW - 100000, .skew_ms = -90000}, false},
+		{{.copy.copied = NOW, .skew_ms = 90000}, true},
+	};
 
-	for (size_t i = 0; i < JACO_ARRAY_SIZE(rows); i++)
-		JT_EQ(jaco_standby_late_ms(
-			      &(struct jaco_standby_seen){.copy.lag_ms = rows[i].lag_ms}),
-		      rows[i].late_ms);
+	for (size_t i = 0; i < JACO_ARRAY_SIZE(rows); i++) {
+		struct jaco_standby_seen seen = rows[i].seen;
+
+		seen.max_loss_ms = jaco_standby_max_loss_ms(NULL);
+		JT_EQ(jaco_standby_is_behind(&seen, NOW), rows[i].is_behind);
+	}
 }
 
 JT_MAIN(JT_RUN(interval_follows_the_cost_of_a_pass),
 	JT_RUN(writers_are_frozen_for_at_most_one_percent_of_the_time),
-	JT_RUN(copy_with_a_long_interval_is_behind_later))
+	JT_RUN(max_loss_shortens_the_interval),
+	JT_RUN(standby_is_behind_if_it_may_lack_more_than_max_loss))

@@ -47,7 +47,7 @@ static const struct row {
 	{"failing again", {SYNC, FAILING, .has_taken_over = true},
 	 VERDICT(OK, OK, NOTHING, SERVES, NEVER)},
 	{"failing, standby full", {SYNC, FAILING, .is_standby_full = true},
-	 VERDICT(OK, OK, NOTHING, SERVES, NEVER)},
+	 VERDICT(OK, OK, NOTHING, BLOCKS, NEVER)},
 	{"failing, standby broken", {SYNC, FAILING, .is_broken = true},
 	 VERDICT(BROKEN, OK, NOTHING, BLOCKS, NEVER)},
 	{"failing, standby cordoned", {SYNC, FAILING}, VERDICT(OK, OK, NOTHING, BLOCKS, NEVER),
@@ -56,6 +56,11 @@ static const struct row {
 	 VERDICT(OK, OK, NOTHING, SERVES, NEVER)},
 
 	/* The standby is not ready. */
+	{"behind", {COPY, PRIMARY(UNREACHABLE), FAILOVER, .is_behind = true},
+	 VERDICT(OK, UNREACHABLE, CHANGES, BLOCKS, NEVER)},
+	{"behind, drain", {COPY, DRAINING, .is_behind = true}, VERDICT(OK, OK, NOTHING, SERVES, 0)},
+	{"full disk", {SYNC, PRIMARY(UNREACHABLE), .is_standby_full = true},
+	 VERDICT(OK, UNREACHABLE, NOTHING, BLOCKS, NEVER)},
 	{"no standby", {.is_complete = false}, VERDICT(INCOMPLETE, OK, NOTHING, BLOCKS, NEVER)},
 	{"first copy", {PRIMARY(UNREACHABLE), FAILOVER, .is_forced = true},
 	 VERDICT(INCOMPLETE, UNREACHABLE, CHANGES, BLOCKS, NEVER)},

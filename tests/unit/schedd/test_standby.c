@@ -654,7 +654,7 @@ JT_CASE(an_old_copy_is_a_fault)
 	begin("app", "");
 	report("n1", (struct wire_obs_standby){.problem = "the disk is full"});
 	JT_NOT_NULL(CONDITION_IN(the, STANDBY_BEHIND));
-	JT_TRUE(strstr(CONDITION_IN(the, STANDBY_BEHIND)->cause, "last 60m: the disk is full"));
+	JT_TRUE(strstr(CONDITION_IN(the, STANDBY_BEHIND)->cause, "is 30s: the disk is full"));
 	end();
 }
 
@@ -767,7 +767,7 @@ static struct wire_without_row without_n1(void)
 {
 	struct wire_without_row row = {.deployment = "shop", .service = "db"};
 
-	standby_predict(&row, &the.view, the.reschedule_ms, &the.arena);
+	standby_predict(&row, &the.view, &the.world, &the.arena);
 	return row;
 }
 

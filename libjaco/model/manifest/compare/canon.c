@@ -514,6 +514,8 @@ struct jaco_pairs jaco_service_canon_place(const struct jaco_service *s, struct 
 	if (s->standby)
 		add(&canon, "standby", jaco_enum_word(&jaco_standby_kind_enum, s->standby->kind));
 	add_flag(&canon, "standby.failover", s->standby && s->standby->fails_over);
+	if (s->standby && s->standby->max_loss_ms)
+		add_number(&canon, "standby.max_loss_ms", s->standby->max_loss_ms);
 	add_flag(&canon, "proxy_protocol", s->proxy_protocol);
 	add_reload(&canon, s);
 	add(&canon, "restart", restarts[s->restart.kind]);

@@ -11,6 +11,7 @@
 
 #define FOLLOW_LEAST_MS 60000
 #define SLEEP_LEAST_MS  60000
+#define LOSS_LEAST_MS   20000
 
 /* -- rollout ------------------------------------------------------------------------------ */
 
@@ -184,6 +185,17 @@ static void fill_idle(struct jaco_read *read, const struct jaco_yaml_node *node,
 				"idle is shorter than a minute");
 }
 
+static void fill_max_loss(struct jaco_read *read, const struct jaco_yaml_node *node, void *out)
+{
+	struct overlay_service *service = out;
+
+	if (!jaco_read_is_unset(node) && jaco_read_duration(read, node, &service->max_loss_ms) &&
+	    service->max_loss_ms < LOSS_LEAST_MS)
+		jaco_read_error(read, node->pos,
+				"write 20s or more, or failover: stay to accept no loss",
+				"max_loss is shorter than a copy can keep");
+}
+
 static void fill_standby(struct jaco_read *read, const struct jaco_yaml_node *node, void *out)
 {
 	struct overlay_service *service = out;
@@ -204,6 +216,7 @@ const struct jaco_key_row jaco_overlay_service_rows[] = {
 	{"health", JACO_HONOURED, fill_health},
 	{"hosts", JACO_HONOURED, fill_hosts},
 	{"idle", JACO_HONOURED, fill_idle, .since = JACO_FEATURE_IDLE},
+	{"max_loss", JACO_HONOURED, fill_max_loss, .since = JACO_FEATURE_MAX_LOSS},
 	{"name", JACO_HONOURED, fill_name},
 	{"networks", JACO_HONOURED, fill_networks},
 	{"per_host", JACO_HONOURED, fill_per_host},

@@ -28,6 +28,7 @@ struct overlay_service {
 	bool on_failure_is_set;
 	bool failover_is_set;
 	bool failover_stay;
+	int64_t max_loss_ms; /* 0: not written */
 	bool is_single;
 	bool has_standby;
 	bool is_copied; /* standby: copy */

@@ -127,6 +127,17 @@ static void standby_check_mounts(const struct group *group, const struct jaco_se
 	}
 }
 
+static void standby_take_limit(struct group *group, const struct jaco_service *s)
+{
+	const struct overlay *overlay = group->resolve->overlay;
+	const struct overlay_service *entry =
+		JACO_FIND(overlay->services, overlay->n_services, .name, s->name);
+	int64_t *limit_ms = &group->standby.max_loss_ms;
+
+	if (entry && entry->max_loss_ms && (!*limit_ms || entry->max_loss_ms < *limit_ms))
+		*limit_ms = entry->max_loss_ms;
+}
+
 /* Two containers of a member never run at once, and none starts without the data. */
 static void standby_add_member(struct group *group, struct jaco_service *s)
 {
@@ -147,6 +158,7 @@ static void standby_add_member(struct group *group, struct jaco_service *s)
 	if (!s->job)
 		standby_check_mounts(group, s);
 	group->standby.fails_over |= !s->job && !s->failover_stay;
+	standby_take_limit(group, s);
 	s->failover_stay = true;
 	s->rollout.order = JACO_ORDER_STOP_FIRST;
 	s->standby_of = group->owner->name;
@@ -183,6 +195,25 @@ static void standby_resolve(struct group *group)
 		jaco_arena_memdup(group->resolve->read->arena, standby, sizeof(*standby));
 }
 
+/* With protect, the standby may come later. */
+static void standby_check_limits(struct resolve *resolve)
+{
+	for (size_t i = 0; !resolve->overlay->is_protected && i < resolve->overlay->n_services;
+	     i++) {
+		const struct overlay_service *entry = &resolve->overlay->services[i];
+		const struct jaco_service *s =
+			entry->max_loss_ms
+				? JACO_FIND(resolve->manifest->services,
+					    resolve->manifest->n_services, .name, entry->name)
+				: NULL;
+
+		if (s && !s->standby_of && !entry->has_standby)
+			jaco_resolve_warn(
+				resolve, entry->pos, s->name, "max_loss",
+				"it has no effect without standby: true or protect: true");
+	}
+}
+
 void jaco_resolve_standbys(struct resolve *resolve)
 {
 	const struct jaco_manifest *manifest = resolve->manifest;
@@ -200,4 +231,5 @@ void jaco_resolve_standbys(struct resolve *resolve)
 								.is_copied = entry->is_copied});
 		}
 	}
+	standby_check_limits(resolve);
 }
