@@ -33,11 +33,12 @@ class Availability:
     def take(self, event):
         if event["event"] == "routes":
             self.routes.append((event["time"], event["routes"]))
-        elif event["event"] == "start":
-            run = [event["node"], event["time"] + int(event["env"].get("START_DELAY_MS", 0)) / 1000, math.inf]
+        elif event["event"] in ("start", "resume"):
+            delay_ms = int(event["env"].get("START_DELAY_MS", 0)) if event["event"] == "start" else 0
+            run = [event["node"], event["time"] + delay_ms / 1000, math.inf]
             self.open[event["id"]] = run
             self.runs[event["env"]["SERVICE"]].append(run)
-        elif event["event"] == "exit" and event["id"] in self.open:
+        elif event["event"] in ("exit", "pause") and event["id"] in self.open:
             self.open.pop(event["id"])[2] = event["time"]
 
     def list_spans(self, domain, results):

@@ -94,7 +94,7 @@ class Ledger:
             self.check_piece(event, target)
             if mount["is_writable"]:
                 self.marks[piece_of(event, target)][event["mark"]] = event["time"]
-                self.writers[piece_of(event, target)] += [event] * (event["event"] == "start")
+                self.writers[piece_of(event, target)] += [event] * (event["event"] != "write")
 
     def check_writers(self, event):
         service = event["env"]["SERVICE"]
@@ -110,16 +110,18 @@ class Ledger:
         env = event["env"]
         if event["event"] == "refusal":
             return
-        if event["event"] == "exit":
-            start = self.running.pop(event["id"], event)
-            start["ended"] = event["time"]
-            for piece in written(start):
-                self.marks[piece][LAST] = event["time"]
-            if event["status"] == 0 and env["ROLE"] == "task":
+        if event["event"] in ("exit", "pause"):
+            start = self.running.pop(event["id"], None)
+            if start:
+                start["ended"] = event["time"]
+                for piece in written(start):
+                    self.marks[piece][LAST] = event["time"]
+            if event.get("status") == 0 and env["ROLE"] == "task":
                 self.completed.add((env["SERVICE"], env["RELEASE"]))
             return
-        if event["event"] == "start":
+        if event["event"] in ("start", "resume"):
             self.running[event["id"]] = event
+        if event["event"] == "start":
             self.started.append(event)
             self.starts[env["SERVICE"]] += 1
         self.check_data(event)

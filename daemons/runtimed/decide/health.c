@@ -187,6 +187,20 @@ void health_skip_settle(struct health *h, const struct health_rule *rule, int64_
 		h->next_ms = now_ms;
 }
 
+/* Docker calls a paused container unhealthy until its next check. */
+void health_resume(struct health *h, const struct health_rule *rule, int64_t now_ms)
+{
+	if (h->verdict == HEALTH_BAD)
+		return;
+	h->fails = 0;
+	if (h->verdict == HEALTH_UNKNOWN) {
+		h->started_ms = now_ms;
+	} else if (rule->kind == HEALTH_ENGINE) {
+		h->is_overruled = true;
+		h->next_ms = now_ms;
+	}
+}
+
 static void health_schedule(struct health *h, const struct health_rule *rule, int64_t now_ms)
 {
 	int64_t pause = (now_ms - h->started_ms) / HEALTH_PAUSE_SHARE;

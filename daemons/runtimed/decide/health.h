@@ -163,3 +163,6 @@ bool health_is_inspect_due(const struct health *h, const struct health_rule *rul
 
 /* When the next probe or inspection is due; INT64_MAX: never.  @is_probing: a probe is running. */
 int64_t health_wake_ms(const struct health *h, bool is_probing);
+
+/* The container continues after a pause, which does not count against it. */
+void health_resume(struct health *h, const struct health_rule *rule, int64_t now_ms);

@@ -13,6 +13,8 @@
 #define SIGNAL_EXIT 128 /* shells and engines report 128 + signal */
 #define STARTS_MAX  3   /* consecutive failed starts before the container is recreated */
 
+#define CONFIRMATION "the cluster to confirm that it runs nowhere else"
+
 const char *plan_step_name(enum plan_step step)
 {
 	static const char *const names[] = {
@@ -23,7 +25,8 @@ const char *plan_step_name(enum plan_step step)
 		[PLAN_RESTART] = "restart",   [PLAN_STOP] = "stop",
 		[PLAN_DELETE] = "delete",     [PLAN_FORGET] = "forget",
 		[PLAN_RELOAD] = "reload",     [PLAN_FIND_DATA] = "find data",
-		[PLAN_UNPACK] = "unpack",
+		[PLAN_UNPACK] = "unpack",     [PLAN_PAUSE] = "pause",
+		[PLAN_RESUME] = "resume",
 	};
 
 	JACO_ASSERT(step < PLAN_STEP_END);
@@ -535,12 +538,35 @@ static void plan_fenced(const struct replica *r, const struct plan_facts *f,
 		plan_set(d, PLAN_STOP, JACO_REPLICA_DEGRADED);
 	else
 		plan_wait(d, is_new ? plan_waiting_state(r) : JACO_REPLICA_DEGRADED, 0,
-			  "the cluster to confirm that it runs nowhere else");
+			  CONFIRMATION);
 	if (is_normal)
 		return;
 	replica_reason_set(&d->reason, jaco_code_name(JACO_QUORUM_LOST),
 			   "this node cannot confirm that it may run the replica, which must never "
 			   "run twice");
+}
+
+/* False if no pause is concerned.  If the engine cannot pause a container, its fence stops it. */
+static bool plan_pause(const struct replica *r, const struct plan_facts *f, int64_t now_ms,
+		       struct plan_decision *d)
+{
+	bool is_wanted = f->must_pause || f->is_cut_off,
+	     is_due = backoff_is_due(&r->engine, now_ms);
+
+	if (!plan_is_up(f) || !(f->must_pause || f->is_paused))
+		return false;
+	if (is_wanted && f->container == ENGINE_PAUSED)
+		plan_wait(d, JACO_REPLICA_DEGRADED, 0, CONFIRMATION);
+	else if (is_due)
+		plan_set(d, is_wanted ? PLAN_PAUSE : PLAN_RESUME, JACO_REPLICA_DEGRADED);
+	else if (!f->is_cut_off)
+		plan_wait(d, JACO_REPLICA_DEGRADED, r->engine.next_ms, "another try");
+	else
+		return false;
+	replica_reason_set(
+		&d->reason, jaco_code_name(JACO_QUORUM_LOST),
+		"paused until this node reaches a majority, since its standby may take over");
+	return true;
 }
 
 static void plan_created(const struct replica *r, const struct plan_facts *f, int64_t now_ms,
@@ -566,6 +592,8 @@ static void plan_run(const struct replica *r, const struct plan_facts *f, int64_
 		plan_set(d, PLAN_NOTHING, JACO_REPLICA_COMPLETED);
 		return;
 	}
+	if (plan_pause(r, f, now_ms, d))
+		return;
 	if (f->is_cut_off && !plan_is_completed(f)) {
 		plan_fenced(r, f, d);
 		return;
@@ -617,6 +645,10 @@ static void plan_drain(const struct plan_facts *f, int64_t now_ms, struct plan_d
 {
 	if (!plan_is_up(f)) {
 		plan_set(d, PLAN_NOTHING, JACO_REPLICA_STOPPED);
+		return;
+	}
+	if (f->is_paused && f->container == ENGINE_PAUSED) { /* a stop would let it run */
+		plan_set(d, PLAN_DELETE, JACO_REPLICA_DRAINING);
 		return;
 	}
 	if (!f->is_drained && now_ms < f->drain_deadline_ms) {

@@ -34,6 +34,8 @@ struct plan_facts {
 	bool is_once;         /* it is not started again */
 	bool is_done;         /* the cluster knows that it has completed */
 	bool is_cut_off;      /* another node may run it by now, fence/fence.h */
+	bool must_pause;      /* a takeover could lose its next writes, reconcile/pause.h */
+	bool is_paused;       /* for that reason, or that has been requested */
 	bool is_fenced_out;   /* the watchdog ended its last run */
 	bool is_confirming;   /* with is_cut_off: no request for a confirmation has failed yet */
 	bool view_is_current; /* false: from the saved view; nothing is removed then */
@@ -120,8 +122,10 @@ enum plan_step {
 	PLAN_JOIN,    /* the networks that a running container has lost */
 	PLAN_RELOAD,  /* new contents of secrets, and the signal */
 	PLAN_RESTART, /* stop, then start again */
+	PLAN_PAUSE,
+	PLAN_RESUME,
 	PLAN_STOP,
-	PLAN_DELETE, /* the container */
+	PLAN_DELETE, /* the container, which kills it */
 	PLAN_FORGET, /* nothing is left: release addresses, withdraw the record */
 	PLAN_STEP_END
 };

@@ -262,6 +262,16 @@ struct engine_call *engine_container_stop(struct engine *engine, const char *id,
 	return call;
 }
 
+struct engine_call *engine_container_pause(struct engine *engine, const char *id, bool on,
+					   engine_done_fn *done, void *ctx)
+{
+	struct engine_call *call = engine_call_begin(engine, engine_call_finish, done, ctx);
+
+	engine_call_request(call, "POST", "/containers/", id, on ? "/pause" : "/unpause",
+			    (struct jaco_http_request){.timeout_ms = ENGINE_SLOW_MS});
+	return call;
+}
+
 struct engine_call *engine_container_signal(struct engine *engine, const char *id,
 					    const char *signal, engine_done_fn *done, void *ctx)
 {

@@ -91,6 +91,10 @@ struct engine_call *engine_container_start(struct engine *engine, const char *id
 struct engine_call *engine_container_stop(struct engine *engine, const char *id, int grace_s,
 					  engine_done_fn *done, void *ctx);
 
+/* Freeze its processes, or let them continue.  Fails if it is in that state already. */
+struct engine_call *engine_container_pause(struct engine *engine, const char *id, bool on,
+					   engine_done_fn *done, void *ctx);
+
 /* Succeeds if the container is missing.  Errors: CONFLICT - it is not running. */
 struct engine_call *engine_container_signal(struct engine *engine, const char *id,
 					    const char *signal, engine_done_fn *done, void *ctx);

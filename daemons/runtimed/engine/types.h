@@ -31,7 +31,7 @@
 enum engine_container_state {
 	ENGINE_CREATED,    /* never started */
 	ENGINE_RUNNING,
-	ENGINE_PAUSED,     /* by a person; left alone */
+	ENGINE_PAUSED,     /* by a person, or by reconcile/pause.h */
 	ENGINE_RESTARTING, /* only with a restart policy, which we never set */
 	ENGINE_REMOVING,
 	ENGINE_EXITED,

@@ -31,15 +31,17 @@ static void fence_query(struct slot *slot, int64_t now_ms, int64_t deadline_ms)
 					    deadline_ms, fence_on_reply, slot);
 }
 
-/* When the fence expires without a new confirmation.  A container that is not running yet gets no
- * allowance, because this node's copy of the record may be stale. */
-static int64_t fence_expiry_ms(const struct slot *slot)
+/* A container that is not running gets no allowance, because this node's copy of the record may be
+ * stale. */
+int64_t fence_expiry_ms(const struct slot *slot)
 {
 	const struct slot_fence *fence = &slot->fence;
 
 	if (fence->confirmed_ms)
 		return fence->confirmed_ms + permit_stop_ms(fence->ms);
-	return slot->has_container && engine_container_is_up(&slot->c) ? fence->allowed_ms : 0;
+	return slot->has_container && engine_container_is_up(&slot->c) && !fence->is_paused
+		       ? fence->allowed_ms
+		       : 0;
 }
 
 void fence_set(struct slot *slot, int64_t ms)
@@ -62,15 +64,16 @@ void fence_set(struct slot *slot, int64_t ms)
 int64_t fence_check(struct slot *slot, int64_t now_ms)
 {
 	struct slot_fence *fence = &slot->fence;
-	int64_t pause_ms = fence->ms / 16, next_ms;
+	int64_t deadline_ms = fence->ms / 8, next_ms;
+	int64_t pause_ms = fence->ms / (fence->is_paused ? 64 : 16);
 
 	if (!fence->ms || (slot->intent != PLAN_RUN && !slot_may_run(slot)) || slot->is_held) {
 		fence->has_failed = false;
 		return INT64_MAX;
 	}
 	if (!fence->call && (fence->sent_ms == 0 || now_ms - fence->sent_ms >= pause_ms))
-		fence_query(slot, now_ms, 2 * pause_ms);
-	next_ms = fence->sent_ms + (fence->call ? 2 : 1) * pause_ms;
+		fence_query(slot, now_ms, deadline_ms);
+	next_ms = fence->sent_ms + (fence->call ? deadline_ms : pause_ms);
 	return fence_expiry_ms(slot) > now_ms ? JACO_MIN(next_ms, fence_expiry_ms(slot)) : next_ms;
 }
 

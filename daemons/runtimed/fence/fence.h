@@ -25,7 +25,10 @@ void fence_set(struct slot *slot, int64_t ms);
 /* Call in every pass; sends a read when one is due.  Returns the next due time, or INT64_MAX. */
 int64_t fence_check(struct slot *slot, int64_t now_ms);
 
-/* True if the fence has expired: the container must be stopped, and must not start. */
+/* When the fence expires without a new confirmation; monotonic. */
+int64_t fence_expiry_ms(const struct slot *slot);
+
+/* True if the fence has expired: the container must be stopped or paused, and must not start. */
 bool fence_is_expired(const struct slot *slot, int64_t now_ms);
 
 /* The grace period for stopping the container, in seconds; -1: the container's own. */

@@ -122,11 +122,11 @@ static bool watchdog_remove_file(const struct slot *slot, const char *mark)
 	return unlink(path) == 0;
 }
 
-static bool watchdog_is_starting(const struct slot *slot)
+static bool watchdog_has_file(const struct slot *slot, const char *mark)
 {
 	char path[JACO_PATH_MAX];
 
-	watchdog_format_path(slot, PERMIT_STARTING, path);
+	watchdog_format_path(slot, mark, path);
 	return access(path, F_OK) == 0;
 }
 
@@ -214,6 +214,8 @@ void watchdog_check(struct slot *slot, int64_t now_ms)
 {
 	struct runtimed *rt = slot->rt;
 	bool is_start_due = slot->fence.is_start_due;
+	/* To the watchdog, such a container has stopped, and resuming it is a start. */
+	bool is_paused = slot->fence.is_paused && slot->c.state == ENGINE_PAUSED;
 
 	slot->fence.is_start_due = false;
 	if (!watchdog_covers(slot)) {
@@ -223,10 +225,10 @@ void watchdog_check(struct slot *slot, int64_t now_ms)
 	}
 	if (slot->busy == PLAN_CREATE && !slot->is_held)
 		watchdog_start(rt, now_ms); /* so that the start need not wait for it */
-	if (slot->has_container && engine_container_is_up(&slot->c))
+	if (slot->has_container && engine_container_is_up(&slot->c) && !is_paused)
 		watchdog_set_starting(slot, false);
-	if (is_start_due || slot_may_run(slot) ||
-	    (slot->has_container && watchdog_is_starting(slot)))
+	if (is_start_due || (slot_may_run(slot) && !is_paused) ||
+	    (slot->has_container && watchdog_has_file(slot, PERMIT_STARTING)))
 		watchdog_renew(slot, now_ms);
 	else if (rt->is_engine_up && !slot->is_listed)
 		watchdog_remove_permit(slot);
@@ -236,6 +238,32 @@ void watchdog_forget(struct slot *slot)
 {
 	watchdog_remove_permit(slot);
 	(void)watchdog_remove_file(slot, PERMIT_KILLED);
+	(void)watchdog_remove_file(slot, PERMIT_PAUSED);
+}
+
+/* --- pauses --- */
+
+int watchdog_note_pause(struct slot *slot, struct jaco_err *err)
+{
+	char path[JACO_PATH_MAX];
+
+	watchdog_format_path(slot, PERMIT_PAUSED, path);
+	if (watchdog_make_directory(slot->rt, err) < 0 ||
+	    jaco_fs_replace_cache(path, "", 0, 0600, err) < 0)
+		return jaco_err_pass(err);
+	slot->fence.is_paused = true;
+	return 0;
+}
+
+void watchdog_recall_pause(struct slot *slot)
+{
+	slot->fence.is_paused = watchdog_has_file(slot, PERMIT_PAUSED);
+}
+
+void watchdog_clear_pause(struct slot *slot)
+{
+	slot->fence.is_paused = false;
+	(void)watchdog_remove_file(slot, PERMIT_PAUSED);
 }
 
 /* --- starts and kills --- */

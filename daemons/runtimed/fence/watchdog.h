@@ -30,5 +30,11 @@ void watchdog_set_starting(struct slot *slot, bool is_starting);
 /* Call before the plan; notices that the watchdog has killed the container. */
 void watchdog_notice_kill(struct slot *slot);
 
+/* Set, read and clear fence.is_paused.  A file keeps it for the next runtimed, which must not end
+ * the pause of a person. */
+int watchdog_note_pause(struct slot *slot, struct jaco_err *err);
+void watchdog_recall_pause(struct slot *slot);
+void watchdog_clear_pause(struct slot *slot);
+
 /* Remove the files of a slot that ends. */
 void watchdog_forget(struct slot *slot);

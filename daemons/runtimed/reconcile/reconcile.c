@@ -31,6 +31,7 @@
 #include "daemons/runtimed/reconcile/agenda.h"
 #include "daemons/runtimed/reconcile/expected.h"
 #include "daemons/runtimed/reconcile/observe.h"
+#include "daemons/runtimed/reconcile/pause.h"
 #include "daemons/runtimed/reconcile/publish.h"
 #include "daemons/runtimed/reconcile/steps.h"
 #include "daemons/runtimed/slot/budget.h"
@@ -93,7 +94,7 @@ static void want(struct runtimed *rt, const struct wire_replica *replica,
 				      (slot->r.state == JACO_REPLICA_FAILED && slot->may_retry &&
 				       world_is_dependency_changing(rt->view, record, service)));
 	slot->asked_at = asked_at;
-	slot->intent = gen->intent == JACO_INTENT_DRAIN ? PLAN_DRAIN : PLAN_RUN;
+	slot->intent = gen->intent == JACO_INTENT_DRAIN && !gen->suspended ? PLAN_DRAIN : PLAN_RUN;
 	slot->is_held = gen->intent == JACO_INTENT_PREPARE;
 	slot->is_done =
 		replica->done && gen == &replica->generations.v[replica->generations.n - 1];
@@ -246,7 +247,7 @@ static void watch_health(struct slot *slot, int64_t now)
 	if (slot->service && !slot->has_inherited)
 		exposed_inherit(slot);
 	begin_health(slot, now);
-	if (!slot->has_health_begun || !is_up)
+	if (!slot->has_health_begun || !is_up || slot->fence.is_paused)
 		return;
 	health_on_tick(health, &slot->rule, now);
 	if (health_is_probe_due(health, &slot->rule, now) && slot->intent == PLAN_RUN)
@@ -434,6 +435,8 @@ static void gather(struct slot *slot, const struct gate_state *gate, int64_t now
 		.is_once = slot->is_once,
 		.is_done = slot->is_done,
 		.is_cut_off = !slot->is_held && fence_is_expired(slot, now),
+		.must_pause = now >= pause_due_ms(slot),
+		.is_paused = slot->fence.is_paused,
 		.is_confirming = !slot->fence.has_failed,
 		.is_fenced_out = slot->fence.was_killed,
 		.may_engine_end = rt->may_engine_end,
@@ -557,6 +560,7 @@ static bool advance(struct slot *slot, const struct gate_state *gate, int64_t no
 	if (pg_helper_spares(slot))
 		return false;
 	watchdog_notice_kill(slot);
+	pause_check(slot);
 	if (is_judged(slot))
 		slot_on_desired_known(slot);
 	note_drain(slot, now);
@@ -611,6 +615,9 @@ static void reconcile_visit(struct slot *slot, const struct gate_state *gate, in
 	if (advance(slot, gate, now, &wake))
 		return; /* @slot has ended */
 	wake = JACO_MIN(wake, fence_check(slot, now));
+	due = pause_due_ms(slot);
+	if (due > now)
+		wake = JACO_MIN(wake, due);
 	watchdog_check(slot, now);
 	port_watch_check(slot);
 	wake = JACO_MIN(wake, diagnose_check(slot, now));

@@ -15,6 +15,7 @@
 #include "daemons/runtimed/reconcile/container.h"
 #include "daemons/runtimed/reconcile/expected.h"
 #include "daemons/runtimed/reconcile/outcome.h"
+#include "daemons/runtimed/reconcile/pause.h"
 #include "daemons/runtimed/reconcile/publish.h"
 #include "daemons/runtimed/slot/hooks.h"
 #include "daemons/runtimed/slot/memory.h"
@@ -346,7 +347,7 @@ bool steps_begin(struct slot *slot, enum plan_step step)
 
 	if ((step == PLAN_CREATE || step == PLAN_START) && disk_is_info_pending(rt))
 		return false;
-	if (step == PLAN_START && !watchdog_allows_start(slot))
+	if ((step == PLAN_START || step == PLAN_RESUME) && !watchdog_allows_start(slot))
 		return false;
 	if (!slot_step_begins(slot, step))
 		return false;
@@ -385,6 +386,12 @@ bool steps_begin(struct slot *slot, enum plan_step step)
 		break;
 	case PLAN_RELOAD:
 		files_fetch_secrets(slot, step_send_signal);
+		break;
+	case PLAN_PAUSE:
+		pause_begin(slot);
+		break;
+	case PLAN_RESUME:
+		pause_end(slot);
 		break;
 	case PLAN_RESTART:
 	case PLAN_STOP:

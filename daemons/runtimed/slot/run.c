@@ -355,6 +355,8 @@ void slot_on_engine_health(struct slot *slot, enum engine_health health, const c
 {
 	bool is_excused = health == ENGINE_HEALTH_BAD && pressure_is_high();
 
+	if (slot->fence.is_paused)
+		return;
 	health_on_engine(&slot->r.health, &slot->rule, health, is_excused, output,
 			 runtimed_now(slot->rt));
 }

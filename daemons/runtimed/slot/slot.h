@@ -38,6 +38,7 @@ struct slot_fence {
 	bool has_failed;      /* the last read that ended did not confirm it */
 	int64_t permit_ms;    /* the time in its permit; 0: not written yet; -1: removed */
 	bool is_start_due;    /* in this visit, its start waits for the watchdog */
+	bool is_paused;       /* by this node, or that has been requested: reconcile/pause.h */
 	bool was_killed;      /* the watchdog ended its last run */
 	struct jaco_pending *call;
 };

@@ -43,6 +43,7 @@ int runtimed_on_volume_send(struct runtimed *rt, struct jaco_call *call,
 		return jaco_err_set(err, JACO_UNAVAILABLE, "it has no record of this standby");
 	if (runtimed_need_engine(rt, err) < 0)
 		return jaco_err_pass(err);
+	standby->asked_ms = runtimed_now(rt);
 	return req->standby->describe ? copy_follow_describe(standby, call, req->standby, err)
 				      : copy_serve_open(standby, call, req->standby, err);
 }

@@ -460,7 +460,7 @@ void pg_primary_serve(struct standby *standby)
 int runtimed_on_standby_source(struct runtimed *rt, struct jaco_call *call,
 			       const struct wire_standby_ask *req, struct jaco_err *err)
 {
-	const struct standby *standby = standby_find(rt, req->deployment, req->id);
+	struct standby *standby = standby_find(rt, req->deployment, req->id);
 	struct wire_standby_source source = {.has = 0};
 	const struct pg_primary *primary;
 	int64_t now = runtimed_now(rt);
@@ -471,6 +471,7 @@ int runtimed_on_standby_source(struct runtimed *rt, struct jaco_call *call,
 		return jaco_err_set(err, JACO_UNAVAILABLE, "it has no record of standby %" PRIu64,
 				    req->id);
 	primary = standby->state;
+	standby->asked_ms = now;
 	source.address = primary->address[0] ? primary->address : NULL;
 	if (primary->watch.has_last && now - primary->sampled_ms < FRESH_MS) {
 		source.system = primary->watch.last.system;

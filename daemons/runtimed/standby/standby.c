@@ -483,6 +483,7 @@ static void standby_track(struct runtimed *rt, const struct jaco_view_entry *ent
 	if (!one) {
 		one = jaco_alloc(sizeof(*one));
 		one->standby.rt = rt;
+		one->standby.asked_ms = runtimed_now(rt);
 		one->driver = drivers[record->kind];
 		TAILQ_INSERT_TAIL(&rt->standbys.list, &one->standby, entry);
 		rt->standbys.is_dirty = true;

@@ -8,7 +8,7 @@
 struct writers {
 	struct jaco_buf ids;       /* of those that may run, separated by spaces */
 	uint64_t runs;             /* differs once one of them has started or ended; 0: none runs */
-	const struct slot *paused; /* one that a person has paused, and that @ids lacks */
+	const struct slot *paused; /* one that is paused, and that @ids lacks */
 };
 
 /* May @slot write to the original of @record? */

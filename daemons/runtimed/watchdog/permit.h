@@ -16,6 +16,7 @@
 
 /* Empty files, named like the permit and then so. */
 #define PERMIT_STARTING ".starting" /* by runtimed: the engine has not answered a start */
+#define PERMIT_PAUSED   ".paused"   /* by runtimed: it has paused the container */
 #define PERMIT_KILLED   ".killed"   /* by the watchdog: it has killed the container */
 
 struct permit {

@@ -274,6 +274,8 @@ static bool standby_copy(struct standby *standby, json_t *state)
 {
 	const struct wire_standby *record = standby->record;
 	struct sim_node *source = node_find(record->from_node);
+	struct standby *primary =
+		source->is_on ? standby_find(&source->rt, record->deployment, record->id) : NULL;
 	json_t *known = json_object_get(state, "original");
 	json_t *original = json_object_get(json_object_get(source->disk, record->volumes.v[0].from),
 					   "created");
@@ -282,6 +284,8 @@ static bool standby_copy(struct standby *standby, json_t *state)
 			    node_of(standby->rt)->is_full ? FULL : "");
 	if (!disk_can_copy(source->name, node_of(standby->rt)))
 		return false;
+	if (primary)
+		primary->asked_ms = runtimed_now(primary->rt);
 	if (!standby->report.foreign || json_equal(known, original))
 		standby_changed(standby);
 	standby->report.foreign = known && !json_equal(known, original);

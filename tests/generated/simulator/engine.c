@@ -254,8 +254,29 @@ struct engine_call *engine_container_start(struct engine *engine, const char *id
 	return request_plain(engine, CHANGE_MS, container_on_start, id, done, ctx);
 }
 
+static void container_on_pause(struct request *request)
+{
+	program_pause(request->node, request_container(request), true);
+	request_succeed(request);
+}
+
+static void container_on_unpause(struct request *request)
+{
+	program_pause(request->node, request_container(request), false);
+	request_succeed(request);
+}
+
+struct engine_call *engine_container_pause(struct engine *engine, const char *id, bool on,
+					   engine_done_fn *done, void *ctx)
+{
+	return request_plain(engine, READ_MS, on ? container_on_pause : container_on_unpause, id,
+			     done, ctx);
+}
+
+/* As with Docker, a paused program runs again to handle its stop signal. */
 static void container_on_stop(struct request *request)
 {
+	program_pause(request->node, request_container(request), false);
 	program_end(request->node, request_container(request), 143);
 	request_succeed(request);
 }

@@ -130,9 +130,10 @@ void program_end(struct sim_node *node, json_t *container, int status)
 {
 	struct engine_event event = {.what = ENGINE_EVENT_DIE, .exit_code = status};
 
-	if (!container || !program_is_running(container))
+	if (program_is_running(container))
+		program_flush(node, container);
+	else if (sim_number(container, "state") != ENGINE_PAUSED)
 		return;
-	program_flush(node, container);
 	sim_set(container, "state", ENGINE_EXITED);
 	sim_set(container, "status", status);
 	sim_set(container, "finished", jaco_time_wall_ms());
@@ -142,6 +143,19 @@ void program_end(struct sim_node *node, json_t *container, int status)
 			    sim_text(container, "id"));
 	if (node->is_on)
 		node->on_event(node->event_ctx, &event);
+}
+
+void program_pause(struct sim_node *node, json_t *container, bool on)
+{
+	if (sim_number(container, "state") != (on ? ENGINE_RUNNING : ENGINE_PAUSED))
+		return;
+	program_flush(node, container);
+	sim_set(container, "state", on ? ENGINE_PAUSED : ENGINE_RUNNING);
+	if (on)
+		sim_record("pause", container, json_object());
+	else
+		program_write(node, container, "resume");
+	ingress_check();
 }
 
 void program_cut_power(struct sim_node *node)

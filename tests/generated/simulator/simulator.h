@@ -109,6 +109,7 @@ int64_t image_model_version(const char *id);
 void program_start(struct sim_node *node, json_t *container);
 /* @container may be NULL, or have ended. */
 void program_end(struct sim_node *node, json_t *container, int status);
+void program_pause(struct sim_node *node, json_t *container, bool on);
 void program_cut_power(struct sim_node *node);
 bool program_is_ready(const json_t *container);
 bool program_listens(const json_t *container, uint32_t port);
