@@ -40,7 +40,7 @@ void pass_enter(struct plan_pass *pass, size_t i, enum world_phase phase, const 
 	struct world_replica *replica = &pass->work[i];
 
 	replica->phase = phase;
-	replica->is_compared = false;
+	replica->is_compared = replica->is_suspended = false;
 	replica->since_ms = pass->world->now_ms;
 	pass->why[i] = why;
 	if (phase != WORLD_PENDING)

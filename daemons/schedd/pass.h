@@ -142,8 +142,8 @@ bool hold_passes_volumes(const struct plan_pass *pass, const struct world_replic
 /* drain.c: lost and draining nodes, and replicas that must leave their node. */
 void drain_nodes(struct plan *plan, const struct world *world);
 void drain_lost(struct plan_pass *pass);
-/* Is the node of @replica down, so that its fence should run out before its standby takes over? */
-bool drain_awaits_failover(const struct plan_pass *pass, const struct world_replica *replica);
+/* Does its old container stay on a lost node, to serve again if that returns first? */
+bool drain_awaits_successor(const struct plan_pass *pass, const struct world_replica *replica);
 void drain_follow_absences(struct plan_pass *pass); /* last in a pass */
 /* Does @replica stay in any drain?  Its data is there, or none of its other hosts is a member. */
 bool drain_is_bound(const struct world *world, const struct world_replica *replica);

@@ -35,7 +35,8 @@ static bool replica_eq(const struct world_replica *a, const struct world_replica
 	return a->phase == b->phase && a->since_ms == b->since_ms && a->nonce == b->nonce &&
 	       a->is_done == b->is_done && a->moves == b->moves &&
 	       is_same_hint(a->returns_to, b->returns_to) && a->is_withheld == b->is_withheld &&
-	       a->is_compared == b->is_compared && a->failed_revision == b->failed_revision &&
+	       a->is_suspended == b->is_suspended && a->is_compared == b->is_compared &&
+	       a->failed_revision == b->failed_revision &&
 	       a->last_generation == b->last_generation && shape_eq(&a->now, &b->now) &&
 	       shape_eq(&a->old, &b->old) && strcmp(a->code, b->code) == 0 &&
 	       strcmp(a->message, b->message) == 0 && is_same_hint(a->near, b->near) &&
@@ -296,6 +297,8 @@ static void render_replica(struct jaco_buf *out, const struct world_replica *rep
 	render_shape(out, "old", &replica->old);
 	if (replica->returns_to)
 		jaco_buf_printf(out, " returns_to=%s", replica->returns_to);
+	if (replica->is_suspended)
+		jaco_buf_add_str(out, " suspended");
 	if (replica->is_withheld)
 		jaco_buf_add_str(out, " withheld");
 	if (replica->code[0])

@@ -10,7 +10,6 @@ from generated_outage import HOLD_S
 
 KNOWN = {}      # name: (the rules that it breaks, function)
 NEED_REAL_CONTAINERS = set()
-FENCE_S = 25    # until a node without a majority stops its writers
 
 
 def known(*rules):
@@ -34,14 +33,6 @@ def is_in_step(life, *names):
 def has_standby(life, service):
     return bool(life.project.joined_pieces(service) & (life.project.standby_pieces(True)
                                                        | life.project.standby_pieces(False)))
-
-
-def count_start_s(life):
-    return sum(s.start_s for s in life.project.active)
-
-
-def has_changed_nodes(life, service):
-    return len({node for node, _, _ in life.availability.runs[service.name]}) > 1
 
 
 def was(life, service):
@@ -72,39 +63,6 @@ def slow_start_with_data_outlasts_hold(life, service, facts):
 
 
 # --- failures ---
-
-
-def was_cut_off(life, service):
-    return any(f.kind == "network" and any(node == f.node for node, _, _ in life.availability.runs[service.name])
-               for f in life.failures)
-
-
-@known("outage")
-def takeover_follows_return_of_server(life, service, facts):
-    """The standby's disk has room again just after the primary's server is back."""
-    return bool(service.pieces and life.full_nodes) and has_changed_nodes(life, service) and facts.extra_s < 15
-
-
-@known("outage")
-def blip_ends_only_replica(life, service, facts):
-    is_only_replica = service.replicas == 1 and not service.pieces
-    return was_cut_off(life, service) and is_only_replica and facts.extra_s < count_start_s(life) + 5
-
-
-@known("outage")
-def fence_restarts_service_without_takeover(life, service, facts):
-    return was_cut_off(life, service) and has_standby(life, service) and facts.extra_s < count_start_s(life) + 5
-
-
-@known("loss")
-def stale_copy_takes_over(life, service, facts):
-    return facts.node in life.full_nodes
-
-
-@known("loss")
-def isolated_server_acknowledges(life, service, facts):
-    return any(f.kind == "network" and f.node == facts.home and 0 < facts.until - f.began < FENCE_S + 2
-               and facts.seconds < facts.until - f.began + 10 for f in life.failures)
 
 
 @known("unreported")

@@ -6,6 +6,7 @@
  * reschedule_after; only then is a replica placed elsewhere without its old container being heard.
  * A node that is heard and whose engine is away for as long gives away what has ended there.
  * A replica without data does not wait if its machine is down, since a spare container is cheap.
+ * The verdict may be wrong, so the old container stays until its successor is healthy.
  * Everything gentler - drain, a constraint that no longer holds - moves by rollout steps and is
  * only recognised here.
  *
@@ -59,7 +60,30 @@ static bool drain_has_lost(const struct plan_pass *pass, const struct world_repl
 	       (!node->is_reachable && replica_find_takeover(pass, shape));
 }
 
-bool drain_awaits_failover(const struct plan_pass *pass, const struct world_replica *replica)
+/* Could the container of @shape serve again beside a successor, if its node returns? */
+static bool drain_may_revive(const struct plan_pass *pass, const struct world_replica *replica,
+			     const struct world_shape *shape)
+{
+	const struct world_node *node = node_of(pass, shape->host);
+	const struct world_replica before = {.id = replica->id, .now = *shape};
+	const struct world_observed *seen = world_seen(pass->world, &before);
+
+	return node && !node->is_reachable && !replica->is_global && seen &&
+	       (seen->state == JACO_REPLICA_RUNNING || seen->state == JACO_REPLICA_STARTING) &&
+	       drain_is_spare(pass, &before);
+}
+
+bool drain_awaits_successor(const struct plan_pass *pass, const struct world_replica *replica)
+{
+	const char *why;
+
+	return replica->phase == WORLD_STARTING && drain_may_revive(pass, replica, &replica->old) &&
+	       !jaco_str_eq(replica->old.host, replica->now.host) &&
+	       !replica_is_running(pass, replica) && !replica_is_superseded(pass, replica) &&
+	       !drain_must_move(pass, replica, &why);
+}
+
+static bool drain_awaits_failover(const struct plan_pass *pass, const struct world_replica *replica)
 {
 	const struct world_node *node = node_of(pass, replica->now.host);
 
@@ -94,6 +118,10 @@ static bool reschedule(struct plan_pass *pass, size_t i, const char *why)
 {
 	struct world_replica *replica = &pass->work[i];
 	const struct world_node *node = node_of(pass, replica->now.host);
+	bool keeps_old =
+		replica->phase != WORLD_STOPPING && drain_may_revive(pass, replica, &replica->now);
+	struct world_shape old =
+		keeps_old ? content_keep(pass, replica) : (struct world_shape){.host = ""};
 	struct placement_reasons reasons;
 	struct plan_op *op;
 	size_t target;
@@ -108,8 +136,8 @@ static bool reschedule(struct plan_pass *pass, size_t i, const char *why)
 	}
 	placement_add(pass->placement, target);
 	replica_place(pass, i, target);
-	replica->old = (struct world_shape){.host = ""};
-	pass_enter(pass, i, WORLD_SETTLED, why);
+	replica->old = old;
+	pass_enter(pass, i, keeps_old ? WORLD_STARTING : WORLD_SETTLED, why);
 	op = plan_op(pass->plan, PLAN_AUDIT, why);
 	op->audit.type = "replica_rescheduled";
 	op->audit.deployment = replica->deployment;
@@ -185,11 +213,47 @@ static void drain_begin_fence(struct plan_pass *pass, size_t i)
 	pass_enter(pass, i, WORLD_STOPPING, "its node is lost and has to stop it first");
 }
 
+/* The fence runs while the standby waits, so that a takeover need not wait for it again. */
+static void drain_suspend(struct plan_pass *pass, size_t i)
+{
+	drain_begin_fence(pass, i);
+	pass->work[i].is_suspended = true;
+}
+
+static bool drain_is_taking_over(const struct plan_pass *pass)
+{
+	for (size_t i = 0; i < pass->world->n_operations; i++) {
+		const struct world_operation *one = &pass->world->operations[i];
+
+		if (one->abandons && one->phase <= JACO_PHASE_SWITCH &&
+		    jaco_str_eq(one->deployment, pass->deployment) &&
+		    jaco_str_is_in(pass->name, one->services, one->n_services))
+			return true;
+	}
+	return false;
+}
+
+static void drain_check_suspended(struct plan_pass *pass, size_t i)
+{
+	struct world_replica *replica = &pass->work[i];
+	const struct world_node *node = node_of(pass, replica->now.host);
+
+	if (!node || data_is_replaced(pass->service, &replica->now) ||
+	    data_is_gone_from(pass->placement, &replica->now)) {
+		replica->is_suspended = false;
+		pass->why[i] = "it will not continue on its node";
+	} else if (node->is_reachable && !drain_is_taking_over(pass)) {
+		pass_enter(pass, i, WORLD_SETTLED, "its node is back before a takeover");
+	}
+}
+
 static void lose_one(struct plan_pass *pass, size_t i)
 {
 	struct world_replica *replica = &pass->work[i];
 	bool has_beside = world_has_old_container(replica) && replica->phase != WORLD_LEAVING;
 
+	if (replica->is_suspended)
+		drain_check_suspended(pass, i);
 	if (replica->is_done && !replica->is_global && replica->phase != WORLD_PENDING &&
 	    !replica_is_outdated(pass, replica))
 		return; /* nobody misses a job that is done */
@@ -201,7 +265,8 @@ static void lose_one(struct plan_pass *pass, size_t i)
 	    !is_at_home(pass) &&
 	    !plan_is_due(pass->plan, pass->world, absence_due_ms(node_of(pass, replica->now.host))))
 		return;
-	if (has_beside && drain_has_lost(pass, replica, &replica->old)) {
+	if (has_beside && drain_has_lost(pass, replica, &replica->old) &&
+	    !drain_awaits_successor(pass, replica)) {
 		replica->old = (struct world_shape){.host = ""};
 		pass_enter(pass, i, WORLD_SETTLED, "the old one's node is lost");
 		has_beside = false;
@@ -214,7 +279,7 @@ static void lose_one(struct plan_pass *pass, size_t i)
 			 has_lost_engine(pass, replica))
 			(void)reschedule(pass, i, NO_ENGINE);
 		else if (replica->phase == WORLD_SETTLED && drain_awaits_failover(pass, replica))
-			drain_begin_fence(pass, i);
+			drain_suspend(pass, i);
 		return;
 	}
 	if (must_wait(pass, replica) || replica->phase == WORLD_RETURNING)

@@ -406,12 +406,13 @@ static void call_off(struct plan_pass *pass, size_t i)
 		replica->nonce--;
 }
 
-/* It was healthy, and has ended or fails its check since. */
+/* It was healthy, and has ended or fails its check since.  A fence does not count. */
 static bool has_relapsed(const struct world_observed *observed)
 {
-	return observed && (observed->state == JACO_REPLICA_FAILED ||
-			    observed->state == JACO_REPLICA_DEGRADED ||
-			    observed->state == JACO_REPLICA_STARTING);
+	return observed && strcmp(observed->code, jaco_code_name(JACO_QUORUM_LOST)) != 0 &&
+	       (observed->state == JACO_REPLICA_FAILED ||
+		observed->state == JACO_REPLICA_DEGRADED ||
+		observed->state == JACO_REPLICA_STARTING);
 }
 
 /* Both containers serve until the verdict, so a bad one only has to leave the ingress. */
@@ -627,13 +628,14 @@ void replace_advance(struct plan_pass *pass, size_t i)
 	switch (replica->phase) {
 	case WORLD_STARTING:
 	case WORLD_PREPARING:
-		advance_starting(pass, i);
+		if (!drain_awaits_successor(pass, replica))
+			advance_starting(pass, i);
 		return;
 	case WORLD_YIELDING:
 		advance_yielding(pass, i);
 		return;
 	case WORLD_STOPPING:
-		if (is_stopped_for_good(pass, replica) && !drain_awaits_failover(pass, replica))
+		if (is_stopped_for_good(pass, replica) && !replica->is_suspended)
 			replace_stopped(pass, i);
 		return;
 	case WORLD_GATING:

@@ -267,6 +267,7 @@ struct world_replica record_replica(const struct wire_replica *replica, uint64_t
 		.moves = replica->moves,
 		.returns_to = replica->returns_to,
 		.is_withheld = replica->withheld,
+		.is_suspended = n == 1 && replica->generations.v[0].suspended,
 		.is_done = replica->done,
 		.is_compared = replica->compared,
 		.failed_revision = replica->failed_revision,
@@ -444,6 +445,7 @@ static struct wire_replica_gen gen_of(const struct world_replica *replica,
 	for (size_t i = 0; i < n; i++)
 		if (draining[i] == shape->generation) {
 			gen.intent = JACO_INTENT_DRAIN;
+			gen.suspended = replica->is_suspended;
 			gen.drain_until = (uint64_t)(replica->since_ms + drain_ms);
 		}
 	if (shape == &replica->now && world_is_prepared(replica))

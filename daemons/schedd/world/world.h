@@ -203,6 +203,7 @@ struct world_replica {
 	const char *returns_to;   /* the node that it has left for an absence; or NULL */
 	bool is_withheld;         /* gets no new requests, since its node goes down */
 	bool is_compared;         /* STARTING: it was healthy, and serves beside the old one */
+	bool is_suspended;        /* STOPPING: only its fence runs, and that can be cancelled */
 	bool is_done;             /* it has completed, and no node has to run it any more */
 	const char *code, *message; /* PENDING: why */
 	const char *near, *hurdle, *unmet; /* so: placement_nearest(), its rule, the constraint */

@@ -1,17 +1,20 @@
 # SPDX-License-Identifier: Apache-2.0
 """With the default timeouts, a server that is down is replaced sooner than one whose daemons are silent."""
-import json
 import os
 import signal
 
 import msgpack
 import pytest
 
-from lab import JACO, sh, wait_for, write_manifest
+from lab import JACO, begin, sh, wait_for, write_manifest
 from lab_cluster import Cluster
 from lab_load import Load
 
-FILES = "services: {web: {image: 'jaco/test:1', expose: [8080], volumes: ['data:/data']}}\nvolumes: {data: {}}\n"
+# Docker calls a paused container unhealthy until its next check.
+FILES = """services:
+  web: {image: 'jaco/test:1', expose: [8080], volumes: ['data:/data'], healthcheck: {test: 'true', interval: 10m}}
+volumes: {data: {}}
+"""
 OVERLAY = "deployment: {0}\nacme: off\nroutes: [{{domain: {0}.test, service: web, port: 8080}}]\n"
 
 
@@ -91,15 +94,51 @@ def test_a_server_that_comes_and_goes_causes_one_move_and_its_return_fails_no_re
     assert count_audit(others[0], "replica_rescheduled") == 1
 
 
-def test_a_server_that_returns_within_its_fence_keeps_its_files(cluster):
-    cluster.n1.apply(write_manifest(cluster.n1, "files", FILES, OVERLAY.format("files") +
-                                    "services: [{name: web, standby: true, failover: reschedule}]"))
-    wait_for("a copy", lambda: cluster.n1.get("status", "files")["standbys"][0]["state"] == "current")
-    home, others = find_sides(cluster, "files")
-    cluster.wire.cut(home.name)
-    wait_for("the fence", lambda: read(others[0], "/replica/files/web/0")["generations"][0]["intent"] != "run")
+def deploy_files(cluster, name, keys):
+    """On n3."""
+    for node in "n1", "n2":
+        cluster.n1.do("node", "cordon", node)
+    cluster.n1.apply(write_manifest(cluster.n1, name, FILES, OVERLAY.format(name) +
+                                    "services: [{name: web, standby: true, %s}]" % keys))
+    for node in "n1", "n2":
+        cluster.n1.do("node", "uncordon", node)
+    wait_for("a copy", lambda: cluster.n1.get("status", name)["standbys"][0]["state"] == "current")
+
+
+def inspect(host, name):
+    container, = host.containers(jaco__replica_id=name + "-web-0")
+    return host.api.call("GET", "/containers/%s/json" % container["Id"])
+
+
+def assert_continues(cluster, name, before):
+    wait_for("the service", lambda: cluster.n1.http(name + ".test")[0] == 200)
+    wait_for("its health", lambda: cluster.n3.replicas(name)[0]["state"] == "running")
+    assert inspect(cluster.n3, name)["State"]["StartedAt"] == before["State"]["StartedAt"]
+    assert not cluster.n1.call("kv.range", prefix="/operation/%s/" % name).get("entries")
+
+
+def test_a_writer_that_is_cut_off_pauses_and_continues_when_its_fence_is_cancelled(cluster):
+    deploy_files(cluster, "files", "failover: reschedule")
+    before = inspect(cluster.n3, "files")
+    cluster.wire.cut("n3")
+    wait_for("the fence", lambda: read(cluster.n1, "/replica/files/web/0")["generations"][0]["intent"] != "run")
+    wait_for("the pause", lambda: inspect(cluster.n3, "files")["State"]["Paused"])
     cluster.wire.mend()
-    wait_liveness(others, home, "alive")
-    status, body = wait_for("the service", lambda: (answer := others[0].http("files.test"))[0] == 200 and answer)
-    assert json.loads(body)["replica"] == "files-web-0" and cluster.container("files-web-0")[0] is home
-    assert not others[0].call("kv.range", prefix="/operation/files/").get("entries")
+    assert_continues(cluster, "files", before)
+
+
+def test_a_pause_outlasts_the_watchdog_and_runtimed_and_only_a_takeover_ends_the_writer(cluster):
+    deploy_files(cluster, "kept", "failover: stay")
+    wait_for("a copy", lambda: cluster.n1.get("status", "files")["standbys"][0]["state"] == "current")
+    before = inspect(cluster.n3, "kept")
+    network, = inspect(cluster.n3, "files")["NetworkSettings"]["Networks"].values()
+    cluster.wire.cut("n3")
+    wait_for("the pauses", lambda: all(inspect(cluster.n3, name)["State"]["Paused"] for name in ("files", "kept")))
+    late = begin(*cluster.n3.enter("curl", "-sf", "http://%s:8080/" % network["IPAddress"]))
+    cluster.n3.kill("runtimed")
+    wait_for("the takeover", lambda: cluster.n1.http("files.test", timeout=2)[0] == 200, seconds=180)
+    assert inspect(cluster.n3, "kept")["State"]["Paused"] and late.poll() is None
+    cluster.wire.mend()
+    wait_for("the end of the old writer", lambda: not cluster.n3.containers(jaco__replica_id="files-web-0"))
+    assert late.wait(60) != 0
+    assert_continues(cluster, "kept", before)
