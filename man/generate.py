@@ -16,17 +16,13 @@ STRING = r'(?:"(?:\\.|[^"\\])*"\s*)+'   # adjacent literals are one string
 NAME = r'"(?P<name>\w+)"'
 TYPE = r'"(?P<type>counter|gauge|histogram)"'
 HELP = rf"(?P<help>{STRING})"
-COMMENT = r"; /\* (?P<help>.*) \*/"
 # The ways in which the daemons define a metric.
 METRICS = (
     rf"{NAME},\s*{TYPE},\s*{HELP}",
     rf"name\[\] = {NAME};[^}}]*?\bname,\s*{TYPE},\s*{HELP}",
     rf"jaco_(?P<type>histogram)_render\(out, {NAME},\s*{HELP}",
     rf"(?:put_counter\(|metrics_render_peers\(&mesh, )out, {NAME},\s*{HELP}",
-    r'"# HELP (?P<name>\w+) (?P<help>[^\\]+)\\n"\s*"# TYPE \w+ (?P<type>\w+)',
-    # proxyd sends no help texts, so a comment after the statement has them
-    rf"(?:PUT\(\w+|line\(out, route), {NAME}[^;]*{COMMENT}",
-    rf'"(?P<name>jaco_proxyd_\w+)[ {{][^;]*{COMMENT}')
+    r'"# HELP (?P<name>\w+) (?P<help>[^\\]+)\\n"\s*"# TYPE \w+ (?P<type>\w+)')
 
 
 def string_value(literals: str) -> str:
@@ -76,8 +72,7 @@ def list_metrics(sources: Sources) -> list[str]:
         prefix = f"jaco_{daemon[1] if daemon else 'DAEMON'}_"
         for found in (match.groupdict() for form in METRICS for match in re.finditer(form, text)):
             name = found["name"] if found["name"].startswith("jaco_") else prefix + found["name"]
-            kind = found.get("type") or {"total": "counter", "count": "histogram"}.get(name.split("_")[-1], "gauge")
-            name = name.removesuffix("_count")
+            kind = found.get("type") or ("counter" if name.endswith("_total") else "gauge")
             entries[name] = f".It Cm {name} Pq {kind}\n{roff_sentence(string_value(found['help']) or found['help'])}"
     return [entries[name] for name in sorted(entries)]
 

@@ -13,6 +13,7 @@
 #include "libjaco/base/log.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
+#include "libjaco/daemon/metrics.h"
 #include "libjaco/io/fs.h"
 #include "libjaco/rules/gate.h"
 #include "libjaco/wire/faults.h"
@@ -588,7 +589,8 @@ void live_metrics(void *self, struct jaco_buf *out)
 	proxy_metrics(&live->proxy, out);
 	for (size_t i = handover_list(&live->handover, finishing); i > 0; i--)
 		n += finishing[i - 1].connections;
-	jaco_buf_printf(out, "jaco_proxyd_finishing_connections %u\n", n); /* Old connections. */
+	jaco_metrics_value(out, "jaco_proxyd_finishing_connections", "gauge", "Old connections.",
+			   n);
 }
 
 void live_route_metrics(void *self, const char *deployment, struct jaco_buf *out)

@@ -16,6 +16,7 @@
 #include "daemons/proxyd/replica/queue.h"
 #include "daemons/proxyd/replica/upstream.h"
 #include "libjaco/base/mem.h"
+#include "libjaco/daemon/metrics.h"
 
 #define CORES_PER_HASHER 4
 
@@ -280,8 +281,7 @@ uint64_t proxy_oldest_generation(struct proxy *proxy)
 	return oldest;
 }
 
-static void put_counter(struct jaco_buf *out, const struct proxy *proxy, const char *name,
-			size_t offset)
+static double proxy_sum_counter(const struct proxy *proxy, size_t offset)
 {
 	uint64_t sum = 0;
 
@@ -291,32 +291,46 @@ static void put_counter(struct jaco_buf *out, const struct proxy *proxy, const c
 		sum += atomic_load_explicit((const _Atomic uint64_t *)(const void *)(base + offset),
 					    memory_order_relaxed);
 	}
-	jaco_buf_printf(out, "jaco_proxyd_%s %llu\n", name, (unsigned long long)sum);
+	return (double)sum;
 }
 
 void proxy_metrics(struct proxy *proxy, struct jaco_buf *out)
 {
-#define PUT(field, name) put_counter(out, proxy, name, offsetof(struct worker_counters, field))
-	PUT(accepted, "connections_accepted_total"); /* Client connections accepted. */
-	PUT(requests, "http_requests_total"); /* HTTP requests received. */
-	PUT(refused, "http_malformed_total"); /* Requests rejected as malformed. */
-	PUT(not_found, "http_unrouted_total"); /* Requests that matched no route. */
-	PUT(unavailable, "unavailable_total"); /* Requests and connections without a replica. */
-	PUT(bad_gateway, "bad_gateway_total"); /* Responses that broke off or were malformed. */
-	PUT(timeouts, "timeouts_total"); /* Requests and TCP connections that timed out. */
-	PUT(retries, "upstream_retries_total"); /* Requests retried on another replica. */
-	PUT(ejections, "upstream_ejections_total"); /* Times a failing replica was skipped. */
-	PUT(connects, "upstream_connects_total"); /* Connections opened to replicas. */
-	PUT(l4_connections, "tcp_connections_total"); /* Connections to published TCP ports. */
-	PUT(udp_flows, "udp_flows_total"); /* Flows to published UDP ports. */
-	PUT(open_clients, "open_connections"); /* Open client connections. */
-	PUT(open_streams, "open_requests"); /* Requests in progress. */
-	PUT(waiting, "waiting"); /* Requests and connections that wait for a replica. */
-	PUT(throttled, "http_throttled_total"); /* Requests rejected with 429. */
+#define PUT(field, ...)                                                                            \
+	jaco_metrics_value(out, __VA_ARGS__,                                                       \
+			   proxy_sum_counter(proxy, offsetof(struct worker_counters, field)))
+	PUT(accepted, "jaco_proxyd_connections_accepted_total", "counter",
+	    "Client connections accepted.");
+	PUT(requests, "jaco_proxyd_http_requests_total", "counter", "HTTP requests received.");
+	PUT(refused, "jaco_proxyd_http_malformed_total", "counter",
+	    "Requests rejected as malformed.");
+	PUT(not_found, "jaco_proxyd_http_unrouted_total", "counter",
+	    "Requests that matched no route.");
+	PUT(unavailable, "jaco_proxyd_unavailable_total", "counter",
+	    "Requests and connections without a replica.");
+	PUT(bad_gateway, "jaco_proxyd_bad_gateway_total", "counter",
+	    "Responses that broke off or were malformed.");
+	PUT(timeouts, "jaco_proxyd_timeouts_total", "counter",
+	    "Requests and TCP connections that timed out.");
+	PUT(retries, "jaco_proxyd_upstream_retries_total", "counter",
+	    "Requests retried on another replica.");
+	PUT(ejections, "jaco_proxyd_upstream_ejections_total", "counter",
+	    "Times a failing replica was skipped.");
+	PUT(connects, "jaco_proxyd_upstream_connects_total", "counter",
+	    "Connections opened to replicas.");
+	PUT(l4_connections, "jaco_proxyd_tcp_connections_total", "counter",
+	    "Connections to published TCP ports.");
+	PUT(udp_flows, "jaco_proxyd_udp_flows_total", "counter", "Flows to published UDP ports.");
+	PUT(open_clients, "jaco_proxyd_open_connections", "gauge", "Open client connections.");
+	PUT(open_streams, "jaco_proxyd_open_requests", "gauge", "Requests in progress.");
+	PUT(waiting, "jaco_proxyd_waiting", "gauge",
+	    "Requests and connections that wait for a replica.");
+	PUT(throttled, "jaco_proxyd_http_throttled_total", "counter",
+	    "Requests rejected with 429.");
 #undef PUT
-	jaco_buf_printf(out, "jaco_proxyd_password_hashes_total %llu\n",
-			(unsigned long long)hasher_count(proxy->hasher)); /* Passwords hashed. */
-	jaco_buf_printf(out, "jaco_proxyd_table_generation %llu\n",
-			(unsigned long long)proxy->generation); /* Revision of its routes. */
+	jaco_metrics_value(out, "jaco_proxyd_password_hashes_total", "counter", "Passwords hashed.",
+			   (double)hasher_count(proxy->hasher));
+	jaco_metrics_value(out, "jaco_proxyd_table_generation", "gauge", "Revision of its routes.",
+			   (double)proxy->generation);
 	stats_render(proxy->stats, NULL, out);
 }

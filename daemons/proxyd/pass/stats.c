@@ -8,6 +8,7 @@
 #include "libjaco/base/hash.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
+#include "libjaco/daemon/metrics.h"
 
 const uint64_t stats_bounds_us[STATS_BUCKETS - 1] = {
 	250,      500,      1000,     2500,     5000,     10000,     25000,
@@ -182,55 +183,90 @@ static struct sum sum_lanes(const struct stats *stats, const struct route_stats 
 	return sum;
 }
 
-static void line(struct jaco_buf *out, const struct route_stats *route, const char *name,
-		 uint64_t value)
+/* @values: a member of struct sum. */
+typedef void stats_render_fn(struct jaco_buf *out, const char *name, const char *labels,
+			     const uint64_t *values, const struct sum *sum);
+
+static void stats_render_value(struct jaco_buf *out, const char *name, const char *labels,
+			       const uint64_t *values, const struct sum *sum)
 {
-	jaco_buf_printf(out, "jaco_proxyd_%s{domain=\"%s\",path=\"%s/\"} %llu\n", name,
-			route->domain, route->path, (unsigned long long)value);
+	jaco_buf_printf(out, "%s{%s} %llu\n", name, labels, (unsigned long long)*values);
 }
 
-static void render_route(const struct stats *stats, const struct route_stats *route,
-			 struct jaco_buf *out)
+static void stats_render_classes(struct jaco_buf *out, const char *name, const char *labels,
+				 const uint64_t *values, const struct sum *sum)
 {
-	struct sum sum = sum_lanes(stats, route);
-	uint64_t total = 0;
-
 	for (int i = 0; i < 6; i++)
-		if (sum.status[i])
-			jaco_buf_printf(out,
-					"jaco_proxyd_requests_total{domain=\"%s\",path=\"%s/\","
-					"class=\"%dxx\"} %llu\n",
-					route->domain, route->path, i,
-					(unsigned long long)sum.status[i]); /* Route responses. */
+		if (values[i])
+			jaco_buf_printf(out, "%s{%s,class=\"%dxx\"} %llu\n", name, labels, i,
+					(unsigned long long)values[i]);
+}
+
+static void stats_render_histogram(struct jaco_buf *out, const char *name, const char *labels,
+				   const uint64_t *values, const struct sum *sum)
+{
+	unsigned long long total = 0;
+
 	for (int i = 0; i < STATS_BUCKETS; i++) {
 		char bound[32] = "+Inf";
 
-		total += sum.latency[i];
+		total += values[i];
 		if (i < STATS_BUCKETS - 1)
 			(void)jaco_str_format(bound, sizeof(bound), "%g",
 					      (double)stats_bounds_us[i] / 1e6);
-		jaco_buf_printf(out, "jaco_proxyd_request_duration_seconds_bucket{domain=\"%s\","
-				"path=\"%s/\",le=\"%s\"} %llu\n", route->domain, route->path, bound,
-				(unsigned long long)total);
+		jaco_buf_printf(out, "%s_bucket{%s,le=\"%s\"} %llu\n", name, labels, bound, total);
 	}
-	jaco_buf_printf(out,
-			"jaco_proxyd_request_duration_seconds_sum{domain=\"%s\",path=\"%s/\"} %g\n",
-			route->domain, route->path, (double)sum.latency_us / 1e6);
-	line(out, route, "request_duration_seconds_count", total); /* Response time of a route. */
-	line(out, route, "request_bytes_total", sum.bytes_in); /* Bytes that a route received. */
-	line(out, route, "response_bytes_total", sum.bytes_out); /* Bytes that a route sent. */
-	line(out, route, "retries_total", sum.retries); /* Retried requests of a route. */
-	line(out, route, "ejections_total", sum.ejections); /* Times a route skipped a replica. */
-	line(out, route, "requests_failed_total", sum.failures); /* Failed requests of a route. */
-	line(out, route, "requests_waiting", sum.waiting); /* Waiting requests of a route. */
+	jaco_buf_printf(out, "%s_sum{%s} %g\n", name, labels, (double)sum->latency_us / 1e6);
+	jaco_buf_printf(out, "%s_count{%s} %llu\n", name, labels, total);
+}
+
+#define OF(member, how) offsetof(struct sum, member), stats_render_##how
+
+/* The histogram is last, since a text that is too long is cut off. */
+static const struct stats_family {
+	const char *name, *type, *help;
+	size_t offset;
+	stats_render_fn *render;
+} families[] = {
+	{"jaco_proxyd_requests_total", "counter", "Responses of a route.", OF(status, classes)},
+	{"jaco_proxyd_request_bytes_total", "counter", "Bytes that a route received.",
+	 OF(bytes_in, value)},
+	{"jaco_proxyd_response_bytes_total", "counter", "Bytes that a route sent.",
+	 OF(bytes_out, value)},
+	{"jaco_proxyd_retries_total", "counter", "Retried requests of a route.",
+	 OF(retries, value)},
+	{"jaco_proxyd_ejections_total", "counter", "Times a route skipped a replica.",
+	 OF(ejections, value)},
+	{"jaco_proxyd_requests_failed_total", "counter", "Failed requests of a route.",
+	 OF(failures, value)},
+	{"jaco_proxyd_requests_waiting", "gauge", "Waiting requests of a route.",
+	 OF(waiting, value)},
+	{"jaco_proxyd_request_duration_seconds", "histogram", "Response time of a route.",
+	 OF(latency, histogram)},
+};
+
+static void stats_render_route(const struct stats *stats, const struct stats_family *family,
+			       const struct route_stats *route, struct jaco_buf *out)
+{
+	jaco_auto(jaco_buf) struct jaco_buf labels = JACO_BUF_INIT;
+	struct sum sum = sum_lanes(stats, route);
+
+	jaco_buf_printf(&labels, "domain=\"%s\",path=\"%s/\"", route->domain, route->path);
+	family->render(out, family->name, jaco_buf_str(&labels),
+		       (const void *)((const char *)&sum + family->offset), &sum);
 }
 
 void stats_render(const struct stats *stats, const char *domain, struct jaco_buf *out)
 {
-	for (size_t i = 0; i < stats->n_slots; i++)
-		for (const struct route_stats *r = stats->slots[i]; r; r = r->next)
-			if (!domain || jaco_str_eq(r->domain, domain))
-				render_route(stats, r, out);
+	for (size_t k = 0; k < JACO_ARRAY_SIZE(families); k++) {
+		if (!domain) /* the texts of several domains are joined */
+			jaco_metrics_family(out, families[k].name, families[k].type,
+					    families[k].help);
+		for (size_t i = 0; i < stats->n_slots; i++)
+			for (const struct route_stats *r = stats->slots[i]; r; r = r->next)
+				if (!domain || jaco_str_eq(r->domain, domain))
+					stats_render_route(stats, &families[k], r, out);
+	}
 }
 
 /* --- load --- */

@@ -116,6 +116,8 @@ def test_metrics_cover_all_daemons_and_are_documented(host, fine):
     missing = {name for name in names
                if not re.fullmatch("jaco_[a-z]+_(%s)" % every, name) and ".It Cm %s " % name not in page}
     assert len(names) > 100 and not missing, missing
+    checked = subprocess.run(["promtool", "check", "metrics"], input=text + "\n", capture_output=True, text=True)
+    assert checked.returncode == 0, checked.stderr
 
 
 def test_top_shows_route_traffic_and_container_usage(host, fine):
