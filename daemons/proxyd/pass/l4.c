@@ -224,6 +224,19 @@ static bool l4_move(struct l4_conn *c, struct l4_side *from, struct l4_side *to)
 	return m != MOVE_DEAD;
 }
 
+/* The replica has closed the connection without a byte, maybe before the client could speak.  A
+ * program that turns away only some clients has answered others recently. */
+static void l4_count_hangup(struct l4_conn *c, struct outcome *port, uint64_t client)
+{
+	struct worker *w = c->part.worker;
+
+	if (w->now_ms - atomic_load(&port->answered_ms) < CHECK_MS ||
+	    !((atomic_load(&port->answered[0]) | atomic_load(&port->answered[1])) & client))
+		return;
+	outcome_count(port, w->index, OUTCOME_BROKEN, 0);
+	outcome_count(c->upstream->endpoint.outcome, w->index, OUTCOME_BROKEN, 0);
+}
+
 /* The kernel also accepts connections for a program that hangs.  One without an answer has failed
  * if its client used to get one, and nobody else has got one meanwhile.  So a scanner, a pool of
  * idle connections and a protocol without answers never fail. */
@@ -237,6 +250,8 @@ static void l4_watch_answer(struct l4_conn *c, bool is_over)
 	if (port && c->server.has_spoken) {
 		atomic_store(&port->answered_ms, w->now_ms);
 		atomic_fetch_or(&port->answered[!c->client.has_spoken], client);
+	} else if (port && (c->server.eof || c->server.hangup) && !c->client.eof) {
+		l4_count_hangup(c, port, client);
 	} else if (!port || !is_over) {
 		return;
 	} else if (w->now_ms - c->waits_since_ms >= ANSWER_MS &&

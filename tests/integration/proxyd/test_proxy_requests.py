@@ -175,6 +175,28 @@ def test_hung_replica_is_skipped_until_it_responds(node, lab):  # noqa: F811
     node.daemon.wait(lambda: node.ask()[2] == b"hung", WAIT_S, "it serves again")
 
 
+def test_port_that_used_to_answer_fails_once_it_closes_every_connection(node, lab):  # noqa: F811
+    def serve(peer, n):
+        if is_working:
+            peer.send(b"!")
+        peer.sock.shutdown(socket.SHUT_WR)
+
+    def greet():
+        with socket.create_connection(("127.0.0.1", port), LIMIT) as client:
+            return client.recv(1)
+
+    def is_reported():
+        assert greet() == b""
+        return entry(store, "routes", port=port).get("counts", {}).get("failed")
+    store, port, is_working = node.store, free_port(), True
+    put_replica(store, 0, "127.0.0.1")
+    publish(store, port, lab.replica(serve))
+    settle(store)
+    assert greet() == b"!"
+    is_working = False
+    node.daemon.wait(is_reported, WAIT_S, "the failures are reported")
+
+
 def test_port_that_stops_answering_fails_only_for_clients_that_it_has_answered(node, lab):  # noqa: F811
     def serve(peer, n):
         if peer.sock.recv(1) == b"a":
