@@ -4,9 +4,12 @@
 #include "daemons/fwd-nft/host/path_monitor.h"
 
 #include "libjaco/base/str.h"
+#include "libjaco/model/faults.h"
 
 #define DELAY_MS  3000  /* engines and firewalls load their rules in many steps */
 #define REPEAT_MS 60000 /* a cure outside of nftables causes no notification */
+/* A rule that drops a packet is proof.  One that is merely missing may be late on a busy host. */
+#define LOST_TESTS 10
 
 int path_monitor_test(struct path_monitor *monitor, struct paths_result *out, struct jaco_err *err)
 {
@@ -25,11 +28,13 @@ int path_monitor_test(struct path_monitor *monitor, struct paths_result *out, st
 		rc = paths_test(out, &input, err);
 	monitor->has_tried = rc < 0 || out->bridge[0];
 	is_wrong = rc >= 0 && out->fault.code && !out->may_be_intended;
-	if (is_wrong && monitor->was_wrong)
+	monitor->n_wrong = is_wrong ? JACO_MIN(monitor->n_wrong + 1, LOST_TESTS) : 0;
+	if (is_wrong &&
+	    monitor->n_wrong >=
+		    (jaco_faults_of(&out->fault) == JACO_FAULTS_FORWARD_LOST ? LOST_TESTS : 2))
 		fault = out->fault;
 	if (is_wrong)
-		jaco_timer_arm(&monitor->timer, monitor->was_wrong ? REPEAT_MS : DELAY_MS);
-	monitor->was_wrong = is_wrong;
+		jaco_timer_arm(&monitor->timer, fault.code ? REPEAT_MS : DELAY_MS);
 	if (!jaco_str_eq(fault.text, monitor->fault.text)) {
 		monitor->fault = fault;
 		monitor->on_change(monitor->ctx);

@@ -13,7 +13,7 @@ struct path_monitor {
 	struct jaco_daemon *daemon;
 	struct jaco_timer timer;
 	struct jaco_err fault; /* for jaco status: found twice in a row, and not intended */
-	bool was_wrong;        /* the last test found such a fault */
+	int n_wrong; /* tests in a row that have found a fault */
 	bool has_tried;        /* the last test had a container, or could not run */
 	void (*on_change)(void *ctx);
 	void *ctx;
