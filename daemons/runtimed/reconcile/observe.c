@@ -24,6 +24,7 @@
 #include "libjaco/io/life.h"
 
 #define RELIST_MS        30000
+#define OVERDUE_MS       20000 /* of a listing; that is only reported, since the node may be busy */
 #define RELIST_SOON_MS   1000
 #define RECONNECT_MAX_MS 5000
 #define LATE_VERDICT_MS  1000 /* Podman tells of a check first and judges it then */
@@ -54,6 +55,7 @@ static void connect_again(struct observation *o, const struct jaco_err *why)
 
 	hang_up(o);
 	rt->is_engine_up = false;
+	rt->is_engine_hung &= why->code == JACO_TIMEOUT;
 	rt->was_engine_down = true;
 	if (!rt->engine_lost_wall_ms)
 		rt->engine_lost_wall_ms = jaco_time_wall_ms();
@@ -160,6 +162,8 @@ static void on_networks(void *ctx, const struct jaco_err *err)
 		connect_again(o, err);
 		return;
 	}
+	rt->is_engine_dirty |= rt->is_engine_hung;
+	rt->is_engine_hung = false;
 	shortage_check(rt);
 	if (!rt->is_engine_up) {
 		jaco_log_notice("engine ready",
@@ -187,6 +191,7 @@ static void list(struct observation *o)
 	if (o->listing)
 		return;
 	o->lists_soon = false;
+	jaco_timer_arm(&o->relist_timer, OVERDUE_MS);
 	TAILQ_FOREACH(slot, &rt->slots, entry)
 		slot->is_seen = false;
 	o->listing =
@@ -197,6 +202,11 @@ static void on_relist(struct jaco_timer *timer, void *ctx)
 {
 	struct observation *o = ctx;
 
+	if (o->listing) {
+		o->rt->is_engine_hung = true;
+		publish_engine(o->rt);
+		return;
+	}
 	list(o);
 	image_recheck_missing(o->rt);
 	volumes_refresh(o->rt);

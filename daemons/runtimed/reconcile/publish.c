@@ -195,7 +195,7 @@ void publish_engine(struct runtimed *rt)
 {
 	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
 	const struct engine_info *info = engine_info(rt->engine);
-	struct jaco_err err = JACO_ERR_INIT;
+	struct jaco_err err = JACO_ERR_INIT, hung = JACO_ERR_INIT;
 	char api[16];
 	const char *full = disk_any_full(rt);
 	struct wire_obs_engine record = {.state = !rt->is_engine_up ? "engine_unavailable"
@@ -207,6 +207,11 @@ void publish_engine(struct runtimed *rt)
 				 : rt->engine_error;
 	if (!record.message)
 		record.message = full;
+	if (rt->is_engine_hung && !full) {
+		(void)jaco_faults_set(&hung, JACO_FAULTS_ENGINE_HANGS,
+				      JACO_VALUES("node", rt->daemon->host));
+		record.message = jaco_faults_export(&hung, &record.fault, &arena);
+	}
 	record.logs = jaco_faults_export(log_export_problem(rt), &record.logs_fault, &arena);
 	record.image_came = (uint64_t)rt->last_upload_ms;
 	record.since = rt->is_engine_up ? 0 : (uint64_t)rt->engine_lost_wall_ms;

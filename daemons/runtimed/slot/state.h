@@ -56,6 +56,7 @@ struct runtimed {
 
 	struct engine *engine;
 	bool is_engine_up;           /* connected, events flowing, first listing read */
+	bool is_engine_hung; /* a listing is overdue */
 	bool was_engine_up;          /* at least once since startup */
 	bool was_engine_down;        /* a connection failed or timed out since startup */
 	bool may_engine_end;         /* the engine may be shutting down, decide/plan.h */
