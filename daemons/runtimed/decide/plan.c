@@ -66,6 +66,9 @@ static void plan_describe_exit(const struct plan_facts *f, int64_t wait_ms,
 				   "killed by the watchdog, because this node could not confirm "
 				   "that it may run the replica%s",
 				   wait);
+	} else if (f->was_stopped && !f->start_error) {
+		replica_reason_set(reason, JACO_REPLICA_RESTARTING,
+				   "stopped by JACO, and starts again");
 	} else if (f->oom_killed) {
 		replica_reason_set(reason, code, "ran out of memory and was killed by the kernel%s",
 				   wait);

@@ -95,6 +95,7 @@ struct plan_facts {
 	bool is_inspected; /* exit code is known */
 	int exit_code;
 	bool oom_killed;
+	bool was_stopped; /* by this node */
 	bool has_lost_engine; /* the engine went away, and its run did not outlast that */
 	const char *container_error;
 	const char *last_words; /* what it wrote last, when it failed */

@@ -363,6 +363,7 @@ static void add_container_facts(const struct slot *slot, struct plan_facts *f)
 	f->container = slot->c.state;
 	f->is_inspected = slot->c.is_inspected;
 	f->exit_code = slot->c.exit_code;
+	f->was_stopped = slot->is_exit_expected && slot->r.restart.count == 0;
 	f->oom_killed = slot->c.oom_killed;
 	f->has_lost_engine = slot->has_lost_engine && !slot->is_watched;
 	f->container_error = slot->c.error;

@@ -295,7 +295,10 @@ const char *chain_replica(struct chain *chain, const struct wire_replica_row *ro
 		chain_remedy_replica(chain, row, "health_gate_failed");
 	if (row->code)
 		chain_remedy_replica(chain, row, row->code);
-	if (row->state == JACO_REPLICA_FAILED || row->state == JACO_REPLICA_DEGRADED)
+	if (row->state == JACO_REPLICA_FAILED ||
+	    (row->state == JACO_REPLICA_DEGRADED &&
+	     !jaco_str_eq(row->code, JACO_REPLICA_RESTARTING) &&
+	     !jaco_str_eq(row->code, JACO_REPLICA_DATA_IN_USE)))
 		chain_remedy_replica(chain, row, "container_exited");
 	chain_pass(chain, row->code && *row->code ? row->code : word);
 	chain->is_passing |= row->failures == 1 && row->state != JACO_REPLICA_FAILED &&

@@ -623,7 +623,33 @@ JT_CASE(budgets_follow_the_restart_policy)
 	JT_EQ(jaco_service_restart_budget(&s), 0);
 }
 
-JT_MAIN(JT_RUN(waiting_for_a_confirmation_is_a_fault_only_after_a_request_has_failed),
+JT_CASE(container_that_jaco_has_stopped_has_not_failed)
+{
+	struct plan_facts f = with_container(ENGINE_EXITED);
+
+	JT_STR(next(&fresh, &f).reason.code, "container_exited");
+	f.was_stopped = true;
+	JT_STR(next(&fresh, &f).reason.code, "restarting");
+	JT_EQ(next(&fresh, &f).step, PLAN_START);
+}
+
+JT_CASE(fence_stops_a_container_that_the_engine_cannot_pause)
+{
+	struct replica r = {.state = JACO_REPLICA_RUNNING, .reason = {.code = ""}};
+	struct plan_facts f = with_container(ENGINE_RUNNING);
+
+	f.must_pause = true;
+	JT_EQ(next(&r, &f).step, PLAN_PAUSE);
+	f.is_paused = true;
+	backoff_fail(&r.engine, NOW, 10000);
+	JT_EQ(next(&r, &f).step, PLAN_NOTHING);
+	f.is_cut_off = true;
+	JT_EQ(next(&r, &f).step, PLAN_STOP);
+}
+
+JT_MAIN(JT_RUN(container_that_jaco_has_stopped_has_not_failed),
+	JT_RUN(fence_stops_a_container_that_the_engine_cannot_pause),
+	JT_RUN(waiting_for_a_confirmation_is_a_fault_only_after_a_request_has_failed),
 	JT_RUN(a_start_goes_address_network_image_container_start),
 	JT_RUN(a_container_is_made_beside_its_network_and_started_after_it),
 	JT_RUN(a_container_of_an_earlier_life_gets_its_addresses_before_its_start),
