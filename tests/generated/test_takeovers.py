@@ -94,3 +94,14 @@ def test_current_copy_on_a_full_disk_waits_for_room(life):
     life.wait(60)
     assert life.ledger.nodes_of("db") == {row["node"]}
     restore_power(life, row["primary"])
+
+
+@pytest.mark.parametrize("standby, n_commands", [("failover", 0), ("manual", 1)])
+def test_alarm_advises_a_promotion_only_if_none_follows_by_itself(life, standby, n_commands):
+    apply(life, replace(FILES, standby=standby))
+    row, = list_standbys(life)
+    cut_power(life, row["primary"])
+    life.wait(20)
+    assert {len(one.get("commands", ())) for one in life.list_alarms()
+            if one["code"] == "standby_needed"} == {n_commands}
+    restore_power(life, row["primary"])

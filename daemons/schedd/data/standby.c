@@ -470,6 +470,18 @@ static bool keeper_update(const struct keeper *keeper, const struct jaco_standby
 	return true;
 }
 
+/* Only the leader knows its timeouts, and alarms say whether a person must act. */
+static void keeper_announce(const struct keeper *keeper, const struct wire_standby *record,
+			    int64_t due_ms)
+{
+	struct wire_standby next = *record;
+
+	next.has = 0; /* what is cleared is left out */
+	next.takes_over = (uint64_t)due_ms;
+	if (next.takes_over != record->takes_over)
+		keeper_write(keeper, &next, false);
+}
+
 static void keeper_check_takeover(const struct keeper *keeper, struct jaco_standby_seen *seen)
 {
 	const struct wire_standby *record = seen->record;
@@ -489,17 +501,21 @@ static void keeper_check_takeover(const struct keeper *keeper, struct jaco_stand
 	seen->facts.is_primary_down = primary && primary->is_down;
 	seen->facts.reschedule_after_ms = keeper->world->reschedule_after_ms;
 	verdict = jaco_takeover_decide(&seen->facts);
-	/* A new leader also waits for the first reports of the standby's node. */
-	if (verdict.wait_ms == JACO_TAKEOVER_NEVER || !node || !node->is_reachable ||
-	    !node->has_engine)
-		return;
-	if (verdict.loses && keeper_expects(keeper, primary))
-		return;
 	if (primary) /* the world's times allow for jumps of the clock */
 		since_ms = primary->is_reachable ? primary->no_engine_since_ms
 						 : primary->unreachable_since_ms;
-	if ((verdict.wait_ms && (!since_ms || !keeper_is_due(keeper, since_ms, verdict.wait_ms))) ||
-	    keeper_find_operation(keeper, record, standby_is_pending))
+	/* A new leader also waits for the first reports of the standby's node. */
+	if (verdict.wait_ms == JACO_TAKEOVER_NEVER || !node || !node->is_reachable ||
+	    !node->has_engine || (verdict.loses && keeper_expects(keeper, primary)) ||
+	    (verdict.wait_ms && !since_ms)) {
+		keeper_announce(keeper, record, 0);
+		return;
+	}
+	if (verdict.wait_ms && !keeper_is_due(keeper, since_ms, verdict.wait_ms)) {
+		keeper_announce(keeper, record, since_ms + verdict.wait_ms);
+		return;
+	}
+	if (keeper_find_operation(keeper, record, standby_is_pending))
 		return;
 	last = keeper_find_operation(keeper, record, standby_is_promoted_by);
 	if (last && !last->abandons && verdict.cause)

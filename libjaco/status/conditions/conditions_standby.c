@@ -15,6 +15,7 @@
 #include "libjaco/wire/records.h"
 
 #define KEPT_MS  86400000 /* of a note whose end no node reports, such as on a kept directory */
+#define PROMOTION_MS 10000 /* after its time, until a takeover that has not begun needs a person */
 #define SETUP_MS 60000 /* until a standby that does not get started is a fault */
 
 struct standby_check {
@@ -40,6 +41,13 @@ static struct jaco_conditions_item *standby_add(const struct standby_check *chec
 	return item;
 }
 
+static void standby_advise(const struct standby_check *check, struct jaco_conditions_item *item,
+			   const char *template)
+{
+	item->remedy =
+		jaco_conditions_item_remedy(check->list, template, JACO_VALUES("name", item->name));
+}
+
 static bool standby_is_older(uint64_t since, int64_t ms)
 {
 	return jaco_time_wall_ms() - (int64_t)since > ms;
@@ -60,6 +68,18 @@ static uint64_t standby_find_start(const struct standby_check *check)
 	return 0;
 }
 
+/* A primary that is unreachable has not written since then. */
+static const char *standby_describe_loss(const struct standby_check *check)
+{
+	const struct jaco_standby_seen *seen = &check->seen;
+	struct jaco_arena *arena = check->list->arena;
+
+	if (seen->takeover.is_synchronous || !seen->heard_ms || !seen->copy.copied)
+		return jaco_standby_loss(seen->takeover.is_synchronous, seen->copy.copied, arena);
+	return jaco_arena_printf(arena, "up to %s of writes",
+				 jaco_standby_format_span(jaco_standby_risk_ms(seen, 0), arena));
+}
+
 /* For a standby that is behind. */
 static const char *standby_describe_risk(const struct standby_check *check)
 {
@@ -77,9 +97,12 @@ static void standby_add_offer(const struct standby_check *check, enum jaco_condi
 	const struct jaco_standby_seen *seen = &check->seen;
 	struct jaco_arena *arena = check->list->arena;
 	const char *node = seen->record->node;
-	const char *cause = jaco_arena_printf(
-		arena, "its standby on %s can take over, and loses %s", node,
-		jaco_standby_loss(!seen->takeover.loses, seen->copy.copied, arena));
+	int64_t left_ms = (int64_t)JACO_MIN(seen->record->takes_over, (uint64_t)INT64_MAX) -
+			  jaco_time_wall_ms();
+	struct jaco_conditions_item *item;
+	const char *cause =
+		jaco_arena_printf(arena, "its standby on %s can take over, and loses %s", node,
+				  standby_describe_loss(check));
 
 	if (seen->gap.service)
 		cause = jaco_arena_printf(arena, "%s of its copy; but %s", cause,
@@ -91,7 +114,13 @@ static void standby_add_offer(const struct standby_check *check, enum jaco_condi
 	if (seen->facts.is_standby_full)
 		cause = jaco_arena_printf(arena, "%s; first make room on the full disk of %s",
 					  cause, node);
-	(void)standby_add(check, id, seen->record->from_node, cause);
+	item = standby_add(check, id, seen->record->from_node, cause);
+	if (left_ms > -PROMOTION_MS)
+		item->remedy = (struct jaco_remedy){
+			.text = jaco_arena_printf(
+				arena,
+				"no action is needed: it takes over in %s, unless %s recovers",
+				jaco_standby_format_span(JACO_MAX(left_ms, 1), arena), item->host)};
 }
 
 static bool standby_add_takeover(const struct standby_check *check)
@@ -135,18 +164,29 @@ static const char *standby_describe_progress(const struct standby_check *check)
 			    : "");
 }
 
-/* A standby that returns from a reboot is as old as the reboot was long. */
-static void standby_add_late(const struct standby_check *check, enum jaco_conditions_id id,
-			     const char *cause)
+/* A standby that returns from a reboot is as old as the reboot was long.  Without a @problem, there
+ * is nothing to fix. */
+static void standby_add_late(const struct standby_check *check, const char *problem)
 {
 	const struct wire_standby *record = check->seen.record;
 	struct jaco_conditions *list = check->list;
-	struct jaco_conditions_item *one = standby_add(check, id, record->node, cause);
+	struct jaco_conditions_item *one =
+		standby_add(check, JACO_CONDITIONS_STANDBY_BEHIND, record->node, problem);
 
-	if (!record->complete && !check->seen.is_copy_away) {
+	if (check->seen.is_copy_away) { /* the node has the alarm */
+		one->is_note = true;
+		one->remedy = (struct jaco_remedy){.text = NULL};
+	} else if (!record->complete) {
 		one->code = "standby_missing";
 		one->effect = jaco_arena_printf(list->arena, "the %s cannot be made", one->key);
+	} else {
+		one->cause = jaco_faults_join(standby_describe_risk(check), problem ? problem : "",
+					      list->arena);
 	}
+	if (!problem)
+		standby_advise(check, one,
+			       "it is catching up; if its data is too large or busy for that, give "
+			       "the service a higher max_loss in jaco.yaml and run `jaco apply`");
 	jaco_conditions_item_excuse_by(list, one,
 				       jaco_planned_find_delay(list->view, record, list->arena));
 }
@@ -156,16 +196,26 @@ static void standby_add_gap(const struct standby_check *check)
 {
 	const struct jaco_needs_gap *gap = &check->seen.gap;
 	const char *node = check->seen.record->node;
-	enum jaco_conditions_id id = JACO_CONDITIONS_STANDBY_UNCOVERED;
+	struct jaco_conditions_item *one =
+		standby_add(check, JACO_CONDITIONS_STANDBY_UNFIT, node,
+			    jaco_needs_describe(gap, node, check->list->arena));
 
 	if (gap->need)
-		id = JACO_CONDITIONS_STANDBY_UNFIT;
-	else if (jaco_records_piece(check->deployment, gap->place) ||
-		 check->seen.record->kind == JACO_STANDBY_POSTGRES)
-		id = JACO_CONDITIONS_STANDBY_PARTIAL;
-	else if (jaco_gate_find_old_node(check->list->view, JACO_FEATURE_COVER))
-		id = JACO_CONDITIONS_STANDBY_WIDENING;
-	(void)standby_add(check, id, node, jaco_needs_describe(gap, node, check->list->arena));
+		return;
+	if (jaco_records_piece(check->deployment, gap->place) ||
+	    check->seen.record->kind == JACO_STANDBY_POSTGRES) {
+		standby_advise(check, one,
+			       "mount that path with :ro if the service only reads it, or write "
+			       "protect: true in jaco.yaml, then run `jaco apply`; PostgreSQL with "
+			       "several volumes needs standby: copy");
+		return;
+	}
+	one->is_note = jaco_gate_find_old_node(check->list->view, JACO_FEATURE_COVER);
+	standby_advise(check, one,
+		       one->is_note ? "it gets that volume once all nodes have this version; see "
+				      "`jaco node list`"
+				    : "it gets that volume while its service runs and no rollout "
+				      "is unfinished; see `jaco status {name}`");
 }
 
 static void standby_add_lag(const struct standby_check *check)
@@ -174,38 +224,24 @@ static void standby_add_lag(const struct standby_check *check)
 	const struct wire_standby *record = seen->record;
 	const char *problem = seen->copy.problem ? seen->copy.problem : seen->primary.problem;
 	uint64_t started = standby_find_start(check);
-	bool is_late = started && standby_is_older(started, SETUP_MS) &&
-		       standby_is_older(record->started, SETUP_MS);
-	struct jaco_arena *arena = check->list->arena;
+	bool is_failing = seen->takeover.cause == JACO_TAKEOVER_NO_ENGINE || seen->facts.is_failing;
+	bool is_late =
+		record->complete
+			? jaco_standby_is_behind(seen, jaco_time_wall_ms())
+			: problem && standby_is_older(JACO_MAX(started, record->started), SETUP_MS);
 
-	if (seen->is_copy_away && jaco_planned_is_rebooting(check->list->view, record->node)) {
-		standby_add_late(check, JACO_CONDITIONS_STANDBY_BEHIND,
-				 jaco_arena_printf(arena, "%s is down", record->node));
-	} else if (seen->is_copy_away) {
-		(void)standby_add(check, JACO_CONDITIONS_STANDBY_AWAY, record->node, "");
-	} else if (!record->complete && problem && is_late) {
-		standby_add_late(check, JACO_CONDITIONS_STANDBY_BEHIND, problem);
-	} else if (!record->complete) {
+	if (seen->is_copy_away)
+		standby_add_late(check, jaco_arena_printf(check->list->arena, "%s is unreachable",
+							  record->node));
+	else if (is_failing && !seen->takeover.refusal)
+		standby_add_offer(check, JACO_CONDITIONS_STANDBY_OFFERED);
+	else if (record->complete && seen->gap.service)
+		standby_add_gap(check);
+	else if (started && is_late)
+		standby_add_late(check, problem);
+	else if (!record->complete)
 		(void)standby_add(check, JACO_CONDITIONS_STANDBY_COPYING, record->node,
 				  problem ? problem : standby_describe_progress(check));
-	} else if (seen->takeover.cause == JACO_TAKEOVER_NO_ENGINE && !seen->takeover.refusal) {
-		standby_add_offer(check, JACO_CONDITIONS_STANDBY_OFFERED);
-	} else if (seen->gap.service) {
-		standby_add_gap(check);
-	} else if (seen->facts.is_failing && !seen->takeover.refusal) {
-		(void)standby_add(check, JACO_CONDITIONS_STANDBY_UNUSED, record->from_node,
-				  jaco_arena_printf(arena,
-						    "its standby on %s can take over, and lacks %s",
-						    record->node,
-						    jaco_standby_loss(seen->takeover.is_synchronous,
-								      seen->copy.copied, arena)));
-	} else if (started && jaco_standby_is_behind(seen, jaco_time_wall_ms())) {
-		standby_add_late(check,
-				 problem ? JACO_CONDITIONS_STANDBY_BEHIND
-					 : JACO_CONDITIONS_STANDBY_SLOW,
-				 jaco_arena_printf(arena, "%s%s%s", standby_describe_risk(check),
-						   problem ? ": " : "", problem ? problem : ""));
-	}
 }
 
 static void standby_add_fence(const struct standby_check *check)
@@ -298,7 +334,10 @@ static void standby_add_missing(const struct standby_check *check)
 	const char *lack = jaco_standby_describe_tie(&copies, check->service);
 
 	if (lack)
-		(void)standby_add(check, JACO_CONDITIONS_STANDBY_TIED, NULL, lack);
+		standby_advise(check,
+			       standby_add(check, JACO_CONDITIONS_STANDBY_MISSING, NULL, lack),
+			       "provide that on a second node, or give the service standby: false "
+			       "in jaco.yaml and run `jaco apply`");
 	else
 		(void)standby_add(check, JACO_CONDITIONS_STANDBY_MISSING, NULL,
 				  "no other node is ready, is allowed to run it, and has the host "

@@ -349,11 +349,12 @@ JT_CASE(a_copy_takes_over_only_if_the_loss_is_allowed)
 	wait_for(10 * RESCHEDULE_MS);
 	JT_TRUE(the.plan.n_promotions == 0);
 	JT_STR(COMMANDS_IN(the, STANDBY_NEEDED), "jaco promote shop/db");
-	JT_TRUE(strstr(CONDITION_IN(the, STANDBY_NEEDED)->cause, "the changes of the last 60m"));
+	JT_TRUE(strstr(CONDITION_IN(the, STANDBY_NEEDED)->cause, "up to 6s of writes"));
 	end();
 	begin("app", "failover: reschedule");
 	lose("n1");
 	wait_for(RESCHEDULE_MS - 1);
+	JT_EQ(first()->takes_over, the.now_ms + 1);
 	JT_TRUE(the.plan.n_promotions == 0);
 	wait_for(1);
 	JT_TRUE(the.plan.promotions->confirmed);
@@ -403,7 +404,7 @@ JT_CASE(a_primary_that_keeps_exiting_hands_over_once)
 	put("/operation/shop/7", &wire_operation_desc, &takeover);
 	wait_for(STANDBY_CALM_MS - 1);
 	JT_EQ(the.plan.n_promotions, 0);
-	JT_STR(COMMANDS_IN(the, STANDBY_UNUSED), "jaco promote shop/db");
+	JT_STR(COMMANDS_IN(the, STANDBY_OFFERED), "jaco promote shop/db");
 	wait_for(1);
 	JT_EQ(the.plan.n_promotions, 1);
 	end();
@@ -425,7 +426,7 @@ JT_CASE(neither_a_bad_release_nor_a_copy_hands_over)
 	begin("app", "failover: reschedule");
 	fail_primary(9, JACO_FAULTS_EXITED);
 	JT_EQ(the.plan.n_promotions, 0);
-	JT_STR(COMMANDS_IN(the, STANDBY_UNUSED), "jaco promote shop/db");
+	JT_STR(COMMANDS_IN(the, STANDBY_OFFERED), "jaco promote shop/db");
 	end();
 }
 
