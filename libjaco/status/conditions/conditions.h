@@ -105,6 +105,10 @@ struct jaco_conditions_item *jaco_conditions_item_report(struct jaco_conditions 
 struct jaco_remedy jaco_conditions_item_remedy(const struct jaco_conditions *list,
 					       const char *template, const char *const *values);
 
+/* The remedy for @node, whose machine runs although it is unreachable. */
+struct jaco_remedy jaco_conditions_item_unblock(const struct jaco_conditions *list,
+						const struct wire_node *node);
+
 /* Make @one a note if a planned outage may be its cause; see planned.h. */
 void jaco_conditions_item_excuse(const struct jaco_conditions *list,
 				 struct jaco_conditions_item *one);

@@ -4,8 +4,10 @@
 #include <string.h>
 
 #include "libjaco/base/str.h"
+#include "libjaco/base/time.h"
 #include "libjaco/daemon/keys.h"
 #include "libjaco/model/name.h"
+#include "libjaco/rules/liveness.h"
 #include "libjaco/status/conditions/conditions.h"
 #include "libjaco/status/conditions/deadline.h"
 #include "libjaco/status/legacy.h"
@@ -57,6 +59,18 @@ struct jaco_remedy jaco_conditions_item_remedy(const struct jaco_conditions *lis
 	if (template)
 		jaco_remedy_add(&remedy, &scope, template, values);
 	return remedy;
+}
+
+struct jaco_remedy jaco_conditions_item_unblock(const struct jaco_conditions *list,
+						const struct wire_node *node)
+{
+	const char *port = node->peer_addr ? strrchr(node->peer_addr, ':') : NULL;
+
+	return jaco_conditions_item_remedy(
+		list,
+		"allow TCP port {port} between the nodes in all firewalls; if it is open, see "
+		"`journalctl -u jaco-raftd` on {node}",
+		JACO_VALUES("port", port ? port + 1 : "7001", "node", node->host));
 }
 
 bool jaco_conditions_item_has_replicas(const struct jaco_view *view, const char *host,
@@ -188,6 +202,17 @@ struct jaco_conditions_item *jaco_conditions_item_report(struct jaco_conditions 
 	return conditions_build(list, id, host, name, said, 0);
 }
 
+/* A recovery beside members that still run would split the cluster. */
+static void conditions_add_no_majority(struct jaco_conditions *list, struct jaco_reported said)
+{
+	struct jaco_conditions_item *one =
+		conditions_build(list, JACO_CONDITIONS_NO_MAJORITY, NULL, NULL, said, 0);
+
+	JACO_VIEW_FOREACH_RECORD(list->view, "/node/", wire_node, node)
+		if (jaco_liveness_is_blocked(list->view, node->host, jaco_time_wall_ms()))
+			one->remedy = jaco_conditions_item_unblock(list, node);
+}
+
 static void conditions_add_alarm(struct jaco_conditions *list, const char *host, const char *text,
 				 const struct wire_fault *fault)
 {
@@ -203,12 +228,10 @@ static void conditions_add_alarm(struct jaco_conditions *list, const char *host,
 	} else if (!host && said.id == JACO_FAULTS_LOGIN_EXPIRES) {
 		(void)conditions_build(list, JACO_CONDITIONS_REGISTRY_LOGIN, NULL, said.subject,
 				       said, 0);
+	} else if (!host && said.id == JACO_FAULTS_NO_MAJORITY) {
+		conditions_add_no_majority(list, said);
 	} else if (!host) {
-		(void)conditions_build(list,
-				       said.id == JACO_FAULTS_NO_MAJORITY
-					       ? JACO_CONDITIONS_NO_MAJORITY
-					       : JACO_CONDITIONS_CLUSTER,
-				       NULL, NULL, said, 0);
+		(void)conditions_build(list, JACO_CONDITIONS_CLUSTER, NULL, NULL, said, 0);
 	}
 }
 

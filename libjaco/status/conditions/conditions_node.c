@@ -30,7 +30,11 @@ static void node_add_unreachable(struct jaco_conditions *list, const char *host,
 	struct jaco_conditions_item *one = jaco_conditions_item_add(
 		list, JACO_CONDITIONS_NODE_UNREACHABLE, host, NULL, NULL, since);
 
-	if (jaco_conditions_item_no_majority(list)) { /* no node can be removed then */
+	if (jaco_liveness_is_blocked(list->view, host, jaco_time_wall_ms())) {
+		one->cause = "it runs, but its cluster port does not answer";
+		one->remedy =
+			jaco_conditions_item_unblock(list, jaco_keys_find_node(list->view, host));
+	} else if (jaco_conditions_item_no_majority(list)) { /* no node can be removed then */
 		one->remedy = (struct jaco_remedy){.text = "start it or fix its network"};
 	} else if (since && jaco_time_wall_ms() - (int64_t)since < RESTART_MS) {
 		one->effect = jaco_arena_printf(list->arena, "%s may be restarting", host);
