@@ -10,6 +10,7 @@
 #define REMEMBER_MS (24 * 60 * 60 * 1000) /* keep ended alerts and their recurrence count */
 #define OVER_FACTOR 4                     /* times settle_ms; doubles with each recurrence */
 #define DOUBLINGS   5
+#define TOGETHER    2 /* times settle_ms after a notification; an alert that begins later is news */
 
 struct decide_alert *decide_find(struct decide *decide, const char *about)
 {
@@ -71,6 +72,69 @@ static void decide_set_text(struct decide_alert *alert, const char *event, const
 			*c = ' ';
 }
 
+static bool decide_is_unreported(const struct decide_alert *one)
+{
+	return one->is_active && !one->is_queued && (!one->sent_ms || one->is_over);
+}
+
+static bool decide_shares(const struct decide_alert *a, const struct decide_alert *b, size_t n)
+{
+	for (size_t i = 0; i < n; i++)
+		if (a->kin.groups[i] && a->kin.groups[i] == b->kin.groups[i])
+			return true;
+	return false;
+}
+
+static bool decide_may_cause(const struct decide_alert *root, const struct decide_alert *one)
+{
+	return root != one && root->kin.depth <= one->kin.depth &&
+	       decide_shares(root, one, DECIDE_GROUPS);
+}
+
+/* A fault that spreads to another subject is news unless the notification has named it.  A process
+ * that has just started sees both alerts begin after the notification. */
+bool decide_covers(const struct decide *decide, const struct decide_alert *root,
+		   const struct decide_alert *one)
+{
+	int64_t until_ms = JACO_MAX(root->sent_ms, root->first_ms);
+
+	if (!decide_is_unreported(one) || !decide_may_cause(root, one))
+		return false;
+	if (!root->sent_ms || root->is_over)
+		return root->is_queued && root->is_active;
+	if (decide_shares(root, one, DECIDE_GROUPS - 1))
+		until_ms += TOGETHER * decide->settle_ms;
+	return one->first_ms <= until_ms;
+}
+
+static void decide_mark_covered(struct decide *decide, const struct decide_alert *root)
+{
+	for (size_t i = 0; i < decide->n && (root->sent_ms || root->is_queued); i++)
+		decide->v[i].is_covered |= decide_covers(decide, root, &decide->v[i]);
+}
+
+/* Will a likelier cause of @one be reported soon? */
+static bool decide_awaits_root(const struct decide *decide, const struct decide_alert *one)
+{
+	for (size_t i = 0; i < decide->n && decide_is_unreported(one); i++) {
+		const struct decide_alert *root = &decide->v[i];
+
+		if (decide_is_unreported(root) && !root->is_covered &&
+		    root->kin.depth < one->kin.depth && decide_may_cause(root, one))
+			return true;
+	}
+	return false;
+}
+
+/* A symptom may outlast its cause, so it keeps its groups until it begins anew. */
+static void decide_set_kin(struct decide_alert *alert, const struct decide_kin *kin, bool is_new)
+{
+	alert->kin.depth = kin->depth;
+	for (size_t i = 0; i < DECIDE_GROUPS; i++)
+		if (is_new || kin->groups[i])
+			alert->kin.groups[i] = kin->groups[i];
+}
+
 void decide_update(struct decide *decide, const struct decide_fact *facts, size_t n, int64_t now_ms)
 {
 	for (size_t i = 0; i < decide->n;) {
@@ -79,7 +143,7 @@ void decide_update(struct decide *decide, const struct decide_fact *facts, size_
 		one->first_ms = JACO_MIN(one->first_ms, now_ms); /* the clock may be set back */
 		if (one->is_active || one->last_ms > now_ms)
 			one->last_ms = now_ms;
-		one->is_active = false;
+		one->is_active = one->is_covered = false;
 		if (decide_is_closed(one) && now_ms - one->last_ms > REMEMBER_MS)
 			*one = decide->v[--decide->n];
 		else
@@ -101,10 +165,13 @@ void decide_update(struct decide *decide, const struct decide_fact *facts, size_
 			alert->first_ms = now_ms;
 		decide_set_text(alert, facts[i].event, facts[i].text, facts[i].summary_bytes);
 		alert->since_ms = facts[i].since_ms ? facts[i].since_ms : alert->first_ms;
+		decide_set_kin(alert, &facts[i].kin, alert->first_ms == now_ms);
 		alert->is_once = facts[i].is_once;
 		alert->is_active = true;
 		alert->last_ms = now_ms;
 	}
+	for (size_t i = 0; i < decide->n; i++)
+		decide_mark_covered(decide, &decide->v[i]);
 }
 
 void decide_mark_sent(struct decide *decide, const struct decide_alert *sent, int64_t now_ms)
@@ -122,6 +189,7 @@ void decide_mark_sent(struct decide *decide, const struct decide_alert *sent, in
 	alert->is_once |= sent->is_once;
 	alert->has_returned = false;
 	alert->times = sent->times;
+	decide_mark_covered(decide, alert);
 }
 
 /* When a notification is due; INT64_MAX if none is due in the current state. */
@@ -131,7 +199,7 @@ static int64_t decide_due_ms(const struct decide *decide, const struct decide_al
 	int64_t quiet_ms = decide->settle_ms * OVER_FACTOR << JACO_MIN(one->times, DOUBLINGS);
 	int64_t settled_ms = one->first_ms + decide->settle_ms;
 
-	if (one->is_queued)
+	if (one->is_queued || one->is_covered)
 		return INT64_MAX;
 	if (one->is_once)
 		return one->is_active && !one->sent_ms && now_ms - one->since_ms < ONCE_MS
@@ -156,7 +224,10 @@ struct decide_alert *decide_next(struct decide *decide, int64_t now_ms, int64_t 
 			*out_next_ms = JACO_MIN(*out_next_ms, due);
 			continue;
 		}
+		if (decide_awaits_root(decide, one))
+			continue;
 		one->is_queued = true;
+		decide_mark_covered(decide, one);
 		return one;
 	}
 	return NULL;

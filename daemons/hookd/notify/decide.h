@@ -5,7 +5,10 @@
  *
  * An alert must last for settle_ms before it is reported, and stay clear for longer before its end
  * is reported.  An alarm that returns in between is reported again; a node is not.  Each reported
- * recurrence lengthens the delays, so flapping causes few calls. */
+ * recurrence lengthens the delays, so flapping causes few calls.
+ *
+ * Alerts that share a group and begin together are one fault.  The one nearest to the root cause is
+ * reported, and covers the others until its end has been reported. */
 #pragma once
 
 #include <stdbool.h>
@@ -16,6 +19,13 @@
 
 #define DECIDE_ALERTS_MAX 500
 #define DECIDE_ABOUT_MAX  256
+#define DECIDE_GROUPS     3
+
+/* As struct jaco_kinship. */
+struct decide_kin {
+	uint64_t groups[DECIDE_GROUPS]; /* its subjects, and last its kind */
+	unsigned depth;
+};
 
 /* A current condition, or a one-time event (is_once). */
 struct decide_fact {
@@ -26,6 +36,7 @@ struct decide_fact {
 	int64_t since_ms;  /* wall clock; 0: unknown */
 	bool is_once;
 	bool is_excused; /* it only keeps a reported alert from ending */
+	struct decide_kin kin;
 };
 
 struct decide_alert {
@@ -41,6 +52,8 @@ struct decide_alert {
 	bool is_over;     /* the last notification reported its end */
 	bool has_returned; /* after that notification, it was clear for settle_ms */
 	bool is_queued;   /* a notification is queued or in progress */
+	struct decide_kin kin;
+	bool is_covered;  /* by the notification of another alert */
 	bool is_combined; /* part of the "and N more" notification */
 };
 
@@ -65,3 +78,7 @@ void decide_mark_sent(struct decide *decide, const struct decide_alert *sent, in
 /* Return the next alert whose start (is_active) or end is due, and mark it is_queued.  If none is
  * due, return NULL and lower @out_next_ms to the time of the next check. */
 struct decide_alert *decide_next(struct decide *decide, int64_t now_ms, int64_t *out_next_ms);
+
+/* Does the notification of @root stand for @one too? */
+bool decide_covers(const struct decide *decide, const struct decide_alert *root,
+		   const struct decide_alert *one);

@@ -9,6 +9,7 @@
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/keys.h"
 #include "libjaco/status/conditions/conditions.h"
+#include "libjaco/status/conditions/kinship.h"
 #include "libjaco/status/report/report_operation.h"
 
 struct facts {
@@ -135,6 +136,17 @@ static void facts_add_raftd_down(struct facts *facts, const char *host)
 			  .summary_bytes = strlen(summary)});
 }
 
+static struct decide_kin facts_get_kin(const struct jaco_conditions *list,
+				       const struct jaco_conditions_item *one)
+{
+	struct jaco_kinship kinship = jaco_kinship_of(list, one);
+	struct decide_kin kin = {.depth = kinship.depth};
+
+	_Static_assert(DECIDE_GROUPS == JACO_KINSHIP_GROUPS, "the same groups");
+	memcpy(kin.groups, kinship.groups, sizeof(kin.groups));
+	return kin;
+}
+
 struct decide_fact *facts_list(const struct jaco_conditions *list, const char *raftd_down,
 			       size_t *out_n)
 {
@@ -157,6 +169,7 @@ struct decide_fact *facts_list(const struct jaco_conditions *list, const char *r
 				  .event = facts_event_type(&facts, one),
 				  .text = jaco_conditions_item_text(one, arena),
 				  .summary_bytes = strlen(jaco_conditions_item_what(one, arena)),
+				  .kin = facts_get_kin(list, one),
 				  .is_excused = one->is_excused,
 				  .since_ms = (int64_t)one->since});
 	}

@@ -14,6 +14,8 @@
 #include "libjaco/status/report/report.h"
 
 #define QUEUE_MAX     10 /* queued per hook; further alerts are combined into one */
+#define NAMED_MAX     2  /* other alerts of the same fault in one notification */
+#define MORE_BYTES    80 /* of its text are kept for the count of the rest */
 #define GIVE_UP_MS    (24 * 60 * 60 * 1000)
 #define PAUSE_PART    6  /* first retry delay is hooks.settle / 6: 5 s */
 #define PAUSE_TIMES   60 /* longest retry delay, as a multiple of the first: 5 min */
@@ -165,6 +167,36 @@ static void notify_describe(struct notification *item, const struct decide_alert
 		item->call.remedy = jaco_arena_strdup(&item->arena, alert->text + n + 2);
 }
 
+/* Name the other alerts that the notification of @root stands for, as far as they fit. */
+static void notify_add_covered(struct notification *item, const struct decide *decide,
+			       const struct decide_alert *root)
+{
+	const char *text = item->call.text;
+	size_t n_named = 0, n_more = 0;
+
+	for (size_t i = 0; i < decide->n && root->is_active; i++) {
+		const struct decide_alert *one = &decide->v[i];
+		/* the same fault elsewhere has the same remedy */
+		size_t n =
+			one->kin.depth == root->kin.depth ? one->summary_bytes : strlen(one->text);
+
+		if (!decide_covers(decide, root, one))
+			continue;
+		if (n_named == NAMED_MAX || strlen(text) + n + MORE_BYTES > JACO_TEXT_MAX) {
+			n_more++;
+			continue;
+		}
+		text = jaco_arena_printf(&item->arena, "%s. Also: %.*s", text, (int)n, one->text);
+		n_named++;
+	}
+	if (n_more && strlen(text) + MORE_BYTES / 2 <= JACO_TEXT_MAX)
+		text = jaco_arena_printf(&item->arena, "%s. `jaco status` lists %zu more", text,
+					 n_more);
+	item->call.text = text;
+	if (item->call.remedy)
+		item->call.remedy = text + root->summary_bytes + 2;
+}
+
 static void notify_describe_combined(const struct hook *hook, struct notification *item)
 {
 	size_t n = 0;
@@ -205,10 +237,12 @@ static void notify_enqueue(struct hook *hook, const struct decide_alert *alert)
 	}
 	item = jaco_alloc(sizeof(*item));
 	*item = (struct notification){.arena = JACO_ARENA_INIT, .begun_ms = jaco_time_wall_ms()};
-	if (alert)
+	if (alert) {
 		notify_describe(item, alert, &daemon->view);
-	else
+		notify_add_covered(item, &hook->decide, alert);
+	} else {
 		notify_describe_combined(hook, item);
+	}
 	item->sent_ms = alert ? alert->sent_ms : 0;
 	item->call.node = daemon->host;
 	if (meta)

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "libjaco/base/str.h"
+#include "libjaco/status/conditions/kinship.h"
 #include "libjaco/status/report/report.h"
 #include "libjaco/status/report/standby.h"
 
@@ -221,9 +222,28 @@ static struct wire_condition_row status_condition_row(const struct jaco_conditio
 		.is_result = one->is_result};
 }
 
+/* The same fault on several nodes is one alarm.  @is_named marks the items that it includes. */
+static const char *status_describe_alarm(const struct jaco_conditions *list, size_t first,
+					 bool *is_named)
+{
+	const struct jaco_conditions_item *one = &list->v[first];
+	const char *text = jaco_conditions_item_text(one, list->arena), *gap = "; likewise for ";
+
+	for (size_t i = first + 1; one->host && i < list->n && list->v[i].id == one->id; i++) {
+		if (!jaco_kinship_is_twin(one, &list->v[i]))
+			continue;
+		is_named[i] = true;
+		text = jaco_arena_printf(list->arena, "%s%s%s", text, gap, list->v[i].host);
+		gap = ", ";
+	}
+	return status_fit(text, list->arena);
+}
+
 static void status_add_conditions(const struct jaco_conditions *list,
 				  struct wire_status_report *report)
 {
+	bool *is_named = jaco_arena_alloc_n(list->arena, list->n + 1, sizeof(*is_named));
+
 	report->alarms.v = jaco_arena_alloc_n(list->arena, list->n + 1, sizeof(char *));
 	report->notes.v = jaco_arena_alloc_n(list->arena, list->n + 1, sizeof(char *));
 	report->conditions.v =
@@ -238,9 +258,9 @@ static void status_add_conditions(const struct jaco_conditions *list,
 		if (one->is_note)
 			report->notes.v[report->notes.n++] =
 				jaco_conditions_item_text(one, list->arena);
-		else if (status_is_alarm(one))
+		else if (status_is_alarm(one) && !is_named[i])
 			report->alarms.v[report->alarms.n++] =
-				jaco_conditions_item_text(one, list->arena);
+				status_describe_alarm(list, i, is_named);
 	}
 }
 

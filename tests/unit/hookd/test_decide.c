@@ -226,7 +226,65 @@ JT_CASE(fact_without_a_time_began_when_it_was_first_seen)
 	decide_fini(&story.decide);
 }
 
-JT_MAIN(JT_RUN(second_outage_is_sent_although_the_first_was_not_resolved_yet),
+/* The facts of @active hold for @seconds.  Returns the notifications: "+a" begun, "-a" over. */
+static const char *play(struct story *story, const char *active, int seconds)
+{
+	static const struct decide_fact all[] = {
+		{"a", "node", "n2 is away", .kin = {{2}, 0}},
+		{"b", "alarm", "shop is down", .kin = {{2, 7}, 1}},
+		{"c", "alarm", "shop keeps failing", .kin = {{2, 7}, 1}},
+		{"d", "alarm", "blog is down", .kin = {{0, 8}, 1}}};
+	static char told[32];
+	struct decide_fact facts[JACO_ARRAY_SIZE(all)];
+	size_t n = 0, at = 0;
+
+	for (; active[n]; n++)
+		facts[n] = all[active[n] - 'a'];
+	for (; seconds > 0; seconds--, story->now += 1000) {
+		struct decide_alert *alert;
+		int64_t next = INT64_MAX;
+
+		decide_update(&story->decide, facts, n, story->now);
+		while ((alert = decide_next(&story->decide, story->now, &next))) {
+			struct decide_alert sent = *alert;
+
+			told[at++] = alert->is_active ? '+' : '-';
+			told[at++] = alert->about[0];
+			alert->is_queued = false;
+			sent.is_over = !alert->is_active;
+			sent.sent_ms = story->now;
+			decide_mark_sent(&story->decide, &sent, story->now);
+		}
+	}
+	told[at] = '\0';
+	return told;
+}
+
+JT_CASE(one_fault_is_one_notification_of_its_root_and_one_of_its_end)
+{
+	struct story story = begin();
+
+	JT_STR(play(&story, "b", 7), "");
+	JT_STR(play(&story, "ba", 60), "+a");
+	JT_STR(play(&story, "bac", 3600), "");
+	JT_STR(play(&story, "bc", 60), "");
+	JT_STR(play(&story, "", 600), "-a");
+	decide_fini(&story.decide);
+}
+
+JT_CASE(alert_is_news_if_it_is_unrelated_or_later_or_outlasts_its_root)
+{
+	struct story story = begin();
+
+	JT_STR(play(&story, "abd", 600), "+a+d");
+	JT_STR(play(&story, "bd", 600), "-a+b");
+	JT_STR(play(&story, "bcd", 600), "+c");
+	decide_fini(&story.decide);
+}
+
+JT_MAIN(JT_RUN(one_fault_is_one_notification_of_its_root_and_one_of_its_end),
+	JT_RUN(alert_is_news_if_it_is_unrelated_or_later_or_outlasts_its_root),
+	JT_RUN(second_outage_is_sent_although_the_first_was_not_resolved_yet),
 	JT_RUN(fact_without_a_time_began_when_it_was_first_seen),
 	JT_RUN(an_alert_that_began_while_the_clock_was_ahead_is_sent_after_the_correction),
 	JT_RUN(lasting_alert_is_sent_once_and_resolved_once), JT_RUN(brief_alert_is_not_sent),

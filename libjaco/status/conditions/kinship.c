@@ -1,0 +1,98 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "libjaco/status/conditions/kinship.h"
+
+#include "libjaco/base/hash.h"
+#include "libjaco/base/str.h"
+
+enum depth { MAJORITY, NODE_STOPS, NODE, DATA, PROGRAM, TRAFFIC, PROTECTION, ALONE };
+
+/* A condition of a node needs no row.  Any other one without a row has no kin. */
+static const struct kinship_row {
+	enum jaco_conditions_id id;
+	enum depth depth;
+	const char *kind; /* joins those of different subjects */
+} rows[] = {
+	{JACO_CONDITIONS_NO_MAJORITY, MAJORITY, "network"},
+	{JACO_CONDITIONS_NODE_UNREACHABLE, NODE_STOPS, "network"},
+	{JACO_CONDITIONS_MESH_DOWN, NODE_STOPS, "network"},
+	{JACO_CONDITIONS_MESH_LOST, NODE, "network"},
+	{JACO_CONDITIONS_MESH_RELAYED, NODE, "network"},
+	{JACO_CONDITIONS_MESH_LOSSY, NODE, "network"},
+	{JACO_CONDITIONS_STANDBY_NEEDED, DATA},
+	{JACO_CONDITIONS_STANDBY_DETACHED, DATA},
+	{JACO_CONDITIONS_DATA_MISSING, DATA},
+	{JACO_CONDITIONS_OPERATION_BROKE, DATA},
+	{JACO_CONDITIONS_DEPLOYMENT, PROGRAM},
+	{JACO_CONDITIONS_CRASHES, PROGRAM},
+	{JACO_CONDITIONS_OUT_OF_MEMORY, PROGRAM},
+	{JACO_CONDITIONS_NOT_PULLED, PROTECTION},
+	{JACO_CONDITIONS_REQUESTS, TRAFFIC},
+	{JACO_CONDITIONS_PORT_SILENT, TRAFFIC},
+	{JACO_CONDITIONS_NAME_LOST, TRAFFIC},
+	{JACO_CONDITIONS_STANDBY_MISSING, PROTECTION, "standby"},
+	{JACO_CONDITIONS_STANDBY_BEHIND, PROTECTION, "standby"},
+	{JACO_CONDITIONS_BACKUP_MISSING, PROTECTION, "storage"},
+	{JACO_CONDITIONS_LOG_NOT_SAVED, PROTECTION, "storage"},
+};
+
+static uint64_t kinship_hash(const char *what, const char *name)
+{
+	return name ? jaco_hash_text(jaco_hash_text(JACO_HASH_START, what), name) : 0;
+}
+
+static bool kinship_is_of_node(const struct jaco_conditions_item *one)
+{
+	return one->host && !one->deployment && !one->domain;
+}
+
+static struct kinship_row kinship_get_row(const struct jaco_conditions_item *one)
+{
+	for (size_t i = 0; i < JACO_ARRAY_SIZE(rows); i++)
+		if (rows[i].id == one->id)
+			return rows[i];
+	if (!kinship_is_of_node(one))
+		return (struct kinship_row){one->id, ALONE};
+	return (struct kinship_row){one->id, one->stops == JACO_STOPS_OTHER ? NODE : NODE_STOPS,
+				    one->code};
+}
+
+/* A node whose fault can explain @one, which belongs to a deployment; or NULL. */
+static const char *kinship_find_node(const struct jaco_conditions *list,
+				     const struct jaco_conditions_item *one)
+{
+	for (size_t i = 0; i < list->n; i++) {
+		const struct jaco_conditions_item *fault = &list->v[i];
+
+		if (kinship_is_of_node(fault) && jaco_conditions_item_needs_action(fault) &&
+		    (kinship_get_row(fault).depth == NODE_STOPS ||
+		     fault->id == JACO_CONDITIONS_MESH_LOST ||
+		     fault->id == JACO_CONDITIONS_ENGINE_MUTE) &&
+		    (jaco_str_eq(fault->host, one->host) ||
+		     jaco_conditions_item_has_replicas(list->view, fault->host, one->deployment)))
+			return fault->host;
+	}
+	return NULL;
+}
+
+struct jaco_kinship jaco_kinship_of(const struct jaco_conditions *list,
+				    const struct jaco_conditions_item *one)
+{
+	struct kinship_row row = kinship_get_row(one);
+
+	if (row.depth == ALONE)
+		return (struct jaco_kinship){.depth = ALONE};
+	return (struct jaco_kinship){
+		{kinship_hash("node", one->deployment ? kinship_find_node(list, one) : one->host),
+		 kinship_hash("deployment", one->deployment), kinship_hash("kind", row.kind)},
+		row.depth};
+}
+
+bool jaco_kinship_is_twin(const struct jaco_conditions_item *a,
+			  const struct jaco_conditions_item *b)
+{
+	return a->id == b->id && kinship_is_of_node(a) && kinship_is_of_node(b) &&
+	       a->is_note == b->is_note && a->is_passing == b->is_passing &&
+	       !jaco_str_eq(a->host, b->host) && jaco_str_eq(a->name, b->name) &&
+	       jaco_str_eq(a->cause, b->cause) && *a->cause &&
+	       a->remedy.n_commands == b->remedy.n_commands;
+}

@@ -1,0 +1,24 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * kinship.h - says which conditions may be signs of one fault.  Pure.
+ *
+ * Two conditions are kin if they share a group: a node that is in trouble, a deployment, or the
+ * same kind of fault.  That is only a guess, so hooks also require that they began together. */
+#pragma once
+
+#include "libjaco/status/conditions/conditions.h"
+
+#define JACO_KINSHIP_GROUPS 3
+
+struct jaco_kinship {
+	uint64_t groups[JACO_KINSHIP_GROUPS]; /* hashes; 0: none */
+	unsigned depth; /* 0: nearest to the root cause; a symptom is deeper than its cause */
+};
+
+/* @one is an item of @list. */
+struct jaco_kinship jaco_kinship_of(const struct jaco_conditions *list,
+				    const struct jaco_conditions_item *one);
+
+/* Are these the same fault on two nodes? */
+bool jaco_kinship_is_twin(const struct jaco_conditions_item *a,
+			  const struct jaco_conditions_item *b);
