@@ -22,7 +22,7 @@
 
 struct left {
 	const struct wire_left_data *data;
-	struct jaco_use now; /* what would replace it */
+	struct jaco_use now; /* what would replace it; with data->from, it may have no mount */
 	const char *deployment;
 };
 
@@ -39,7 +39,7 @@ static bool left_is_anonymous(const char *place)
 /* The old files cannot simply get the new name. */
 static bool left_needs_copy(const struct left *left)
 {
-	return left->data->shifted || left_is_anonymous(left->data->place) ||
+	return left->data->shifted || left->data->from || left_is_anonymous(left->data->place) ||
 	       left_is_anonymous(left->now.place);
 }
 
@@ -91,7 +91,7 @@ static bool left_has_successor(struct cli *cli, const struct left *left)
 static bool left_is_for_one_push(struct cli *cli, const struct deploy_request *request,
 				 const struct left *left)
 {
-	return pushed_checkout(cli) && request->message &&
+	return pushed_checkout(cli) && request->message && left->now.kind == JACO_USE_DATA &&
 	       left->now.mount->type == JACO_MOUNT_VOLUME &&
 	       strstr(left->now.place, request->message);
 }
@@ -100,8 +100,16 @@ static bool left_is_for_one_push(struct cli *cli, const struct deploy_request *r
  * a volume that was moved or restored. */
 static bool left_is_shifted(const struct left *left)
 {
-	return jaco_str_eq(left_is_volume(left) ? left->data->name : left->data->place,
-			   left->now.mount->source);
+	const struct jaco_mount *mount = left->now.mount;
+
+	return mount && (jaco_str_eq(left->data->place, jaco_pieces_place(mount)) ||
+			 (left_is_volume(left) && jaco_str_eq(left->data->name, mount->source)));
+}
+
+/* With data->from: is it the anonymous volume of a service that is removed? */
+static bool left_is_orphan(const struct left *left)
+{
+	return left->data->former && left_is_anonymous(left->data->place);
 }
 
 /* With data->from: the path whose files the service would no longer find. */
@@ -109,16 +117,18 @@ static const char *left_get_path(const struct left *left)
 {
 	const struct wire_left_data *data = left->data;
 
-	return left_is_shifted(left) || jaco_path_is_below(data->from, data->target) ? data->from
-										     : data->target;
+	return left_is_orphan(left) || left_is_shifted(left) ||
+			       jaco_path_is_below(data->from, data->target)
+		       ? data->from
+		       : data->target;
 }
 
 /* Nodes do not report the directories inside a volume, so this reads the path as jaco cp does, up
  * to the first file.  Without a running container or the right to do so, it may have files. */
 static bool left_may_have_files(struct cli *cli, const struct left *left)
 {
-	const char *ref =
-		jaco_arena_printf(&cli->arena, "%s/%s", left->deployment, left->data->service);
+	const char *service = left->data->former ? left->data->former : left->data->service;
+	const char *ref = jaco_arena_printf(&cli->arena, "%s/%s", left->deployment, service);
 	struct wire_exec_open open = {.path = left_get_path(left), .follow = true};
 	struct channel channel;
 	struct tar_reader reader = {.read = stream_read_channel, .ctx = &channel};
@@ -126,7 +136,7 @@ static bool left_may_have_files(struct cli *cli, const struct left *left)
 	struct wire_replica_row row;
 	int rc;
 
-	if (pick_container(cli, ref, false, &row, &err) < 0)
+	if (!*open.path || pick_container(cli, ref, false, &row, &err) < 0)
 		return true;
 	open.node = row.node;
 	open.replica = row.id;
@@ -145,6 +155,21 @@ static bool left_needs_decision(struct cli *cli, const struct left *left)
 	       (left->data->from ? left_may_have_files(cli, left) : !left_has_successor(cli, left));
 }
 
+static const char *left_name_from(const struct left *left)
+{
+	return *left->data->from ? left->data->from : "the VOLUME of its image";
+}
+
+static const char *left_name_mount(struct cli *cli, const struct jaco_use *now)
+{
+	if (now->kind == JACO_USE_COPY)
+		return "a copy of your directory";
+	if (!now->name || left_is_anonymous(now->name))
+		return "a new anonymous volume";
+	return jaco_arena_printf(&cli->arena, "%s%.100s",
+				 now->mount->type == JACO_MOUNT_VOLUME ? "volume " : "", now->name);
+}
+
 static const char *left_describe_path(struct cli *cli, const struct left *left)
 {
 	const struct wire_left_data *data = left->data;
@@ -156,12 +181,15 @@ static const char *left_describe_path(struct cli *cli, const struct left *left)
 	const char *why =
 		left_is_shifted(left)
 			? jaco_arena_printf(&cli->arena, "%s moves to %.100s", old, data->target)
-			: jaco_arena_printf(
-				  &cli->arena, "they are in %s on %s, and %s%.100s hides them", old,
-				  data->node,
-				  left->now.mount->type == JACO_MOUNT_VOLUME ? "volume " : "",
-				  left->now.name);
+			: jaco_arena_printf(&cli->arena, "they are in %s on %s, and %s hides them",
+					    old, data->node, left_name_mount(cli, &left->now));
 
+	if (left_is_orphan(left))
+		return jaco_arena_printf(&cli->arena,
+					 "%s/%s would leave its data in the anonymous volume at "
+					 "%.100s on %s, and the new service %s would not get it",
+					 left->deployment, data->former, left_name_from(left),
+					 data->node, data->service);
 	return jaco_arena_printf(&cli->arena, "%s/%s would no longer find its files in %.100s: %s",
 				 left->deployment, data->service, left_get_path(left), why);
 }
@@ -172,6 +200,11 @@ static const char *left_advise_path(struct cli *cli, const struct left *left, co
 	const struct wire_left_data *data = left->data;
 	const char *path = left_get_path(left);
 
+	if (left_is_orphan(left))
+		return jaco_arena_printf(&cli->arena,
+					 "To take it along, first apply %s with a new named volume "
+					 "at %.100s. To start without it, %s --no-adopt",
+					 data->former, left_name_from(left), how);
 	if (left_is_shifted(left))
 		return jaco_arena_printf(&cli->arena,
 					 "To keep them in place, mount it at %.100s again. If the "
@@ -321,27 +354,33 @@ int left_recall(struct cli *cli, struct manifest_request *files,
 	return files->kept_paths.n > n_before;
 }
 
-/* Only the cluster knows what exists, but most applies need not ask it.  A new mount may hide a
- * volume of the image. */
+static bool left_has_new_mount(const struct jaco_service *before, const struct jaco_service *now)
+{
+	for (size_t i = 0; i < now->n_mounts; i++) {
+		const struct jaco_mount *mount = &now->mounts[i];
+		const struct jaco_mount *old =
+			JACO_FIND(before->mounts, before->n_mounts, .target, mount->target);
+
+		if (!old || old->type != mount->type ||
+		    !jaco_str_eq(jaco_pieces_place(old), jaco_pieces_place(mount)))
+			return true;
+	}
+	return false;
+}
+
+/* Only the cluster knows what exists, but most applies need not ask it. */
 static bool left_is_possible(struct cli *cli, const struct jaco_manifest *manifest)
 {
 	const struct jaco_manifest *old = mounted_deployed(cli, manifest->deployment);
-	size_t n;
 
-	(void)jaco_sources_list_replaced(old, manifest, &cli->arena, &n);
 	for (size_t i = 0; old && i < manifest->n_services; i++) {
 		const struct jaco_service *service = &manifest->services[i];
 		const struct jaco_service *before = jaco_manifest_service(old, service->name);
 
-		for (size_t k = 0; before && n == 0 && k < service->n_mounts; k++) {
-			const struct jaco_mount *mount = &service->mounts[k];
-			struct jaco_use use = jaco_sources_get_data(old, before, mount->target);
-
-			n = jaco_pieces_place(mount) && !mount->read_only &&
-			    !(use.mount && jaco_str_eq(use.mount->source, mount->source));
-		}
+		if (!service->job && (!before || left_has_new_mount(before, service)))
+			return true;
 	}
-	return n > 0;
+	return false;
 }
 
 int left_offer(struct cli *cli, struct deploy_request *request,
@@ -373,8 +412,8 @@ int left_offer(struct cli *cli, struct deploy_request *request,
 			.deployment = manifest->deployment};
 		int rc;
 
-		if (left.now.kind != JACO_USE_DATA || left_is_for_one_push(cli, request, &left) ||
-		    !left_needs_decision(cli, &left))
+		if ((left.now.kind != JACO_USE_DATA && !data->from) ||
+		    left_is_for_one_push(cli, request, &left) || !left_needs_decision(cli, &left))
 			continue;
 		rc = left_decide(cli, &left, request->adopt, req->dry_run, has_failed, err);
 		has_failed |= rc < 0;

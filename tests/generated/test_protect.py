@@ -208,24 +208,6 @@ def test_replicas_never_share_a_covered_volume_unasked(application):
     assert len(application.running) == 3
 
 
-def test_renamed_service_keeps_its_covered_volume_as_the_refusal_advises(application):
-    application.apply({"web": app(image="example/volume")})
-    application.marks["site", OWN] = application.marks["web", OWN]
-    application.save({"site": app(image="example/volume")})
-    assert "mount a named volume there and add --adopt" in application.cluster.jaco("apply")[2]
-    application.save({"site": app("files:" + OWN, image="example/volume")})
-    application.jaco("apply", "--adopt", "--wait")
-    application.wait(SETTLE_S)
-    assert set(dict(application.running.values())) == {"site"}
-
-
-def test_covered_mount_is_shifted_only_with_no_adopt(application):
-    list_mounts(application, {"web": app("/db/data")})
-    application.save({"web": app("/db")})
-    assert "would start with an empty volume" in application.cluster.jaco("apply")[2]
-    application.jaco("apply", "--no-adopt", "--wait")
-
-
 def list_mounts(application, shape):
     """Applies @shape, and returns what each new container finds."""
     application.save(shape)

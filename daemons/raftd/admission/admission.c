@@ -339,8 +339,6 @@ static int admission_check(struct apply *apply, struct jaco_err *err)
 		return jaco_err_pass(err);
 	if (!cause->undoes)
 		cover_check_replicas(apply->manifest, &apply->findings);
-	if (cause->is_by_user && !apply->req->no_adopt)
-		cover_check_left(apply->old_manifest, apply->manifest, &apply->findings);
 	if (apply->findings.n_errors > 0)
 		return jaco_findings_to_err(&apply->findings, err);
 	if (claim_certificate_check(apply->facts, apply->call, apply->manifest, &apply->old,

@@ -85,65 +85,6 @@ void cover_check_replicas(const struct jaco_manifest *manifest, struct jaco_find
 	}
 }
 
-/* Would @now get an empty anonymous volume in the place of the covered @mount of @before? */
-static bool cover_is_replaced(const struct jaco_manifest *old, const struct jaco_manifest *manifest,
-			      const struct jaco_service *before, const struct jaco_mount *mount,
-			      const struct jaco_service *now)
-{
-	const struct jaco_mount *same =
-		JACO_FIND(now->mounts, now->n_mounts, .target, mount->target);
-	bool is_renamed = !jaco_manifest_service(manifest, before->name) &&
-			  !jaco_manifest_service(old, now->name) &&
-			  jaco_str_eq(before->image, now->image);
-
-	if (is_renamed)
-		return !same || (same->type == JACO_MOUNT_VOLUME && !same->source);
-	if (!jaco_str_eq(before->name, now->name) || (same && !same->is_withdrawn))
-		return false;
-	for (size_t i = 0; i < now->n_mounts; i++) {
-		const struct jaco_mount *other = &now->mounts[i];
-		bool is_new = other->type == JACO_MOUNT_VOLUME && !other->source &&
-			      !JACO_FIND(before->mounts, before->n_mounts, .target, other->target);
-
-		if (is_new && (jaco_path_is_below(mount->target, other->target) ||
-			       jaco_path_is_below(other->target, mount->target)))
-			return true;
-	}
-	return false;
-}
-
-static void cover_check_heirs(const struct jaco_manifest *old, const struct jaco_manifest *manifest,
-			      const struct jaco_service *before, const struct jaco_mount *mount,
-			      struct jaco_findings *findings)
-{
-	for (size_t i = 0; i < manifest->n_services; i++) {
-		const struct jaco_service *now = &manifest->services[i];
-
-		if (cover_is_replaced(old, manifest, before, mount, now))
-			jaco_findings_error(
-				findings, JACO_VALIDATION_FAILED, now->pos,
-				jaco_arena_printf(findings->arena, "services.%s", now->name),
-				"to keep the data, mount a named volume there and add --adopt; to "
-				"start empty, add --no-adopt",
-				"it would start with an empty volume instead of the anonymous one "
-				"that %s has at %.200s",
-				before->name, mount->target);
-	}
-}
-
-void cover_check_left(const struct jaco_manifest *old, const struct jaco_manifest *manifest,
-		      struct jaco_findings *findings)
-{
-	for (size_t i = 0; old && i < old->n_services; i++)
-		for (size_t k = 0; k < old->services[i].n_mounts; k++) {
-			const struct jaco_mount *mount = &old->services[i].mounts[k];
-
-			if (mount->is_covered && !mount->is_withdrawn)
-				cover_check_heirs(old, manifest, &old->services[i], mount,
-						  findings);
-		}
-}
-
 /* --- the keys of protect: --- */
 
 struct cover_paths {

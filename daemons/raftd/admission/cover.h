@@ -19,10 +19,6 @@ void cover_keep(const struct api_facts *facts, const struct jaco_manifest *old,
 /* Add an error for each covered volume that several replicas would share. */
 void cover_check_replicas(const struct jaco_manifest *manifest, struct jaco_findings *findings);
 
-/* The same for each one of @old that a renamed service or a shifted mount would leave behind. */
-void cover_check_left(const struct jaco_manifest *old, const struct jaco_manifest *manifest,
-		      struct jaco_findings *findings);
-
 /* Set @files->derived.  @manifest is that of @files so far, and @deployed may be NULL. */
 void cover_derive(const struct api_facts *facts, const struct jaco_manifest *manifest,
 		  const struct jaco_manifest *deployed, struct documents *files);

@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "daemons/raftd/admission/images.h"
-#include "daemons/raftd/admission/plan_rows.h"
+#include "daemons/raftd/admission/plan_mounts.h"
 #include "daemons/raftd/admission/together.h"
 #include "libjaco/base/limits.h"
 #include "libjaco/base/str.h"
@@ -18,7 +18,7 @@
 #define CHANGE_FIELDS_MAX  64
 #define CHANGE_FIELD_BYTES 256                 /* a longer one tells people nothing */
 #define ROW_BYTES          24                  /* names and lengths around a text */
-#define LEFT_BYTES         (4 * JACO_PATH_MAX) /* one left_data */
+#define LEFT_BYTES         (5 * JACO_PATH_MAX) /* one left_data */
 #define ANSWER_RESERVE     65536               /* for everything else in it */
 
 #define MOVES_TO "it moves to %s to share data there"
@@ -257,6 +257,22 @@ static void plan_add_rows(const struct plan_rows *rows, size_t n_compared, size_
 	}
 }
 
+static void plan_add_mounts(const struct apply *apply, struct plan_rows *rows,
+			    struct wire_applied *out)
+{
+	struct mount_plan plan = {.apply = apply,
+				  .old = apply->old_manifest,
+				  .now = apply->manifest,
+				  .arena = apply->arena,
+				  .copies = &apply->copies,
+				  .rows = rows};
+
+	if (!mounts_list_changes(&plan))
+		return;
+	plan_left_list(&plan, out);
+	mounts_list_kept(&plan, out);
+}
+
 void plan_answer_fill(const struct apply *apply, struct wire_applied *out)
 {
 	const struct jaco_findings *findings = &apply->findings;
@@ -266,7 +282,7 @@ void plan_answer_fill(const struct apply *apply, struct wire_applied *out)
 			    &apply->moves};
 	size_t room = JACO_MESSAGE_MAX - ANSWER_RESERVE, n_compared;
 
-	plan_mounts_list(apply, &plan.mounts, out);
+	plan_add_mounts(apply, &plan.mounts, out);
 	images_list_changes(apply, &plan.others);
 	plan_neighbours_list(apply, &plan.others);
 	for (size_t i = 0; i < apply->moves.n; i++)

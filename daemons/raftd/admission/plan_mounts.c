@@ -1,29 +1,19 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * plan_mounts.c - says in the plan what each new or changed mount is, on which node, and whether it
- * starts empty.  Also finds the data that a mount would replace, hide or shift. */
+ * starts empty. */
+#include "daemons/raftd/admission/plan_mounts.h"
+
 #include <string.h>
 
 #include "daemons/raftd/data/directory.h"
-#include "daemons/raftd/admission/colocate.h"
-#include "daemons/raftd/admission/plan_rows.h"
-#include "libjaco/base/path.h"
 #include "libjaco/daemon/keys.h"
 #include "libjaco/model/manifest/data/mounts.h"
 #include "libjaco/model/manifest/data/pieces.h"
-#include "libjaco/model/manifest/data/sources.h"
 #include "libjaco/rules/sites.h"
 #include "libjaco/wire/records.h"
 
 #define KEPT_MAX 64
-
-struct mount_plan {
-	const struct apply *apply;
-	const struct jaco_manifest *old, *now; /* @old may be NULL */
-	struct jaco_arena *arena;
-	const struct jaco_copies *copies;
-	struct plan_rows *rows;
-};
 
 /* --- where data is --- */
 
@@ -45,8 +35,8 @@ static const char *mounts_find_home(struct mount_plan *plan, const struct jaco_s
 	return service ? jaco_copies_find_last(plan->copies, service->name) : NULL;
 }
 
-static const struct wire_mount_source *mounts_find_source(const struct mount_plan *plan,
-							  const char *service, const char *target)
+const struct wire_mount_source *mounts_find_source(const struct mount_plan *plan,
+						   const char *service, const char *target)
 {
 	const struct wire_apply *req = plan->apply->req;
 
@@ -58,7 +48,7 @@ static const struct wire_mount_source *mounts_find_source(const struct mount_pla
 }
 
 /* A node that is down reports nothing, so the last user of the data counts too. */
-static const char *mounts_find_place(struct mount_plan *plan, const char *place)
+const char *mounts_find_place(struct mount_plan *plan, const char *place)
 {
 	const char *node = jaco_copies_recall(plan->copies, place);
 
@@ -114,9 +104,8 @@ static const char *mounts_describe_node(struct mount_plan *plan, const struct ja
 /* --- rows --- */
 
 /* A push mounts its committed files by a path that changes with them, so they are no data. */
-static struct jaco_use mounts_get_use(const struct mount_plan *plan,
-				      const struct jaco_manifest *manifest, const char *service,
-				      const char *target)
+struct jaco_use mounts_get_use(const struct mount_plan *plan, const struct jaco_manifest *manifest,
+			       const char *service, const char *target)
 {
 	const struct wire_mount_source *source = mounts_find_source(plan, service, target);
 	struct jaco_use use = jaco_sources_get(
@@ -349,11 +338,8 @@ static void mounts_on_old(struct mount_plan *plan, const struct jaco_use *use,
 						mounts_name_object(plan, &heir)));
 }
 
-/* --- data that is left behind --- */
-
 /* The files that a client sees on another node than that of the old data are only its checkout. */
-static bool mounts_starts_empty(struct mount_plan *plan, const struct jaco_use *use,
-				const char *old_node)
+bool mounts_starts_empty(struct mount_plan *plan, const struct jaco_use *use, const char *old_node)
 {
 	const struct wire_mount_source *source =
 		mounts_find_source(plan, use->service->name, use->mount->target);
@@ -367,40 +353,6 @@ static bool mounts_starts_empty(struct mount_plan *plan, const struct jaco_use *
 	       !jaco_sites_has(plan->copies, mounts_list_filled(plan, use->mount->source),
 			       old_node) &&
 	       !(source && jaco_str_eq(source->node, old_node));
-}
-
-static void mounts_list_left(struct mount_plan *plan, struct wire_applied *out)
-{
-	size_t n;
-	const struct jaco_replacement *list =
-		jaco_sources_list_replaced(plan->old, plan->now, plan->arena, &n);
-
-	out->left.v = jaco_arena_alloc_n(plan->arena, JACO_SOURCES_LEFT_MAX, sizeof(*out->left.v));
-	for (size_t i = 0; i < n && out->left.n < JACO_SOURCES_LEFT_MAX; i++) {
-		const struct jaco_use *old = &list[i].before, *now = &list[i].after;
-		const char *node = mounts_find_home(plan, old->service);
-		const char *place =
-			old->mount->type == JACO_MOUNT_VOLUME ? old->place : old->mount->source;
-		const struct wire_mount_source *source =
-			mounts_find_source(plan, now->service->name, now->mount->target);
-		/* committed files make a pushed directory a path, but it still lacks the data */
-		bool is_renamed = *now->name == '/' && *old->name != '/' && source &&
-				  *source->source != '/' && !jaco_str_eq(source->source, old->name);
-
-		if (!node && old->mount->type == JACO_MOUNT_VOLUME)
-			node = mounts_find_place(plan, place);
-		if (!node || !(is_renamed || mounts_starts_empty(plan, now, node)) ||
-		    strlen(place) > JACO_PATH_MAX || strlen(old->name) > JACO_PATH_MAX ||
-		    strlen(now->mount->target) > JACO_PATH_MAX)
-			continue;
-		out->left.v[out->left.n++] = (struct wire_left_data){
-			.service = now->service->name,
-			.target = now->mount->target,
-			.name = old->name,
-			.place = place,
-			.node = node,
-			.shifted = !jaco_str_eq(old->mount->target, now->mount->target)};
-	}
 }
 
 /* An absolute path that services only read, once the nodes have looked at it. */
@@ -423,33 +375,7 @@ static void mounts_add_path(struct mount_plan *plan, const struct jaco_mount *mo
 	plan_rows_add(plan->rows, plan->arena, JACO_DIFF_ADDED, object, effect);
 }
 
-/* The files do not show the volumes of an image, so they are compared here. */
-static void mounts_add_hidden(struct mount_plan *plan, const struct jaco_service *service,
-			      const struct jaco_mount *mount, struct wire_applied *out)
-{
-	struct jaco_use now = jaco_sources_get(plan->now, service, mount->target);
-	struct wire_copy old = colocate_find_anonymous(plan->apply, service->name, mount->target);
-	const struct jaco_copies_member *member = jaco_copies_member(plan->copies, old.node);
-	const struct wire_obs_place *files =
-		member ? jaco_copies_find_place(member, old.place) : NULL;
-
-	if (!member || now.kind != JACO_USE_DATA || out->left.n == JACO_SOURCES_LEFT_MAX ||
-	    jaco_mounts_is_scratch(mount->target) ||
-	    (files && files->content == JACO_CONTENT_EMPTY) ||
-	    jaco_sources_get_data(plan->old, jaco_manifest_service(plan->old, service->name),
-				  mount->target)
-		    .kind ||
-	    !mounts_starts_empty(plan, &now, old.node))
-		return;
-	out->left.v[out->left.n++] = (struct wire_left_data){.service = service->name,
-							     .target = mount->target,
-							     .name = JACO_SOURCES_ANONYMOUS,
-							     .place = JACO_SOURCES_ANONYMOUS,
-							     .node = old.node};
-}
-
-static void mounts_add_others(struct mount_plan *plan, const struct jaco_service *service,
-			      struct wire_applied *out)
+static void mounts_add_paths(struct mount_plan *plan, const struct jaco_service *service)
 {
 	for (size_t i = 0; !service->backup && i < service->n_mounts; i++) {
 		const struct jaco_mount *mount = &service->mounts[i];
@@ -458,125 +384,11 @@ static void mounts_add_others(struct mount_plan *plan, const struct jaco_service
 
 		if (mount->type == JACO_MOUNT_BIND && !(source && *source->source != '/'))
 			mounts_add_path(plan, mount);
-		if (!mount->read_only && strlen(mount->target) <= JACO_PATH_MAX)
-			mounts_add_hidden(plan, service, mount, out);
 	}
-}
-
-/* --- paths that would show other files --- */
-
-/* Data that the user has prepared is meant to replace the old files.  Data that services have used
- * is not, since it has the files of another path or time. */
-static bool mounts_is_prepared(struct mount_plan *plan, const struct jaco_use *use,
-			       const char *node)
-{
-	bool is_volume = use->mount->type == JACO_MOUNT_VOLUME;
-
-	if (is_volume && wire_dict_get(&plan->apply->req->volumes, use->name))
-		return true;
-	return !jaco_sources_is_known(plan->old, use) &&
-	       !(is_volume && jaco_copies_is_recorded(plan->copies, use->place, true)) &&
-	       !mounts_starts_empty(plan, use, node);
-}
-
-/* Fill @out if @now hides files of the volume @copy, which was at @path. */
-static bool mounts_covers_anonymous(struct mount_plan *plan, const struct jaco_use *now,
-				    struct wire_copy copy, const char *path,
-				    struct wire_left_data *out)
-{
-	const struct jaco_copies_member *member = jaco_copies_member(plan->copies, copy.node);
-	const struct wire_obs_place *files =
-		member ? jaco_copies_find_place(member, copy.place) : NULL;
-
-	*out = (struct wire_left_data){.name = JACO_SOURCES_ANONYMOUS,
-				       .place = JACO_SOURCES_ANONYMOUS,
-				       .node = copy.node,
-				       .from = path};
-	return member && !(files && files->content == JACO_CONTENT_EMPTY) &&
-	       !jaco_str_eq(copy.place, now->place) && !mounts_is_prepared(plan, now, copy.node);
-}
-
-static struct wire_left_data mounts_describe_left(struct mount_plan *plan,
-						  const struct jaco_use *old)
-{
-	return (struct wire_left_data){.name = old->name,
-				       .place = jaco_pieces_place(old->mount),
-				       .node = mounts_find_home(plan, old->service),
-				       .from = old->mount->target};
-}
-
-/* The same for a volume or directory of the files.  Unused data may return to the place of @old. */
-static bool mounts_covers_named(struct mount_plan *plan, const struct jaco_use *now,
-				const struct jaco_use *old, struct wire_left_data *out)
-{
-	if (!jaco_sources_covers(plan->now, now, old) ||
-	    (jaco_str_eq(old->mount->target, now->mount->target) &&
-	     !jaco_sources_is_known(plan->old, now)))
-		return false;
-	*out = mounts_describe_left(plan, old);
-	return out->node && !mounts_is_prepared(plan, now, out->node);
-}
-
-/* The nearest mount at or above the target of @now had the files of that path.  Nodes report the
- * volumes of an image only by a hash of their path, so each parent is tried. */
-static bool mounts_covers_outer(struct mount_plan *plan, const struct jaco_service *before,
-				const struct jaco_use *now, struct wire_left_data *out)
-{
-	char *path = jaco_arena_strdup(plan->arena, now->mount->target);
-
-	for (char *slash; (slash = strrchr(path, '/')); *slash = '\0') {
-		struct jaco_use old = jaco_sources_get(plan->old, before, path);
-		struct wire_copy copy;
-
-		if (old.mount)
-			return mounts_covers_named(plan, now, &old, out);
-		copy = colocate_find_anonymous(plan->apply, before->name, path);
-		if (copy.place)
-			return mounts_covers_anonymous(plan, now, copy, path, out);
-	}
-	return false;
-}
-
-/* A mount below the target of @now keeps its files, unless it is removed too. */
-static bool mounts_covers_inner(struct mount_plan *plan, const struct jaco_service *before,
-				const struct jaco_use *now, struct wire_left_data *out)
-{
-	for (size_t i = 0; i < before->n_mounts; i++) {
-		const char *path = before->mounts[i].target;
-		struct wire_copy copy;
-		struct jaco_use old;
-
-		if (!jaco_path_is_below(path, now->mount->target) ||
-		    JACO_FIND(now->service->mounts, now->service->n_mounts, .target, path))
-			continue;
-		old = jaco_sources_get(plan->old, before, path);
-		copy = colocate_find_anonymous(plan->apply, before->name, path);
-		if (old.mount ? mounts_covers_named(plan, now, &old, out)
-			      : mounts_covers_anonymous(plan, now, copy, path, out))
-			return true;
-	}
-	return false;
-}
-
-static void mounts_add_left(const struct jaco_use *now, struct wire_left_data left,
-			    struct wire_applied *out)
-{
-	left.service = now->service->name;
-	left.target = now->mount->target;
-	left.shifted = true; /* an older client must not offer --adopt either */
-	for (size_t i = 0; i < out->left.n; i++)
-		if (jaco_str_eq(out->left.v[i].service, left.service) &&
-		    jaco_str_eq(out->left.v[i].target, left.target))
-			return;
-	if (left.node && out->left.n < JACO_SOURCES_LEFT_MAX &&
-	    strlen(left.name) <= JACO_PATH_MAX && strlen(left.place) <= JACO_PATH_MAX &&
-	    strlen(left.from) <= JACO_PATH_MAX)
-		out->left.v[out->left.n++] = left;
 }
 
 /* Data with a row is not listed as unchanged. */
-static void mounts_add_changed(struct mount_plan *plan, const struct jaco_use *use,
-			       const char *effect)
+void mounts_add_changed(struct mount_plan *plan, const struct jaco_use *use, const char *effect)
 {
 	const char *object = mounts_name_object(plan, use);
 
@@ -584,70 +396,25 @@ static void mounts_add_changed(struct mount_plan *plan, const struct jaco_use *u
 		plan_rows_add(plan->rows, plan->arena, JACO_DIFF_CHANGED, object, effect);
 }
 
-static void mounts_add_covering(struct mount_plan *plan, const struct jaco_use *now,
-				struct wire_left_data left, struct wire_applied *out)
+bool mounts_list_changes(struct mount_plan *plan)
 {
-	struct jaco_use outer = jaco_sources_get(plan->now, now->service, left.from);
-	const char *effect =
-		jaco_arena_printf(plan->arena, "%s no longer sees any earlier files in %.200s",
-				  now->service->name, now->mount->target);
+	const struct wire_apply *req = plan->apply->req;
 
-	mounts_add_changed(plan, now, effect);
-	if (outer.kind == JACO_USE_DATA)
-		mounts_add_changed(plan, &outer, effect);
-	mounts_add_left(now, left, out);
-}
-
-/* A major upgrade of a database writes its files anew, wherever they are mounted. */
-static void mounts_on_target(struct mount_plan *plan, const struct jaco_use *now,
-			     struct wire_applied *out)
-{
-	const struct jaco_service *before = jaco_manifest_service(plan->old, now->service->name);
-	struct wire_left_data left;
-	struct jaco_use old;
-
-	if (!jaco_sources_is_new_at_target(plan->old, now) ||
-	    strlen(now->mount->target) > JACO_PATH_MAX ||
-	    jaco_str_eq(plan->apply->upgrade.plan.service, now->service->name))
-		return;
-	if (mounts_covers_outer(plan, before, now, &left) ||
-	    mounts_covers_inner(plan, before, now, &left)) {
-		mounts_add_covering(plan, now, left, out);
-		return;
-	}
-	old = jaco_sources_find_shifted(plan->old, now);
-	if (old.kind != JACO_USE_DATA)
-		return;
-	mounts_add_changed(plan, now,
-			   jaco_arena_printf(plan->arena,
-					     "%s finds its files in %.200s, not %.200s",
-					     before->name, now->mount->target, old.mount->target));
-	mounts_add_left(now, mounts_describe_left(plan, &old), out);
-}
-
-void plan_mounts_list(const struct apply *apply, struct plan_rows *rows, struct wire_applied *out)
-{
-	const struct wire_apply *req = apply->req;
-	struct mount_plan plan = {.apply = apply,
-				  .old = apply->old_manifest,
-				  .now = apply->manifest,
-				  .arena = apply->arena,
-				  .copies = &apply->copies,
-				  .rows = rows};
-
-	if (!jaco_sources_are_few(plan.old) || !jaco_sources_are_few(plan.now))
-		return;
-	mounts_visit_data(&plan, plan.now, mounts_on_new, out);
-	mounts_visit_data(&plan, plan.old, mounts_on_old, out);
+	if (!jaco_sources_are_few(plan->old) || !jaco_sources_are_few(plan->now))
+		return false;
+	mounts_visit_data(plan, plan->now, mounts_on_new, NULL);
+	mounts_visit_data(plan, plan->old, mounts_on_old, NULL);
 	for (size_t i = 0; i < req->sources.n; i++)
 		if (*req->sources.v[i].source != '/')
-			mounts_add_source(&plan, &req->sources.v[i]);
-	mounts_list_left(&plan, out);
-	for (size_t i = 0; i < plan.now->n_services; i++)
-		mounts_add_others(&plan, &plan.now->services[i], out);
-	if (plan.old && !plan.now->preview_of)
-		mounts_visit_data(&plan, plan.now, mounts_on_target, out);
-	out->kept_data.v = jaco_arena_alloc_n(plan.arena, KEPT_MAX, sizeof(*out->kept_data.v));
-	if (apply->diff.n > 0)
-		mounts_visit_data(&plan, plan.now, mounts_on_kept, out);
+			mounts_add_source(plan, &req->sources.v[i]);
+	for (size_t i = 0; i < plan->now->n_services; i++)
+		mounts_add_paths(plan, &plan->now->services[i]);
+	return true;
+}
+
+void mounts_list_kept(struct mount_plan *plan, struct wire_applied *out)
+{
+	out->kept_data.v = jaco_arena_alloc_n(plan->arena, KEPT_MAX, sizeof(*out->kept_data.v));
+	if (plan->apply->diff.n > 0)
+		mounts_visit_data(plan, plan->now, mounts_on_kept, out);
 }

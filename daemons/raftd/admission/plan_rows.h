@@ -24,8 +24,5 @@ static inline void plan_rows_add(struct plan_rows *rows, struct jaco_arena *aren
 		(struct wire_change){.kind = kind, .object = object, .effect = effect};
 }
 
-/* plan_mounts.c: a row for each new or changed volume and mount; @out gets left and kept_data. */
-void plan_mounts_list(const struct apply *apply, struct plan_rows *rows, struct wire_applied *out);
-
 /* plan_neighbours.c: rows for the names and login services that other deployments use. */
 void plan_neighbours_list(const struct apply *apply, struct plan_rows *rows);

@@ -151,6 +151,12 @@ const struct jaco_service *jaco_sources_find_user(const struct jaco_manifest *ma
 	return writer ? writer : sources_find(manifest, place, false);
 }
 
+const struct jaco_service *jaco_sources_find_writer(const struct jaco_manifest *manifest,
+						    const char *place)
+{
+	return sources_find(manifest, place, true);
+}
+
 struct jaco_use jaco_sources_find_alias(const struct jaco_manifest *manifest,
 					const struct jaco_use *use)
 {
@@ -172,7 +178,7 @@ struct jaco_use jaco_sources_find_alias(const struct jaco_manifest *manifest,
 	return (struct jaco_use){.kind = JACO_USE_NOTHING};
 }
 
-static bool sources_is_precious(const struct jaco_use *use)
+bool jaco_sources_is_precious(const struct jaco_use *use)
 {
 	enum jaco_mounts_role role;
 
@@ -181,192 +187,10 @@ static bool sources_is_precious(const struct jaco_use *use)
 	role = jaco_mounts_role(use->service, use->mount);
 	/* what a service writes below /etc is its configuration, such as certificates */
 	return role == JACO_MOUNTS_DATA || role == JACO_MOUNTS_FOREIGN ||
-	       jaco_path_is_below(use->mount->target, "/etc");
-}
-
-/* From ./data:/data to ./data/db:/data/db, the container finds the same files in the same place. */
-static bool sources_is_narrowed(const struct jaco_mount *old, const struct jaco_mount *now)
-{
-	return old->type == JACO_MOUNT_BIND && now->type == JACO_MOUNT_BIND &&
-	       jaco_path_is_below(now->source, old->source) &&
-	       jaco_path_is_below(now->target, old->target) &&
-	       jaco_str_eq(now->source + strlen(old->source), now->target + strlen(old->target));
-}
-
-struct uses {
-	struct jaco_use *v;
-	size_t n;
-};
-
-/* The data of @before that no service of @after writes to. */
-static struct uses sources_list_lost(const struct jaco_manifest *before,
-				     const struct jaco_manifest *after, struct jaco_arena *arena)
-{
-	struct uses lost = {.n = 0};
-
-	for (size_t i = 0; i < before->n_services; i++)
-		for (size_t k = 0; k < before->services[i].n_mounts; k++) {
-			const struct jaco_service *service = &before->services[i];
-			struct jaco_use old =
-				sources_describe(before, service, &service->mounts[k]);
-
-			/* a file with data, if the revision does not say so */
-			if (old.kind == JACO_USE_PATH && !jaco_pieces_is_system(old.mount->source))
-				old.kind = JACO_USE_DATA;
-			if (!sources_is_precious(&old) ||
-			    sources_find(after, jaco_pieces_place(old.mount), true))
-				continue;
-			*JACO_ARENA_APPEND(arena, lost.v, lost.n) = old;
-		}
-	return lost;
-}
-
-static bool sources_replaces(const struct jaco_mount *old, const struct jaco_mount *now)
-{
-	return (jaco_path_is_below(old->target, now->target) ||
-		jaco_path_is_below(now->target, old->target)) &&
-	       !sources_is_narrowed(old, now);
-}
-
-/* The data that @now replaces: of the service @same or, if that is NULL, of one that @after lacks.
- * Data at the same target comes first. */
-static struct jaco_use sources_find_replaced(const struct uses *lost,
-					     const struct jaco_service *same,
-					     const struct jaco_manifest *after,
-					     const struct jaco_mount *now)
-{
-	struct jaco_use found = {.kind = JACO_USE_NOTHING};
-
-	for (size_t i = 0; i < lost->n; i++) {
-		const struct jaco_use *old = &lost->v[i];
-
-		if (!sources_replaces(old->mount, now) ||
-		    (same ? old->service != same
-			  : jaco_manifest_service(after, old->service->name) != NULL))
-			continue;
-		if (jaco_str_eq(old->mount->target, now->target))
-			return *old;
-		if (!found.kind)
-			found = *old;
-	}
-	return found;
-}
-
-static bool sources_is_listed(const struct jaco_replacement *list, size_t n,
-			      const struct jaco_use *use)
-{
-	for (size_t i = 0; use->mount->source && i < n; i++)
-		if (jaco_str_eq(jaco_pieces_place(list[i].after.mount),
-				jaco_pieces_place(use->mount)))
-			return true;
-	return false;
+	       role == JACO_MOUNTS_ANONYMOUS || jaco_path_is_below(use->mount->target, "/etc");
 }
 
 bool jaco_sources_is_known(const struct jaco_manifest *manifest, const struct jaco_use *use)
 {
 	return jaco_pieces_access_by_any(manifest, jaco_pieces_place(use->mount));
-}
-
-/* An anonymous volume belongs to one service and target, so only a mount there is compared with it.
- * The kind of .before is JACO_USE_NOTHING if @mount replaces no data. */
-static struct jaco_replacement sources_compare(const struct jaco_manifest *before,
-					       const struct jaco_manifest *after,
-					       const struct uses *lost,
-					       const struct jaco_service *service,
-					       const struct jaco_mount *mount)
-{
-	const struct jaco_service *same = jaco_manifest_service(before, service->name);
-	struct jaco_replacement one = {.after = sources_describe(after, service, mount)};
-	struct jaco_use old;
-
-	if (sources_is_anonymous(service, mount)) {
-		old = sources_find_replaced(lost, same, after, mount);
-		one.after = jaco_sources_get_data(after, service, mount->target);
-		if (old.kind && jaco_str_eq(old.mount->target, mount->target))
-			one.before = old;
-	} else if (sources_is_precious(&one.after) && !jaco_sources_is_known(before, &one.after)) {
-		old = jaco_sources_get_data(before, same, mount->target);
-		one.before = jaco_str_eq(old.place, JACO_SOURCES_ANONYMOUS)
-				     ? old
-				     : sources_find_replaced(lost, same, after, mount);
-	}
-	return one;
-}
-
-struct jaco_replacement *jaco_sources_list_replaced(const struct jaco_manifest *before,
-						    const struct jaco_manifest *after,
-						    struct jaco_arena *arena, size_t *out_n)
-{
-	struct jaco_replacement *list = NULL;
-	struct uses lost;
-
-	*out_n = 0;
-	if (!before || after->preview_of || !jaco_sources_are_few(before) ||
-	    !jaco_sources_are_few(after))
-		return NULL;
-	lost = sources_list_lost(before, after, arena);
-	for (size_t i = 0; i < after->n_services; i++)
-		for (size_t k = 0; k < after->services[i].n_mounts; k++) {
-			const struct jaco_service *service = &after->services[i];
-			struct jaco_replacement one =
-				sources_compare(before, after, &lost, service, &service->mounts[k]);
-
-			if (!one.before.kind || sources_is_listed(list, *out_n, &one.after))
-				continue;
-			*JACO_ARENA_APPEND(arena, list, *out_n) = one;
-		}
-	return list;
-}
-
-/* --- paths that show other files --- */
-
-static bool sources_is_same_data(const struct jaco_mount *a, const struct jaco_mount *b)
-{
-	return jaco_pieces_place(a) && jaco_str_eq(jaco_pieces_place(a), jaco_pieces_place(b));
-}
-
-bool jaco_sources_is_new_at_target(const struct jaco_manifest *before, const struct jaco_use *now)
-{
-	const struct jaco_service *same = jaco_manifest_service(before, now->service->name);
-	const struct jaco_mount *old;
-
-	if (!same || !sources_is_precious(now))
-		return false;
-	old = JACO_FIND(same->mounts, same->n_mounts, .target, now->mount->target);
-	return !old || !sources_is_same_data(old, now->mount);
-}
-
-/* Does the service of @now still have the data of @old in its place? */
-static bool sources_stays(const struct jaco_mount *old, const struct jaco_use *now)
-{
-	const struct jaco_mount *heir =
-		JACO_FIND(now->service->mounts, now->service->n_mounts, .target, old->target);
-
-	return heir && sources_is_same_data(old, heir);
-}
-
-struct jaco_use jaco_sources_find_shifted(const struct jaco_manifest *before,
-					  const struct jaco_use *now)
-{
-	const struct jaco_service *same = jaco_manifest_service(before, now->service->name);
-
-	for (size_t i = 0; same && i < same->n_mounts; i++) {
-		const struct jaco_mount *old = &same->mounts[i];
-
-		if (sources_is_same_data(old, now->mount) && sources_replaces(old, now->mount) &&
-		    jaco_str_eq(old->subpath, now->mount->subpath) && !sources_stays(old, now))
-			return sources_describe(before, same, old);
-	}
-	return (struct jaco_use){.kind = JACO_USE_NOTHING};
-}
-
-bool jaco_sources_covers(const struct jaco_manifest *after, const struct jaco_use *now,
-			 const struct jaco_use *old)
-{
-	if (!sources_is_precious(old) || sources_is_same_data(old->mount, now->mount) ||
-	    !sources_replaces(old->mount, now->mount) ||
-	    sources_is_narrowed(now->mount, old->mount))
-		return false;
-	return !jaco_path_is_below(old->mount->target, now->mount->target) ||
-	       !sources_find(after, jaco_pieces_place(old->mount), true);
 }

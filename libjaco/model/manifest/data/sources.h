@@ -47,30 +47,13 @@ bool jaco_sources_are_same(const struct jaco_use *a, const struct jaco_use *b, c
 const struct jaco_service *jaco_sources_find_user(const struct jaco_manifest *manifest,
 						  const char *place);
 
+/* The same, but only a service that writes and is no job. */
+const struct jaco_service *jaco_sources_find_writer(const struct jaco_manifest *manifest,
+						    const char *place);
+
 /* The data of @use under another name in @manifest; its kind is JACO_USE_NOTHING if it has none. */
 struct jaco_use jaco_sources_find_alias(const struct jaco_manifest *manifest,
 					const struct jaco_use *use);
 
-struct jaco_replacement {
-	struct jaco_use before, after;
-};
-
-/* The data that services of @after mount instead of data that only @before has.  Logs and the like
- * do not count.  Whether either exists is for the caller to find out. */
-struct jaco_replacement *jaco_sources_list_replaced(const struct jaco_manifest *before,
-						    const struct jaco_manifest *after,
-						    struct jaco_arena *arena, size_t *out_n);
-
-/* Is @now data that its service writes to, and did not have at that target in @before?  False for a
- * new service. */
-bool jaco_sources_is_new_at_target(const struct jaco_manifest *before, const struct jaco_use *now);
-
-/* The mount of @before that has moved up or down to become @now, so that each of its files gets
- * another path.  Its kind is JACO_USE_NOTHING if there is none. */
-struct jaco_use jaco_sources_find_shifted(const struct jaco_manifest *before,
-					  const struct jaco_use *now);
-
-/* Would @now, of @after, hide files of @old, an earlier mount of the same service?  It does if it
- * is mounted inside @old, or in its place or above it while no service writes to @old any more. */
-bool jaco_sources_covers(const struct jaco_manifest *after, const struct jaco_use *now,
-			 const struct jaco_use *old);
+/* Is @use data that its service writes to?  Logs and the like do not count, nor do jobs. */
+bool jaco_sources_is_precious(const struct jaco_use *use);

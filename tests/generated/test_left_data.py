@@ -1,0 +1,89 @@
+# SPDX-License-Identifier: Apache-2.0
+"""An apply takes data along, or stops and prints the choices."""
+import pathlib
+
+import pytest
+
+from generated_life import SETTLE_S
+from generated_shapes import app
+from test_needs import refusal, site  # noqa: F401 - the fixture
+from test_protect import OWN, application  # noqa: F401 - the fixture
+
+
+@pytest.fixture(params=["", "protect: true"])
+def shop(request, site):  # noqa: F811
+    site.more = request.param
+    conf = pathlib.Path(site.cluster.directory, "conf")
+    conf.mkdir()
+    (conf / "app.ini").write_text("[app]\n")
+    return site
+
+
+def deploy(shop, shape, *options):
+    """What the last new container finds."""
+    shop.save(shape, shop.more)
+    shop.jaco("apply", "--wait", *options)
+    shop.cluster.settle(SETTLE_S, None)
+    return [event for event in shop.cluster.take_events() if event["event"] == "start"][-1]
+
+
+def stop(shop, shape):
+    shop.save(shape, shop.more)
+    status, _, warnings = shop.cluster.jaco("diff")
+    assert status == 0 and "jaco apply will stop" in warnings
+    return refusal(shop, "apply")
+
+
+@pytest.mark.parametrize("is_stopped", [False, True])
+@pytest.mark.parametrize("volumes", [(), (OWN,), ("files:/data",)])
+def test_service_with_a_new_name_and_image_keeps_its_anonymous_volume_as_advised(shop, is_stopped, volumes):
+    mark = deploy(shop, {"web": app(image="example/volume")})["mark"]
+    if is_stopped:
+        shop.jaco("stop", "gen", "--wait")
+    assert "first apply web with a new named volume" in stop(shop, {"site": app(*volumes, image="other/volume:2")})
+    shop.save({"web": app("files:" + OWN, image="example/volume")}, shop.more)
+    shop.jaco("apply", "--wait")
+    shop.jaco("start", "gen")
+    assert mark in deploy(shop, {"site": app("files:" + OWN, image="other/volume:2")})["found"][OWN]
+
+
+@pytest.mark.parametrize("shop", ["protect: true"], indirect=True)
+def test_renamed_service_adopts_its_covered_volume(shop):
+    mark = deploy(shop, {"web": app(image="example/volume")})["mark"]
+    shape = {"site": app("files:" + OWN, image="example/volume")}
+    assert "add --adopt" in stop(shop, shape)
+    assert mark in deploy(shop, shape, "--adopt")["found"][OWN]
+
+
+@pytest.mark.parametrize("name", ["web", "site"])
+@pytest.mark.parametrize("before, after", [
+    ("/db/data", "/db"), ("/db", "/db/data"), ("files:/db/data", "/db"), ("files:/db", "files:/db/data"),
+    ("./db:/db/data", "./db:/db"), ("files:/db", "other:/db:ro"), ("files:/db", "./conf:/db:ro"),
+    ("/db", "/srv/db:/db:ro"), ("files:/db", "files:/db other:/db/data:ro")])
+def test_mount_shifts_or_hides_data_only_with_no_adopt(shop, before, after, name):
+    deploy(shop, {"web": app(before)})
+    shape = {name: app(*after.split())}
+    assert "--no-adopt" in stop(shop, shape)
+    shop.jaco("apply", "--no-adopt", "--no-wait")
+    shop.jaco("apply", "--no-wait")
+
+
+@pytest.mark.parametrize("first, second", [("one", "two"), ("./one", "./two")])
+def test_unused_data_returns_only_with_no_adopt(shop, first, second):
+    mark = deploy(shop, {"web": app(first + ":/db")})["mark"]
+    deploy(shop, {"web": app(second + ":/db")}, "--no-adopt")
+    assert first + " hides them" in stop(shop, {"web": app(first + ":/db")})
+    assert mark in deploy(shop, {"web": app(first + ":/db")}, "--no-adopt")["found"]["/db"]
+
+
+@pytest.mark.parametrize("before, after", [
+    ({"web": app("files:/db")}, {"web": app("files:/db:ro")}),
+    ({"web": app("files:/db")}, {"web": app("files:/db", "./conf/app.ini:/db/app.ini:ro")}),
+    ({"web": app(image="example/volume")}, {"web": app(OWN, "files:/data", image="example/volume")}),
+    ({"web": app(), "db": app(image="example/volume")}, {"web": app()}),
+    ({"a": app("one:/db"), "b": app("one:/db", "two:/db/more")},
+     {"c": app("one:/db"), "d": app("one:/db", "two:/db/more")})])
+def test_change_that_hides_nothing_needs_no_option(shop, before, after):
+    deploy(shop, before)
+    shop.save(after, shop.more)
+    shop.jaco("apply", "--no-wait")
