@@ -19,6 +19,7 @@
 #include "daemons/raftd/admission/colocate.h"
 #include "daemons/raftd/admission/commit.h"
 #include "daemons/raftd/admission/cover.h"
+#include "daemons/raftd/admission/expand.h"
 #include "daemons/raftd/admission/facts.h"
 #include "daemons/raftd/admission/feature_gate.h"
 #include "daemons/raftd/admission/followed.h"
@@ -258,7 +259,7 @@ static int admission_choose_volumes(struct apply *apply, struct jaco_err *err)
 		if (!wire_dict_get(&apply->files.volumes, apply->covered.v[i].key))
 			wire_dict_add(&apply->files.volumes, apply->covered.v[i].key,
 				      apply->covered.v[i].value, apply->arena);
-	cover_derive(apply->facts, apply->manifest, apply->old_manifest, &apply->files);
+	expand_derive(apply->facts, apply->manifest, apply->old_manifest, &apply->files);
 	if ((apply->files.volumes.n > 0 || apply->files.derived) &&
 	    admission_resolve(apply, err) < 0)
 		return jaco_err_pass(err);

@@ -3,7 +3,7 @@
 
 #include "daemons/raftd/admission/claim.h"
 #include "daemons/raftd/admission/claim_certificate.h"
-#include "daemons/raftd/admission/cover.h"
+#include "daemons/raftd/admission/expand.h"
 #include "daemons/raftd/admission/inherit.h"
 #include "daemons/raftd/admission/renamed.h"
 #include "daemons/raftd/admission/rerun.h"
@@ -96,7 +96,7 @@ static void note_apply(const struct apply *apply, struct wire_deployment *deploy
 	const struct jaco_manifest *manifest = apply->manifest;
 
 	deployment->asked = apply->facts->now_ms;
-	deployment->expanded = manifest->is_protected && cover_is_complete(apply->facts);
+	deployment->expanded = manifest->is_protected && expand_is_complete(apply->facts);
 	deployment->by_user = apply->cause->is_by_user;
 	deployment->renamed = apply->req->renamed || apply->old.renamed;
 	deployment->pushed = apply->req->pushed || (apply->old.pushed && !apply->old.deleting);

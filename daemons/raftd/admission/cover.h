@@ -19,12 +19,7 @@ void cover_keep(const struct api_facts *facts, const struct jaco_manifest *old,
 /* Add an error for each covered volume that several replicas would share. */
 void cover_check_replicas(const struct jaco_manifest *manifest, struct jaco_findings *findings);
 
-/* Set @files->derived.  @manifest is that of @files so far, and @deployed may be NULL. */
-void cover_derive(const struct api_facts *facts, const struct jaco_manifest *manifest,
-		  const struct jaco_manifest *deployed, struct documents *files);
-
-/* The value of deployment.expanded for protection that is derived now. */
-bool cover_is_complete(const struct api_facts *facts);
+/* --- cover_new.c --- */
 
 /* Should @deployment get more protection, and is nothing else happening to it? */
 bool cover_is_due(const struct api_facts *facts, const struct wire_deployment *deployment);

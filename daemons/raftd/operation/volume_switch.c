@@ -5,6 +5,7 @@
 #include "daemons/raftd/operation/volume_switch.h"
 
 #include "daemons/raftd/admission/cover.h"
+#include "daemons/raftd/admission/expand.h"
 #include "daemons/raftd/admission/feature_gate.h"
 #include "daemons/raftd/admission/rerun.h"
 #include "daemons/raftd/admission/revision.h"
@@ -257,7 +258,7 @@ int volume_switch_cover(struct draft *txn, const struct api_facts *facts, const 
 	before = sw.revision;
 	if (cover_revise(facts, &sw.deployment, &sw.revision, err) < 0)
 		return jaco_err_pass(err);
-	sw.deployment.expanded = sw.deployment.protect && cover_is_complete(facts);
+	sw.deployment.expanded = sw.deployment.protect && expand_is_complete(facts);
 	if (volume_is_same_release(&before, &sw.revision, txn->arena)) {
 		draft_replace(txn, deploy_key(txn->arena, deployment), sw.stored,
 			      &wire_deployment_desc, &sw.deployment);

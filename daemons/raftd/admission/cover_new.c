@@ -1,0 +1,147 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * cover_new.c - gives a deployment more protection between applies, for a new volume or server. */
+#include "daemons/raftd/admission/cover.h"
+#include "daemons/raftd/admission/expand.h"
+#include "daemons/raftd/admission/feature_gate.h"
+#include "daemons/raftd/request/deployment.h"
+#include "libjaco/base/str.h"
+#include "libjaco/rules/liveness.h"
+#include "libjaco/wire/records.h"
+
+/* @manifest may be NULL if the name does not matter. */
+static const char *cover_name(const struct jaco_manifest *manifest, const char *service,
+			      const char *target, struct jaco_arena *arena)
+{
+	const struct jaco_service *s = manifest ? jaco_manifest_service(manifest, service) : NULL;
+	char *name = jaco_arena_alloc(arena, JACO_NAME_MAX + 1);
+
+	jaco_covered_name_render(name, service, target,
+				 s && JACO_FIND(s->mounts, s->n_mounts, .target, target));
+	return name;
+}
+
+static void cover_add_container(const struct api_facts *facts,
+				const struct wire_deployment *deployment,
+				const struct wire_replica *replica,
+				const struct jaco_manifest *manifest, struct documents *files)
+{
+	const struct wire_service *service = jaco_records_service(deployment, replica->service);
+	const struct wire_obs_gen *seen;
+	const struct wire_replica_gen *gen =
+		jaco_copies_find_container(facts->view, replica, &seen);
+	struct jaco_copies_member member = {.node = NULL};
+
+	if (!seen || seen->state != JACO_REPLICA_RUNNING)
+		return;
+	member.places = api_facts_find_report(facts, gen->host, "places");
+	for (size_t i = 0; i < seen->volumes.n && i < seen->targets.n; i++) {
+		const char *place = seen->volumes.v[i], *target = seen->targets.v[i], *name;
+		const struct wire_obs_place *look = jaco_copies_find_place(&member, place);
+		bool has_files = look && look->content != JACO_CONTENT_EMPTY;
+
+		if (*target != '/' || jaco_records_piece(deployment, place) ||
+		    !(has_files || service->covers_empty))
+			continue;
+		name = cover_name(manifest, service->name, target, facts->arena);
+		wire_dict_add(&files->anonymous, name,
+			      jaco_arena_printf(facts->arena, "%s:%s", service->name, target),
+			      facts->arena);
+		wire_dict_add(&files->volumes, name, place, facts->arena);
+	}
+}
+
+static void cover_add_new(const struct api_facts *facts, const struct wire_deployment *deployment,
+			  const struct jaco_manifest *manifest, struct documents *files)
+{
+	for (size_t i = 0; i < deployment->services.n; i++) {
+		const struct wire_service *service = &deployment->services.v[i];
+		const char *prefix;
+
+		if (!service->covers || service->replicas != 1)
+			continue;
+		prefix = deploy_replicas_prefix(facts->arena, deployment->name, service->name);
+		JACO_VIEW_FOREACH_RECORD(facts->view, prefix, wire_replica, replica)
+			cover_add_container(facts, deployment, replica, manifest, files);
+	}
+}
+
+/* A new revision would resume a paused rollout.  Other data replaces a standby, which must not
+ * happen while its primary is away. */
+static bool cover_is_calm(const struct api_facts *facts, const struct wire_deployment *deployment)
+{
+	const char *replicas = deploy_replicas_prefix(facts->arena, deployment->name, NULL);
+	const char *operations = jaco_keys_operation(
+		facts->arena, jaco_arena_printf(facts->arena, "%s/", deployment->name));
+
+	JACO_VIEW_FOREACH_RECORD(facts->view, operations, wire_operation, operation)
+		if (operation->phase != JACO_PHASE_DONE && operation->phase != JACO_PHASE_FAILED)
+			return false;
+	JACO_VIEW_FOREACH_RECORD(facts->view, replicas, wire_replica, replica) {
+		const struct wire_service *service =
+			jaco_records_service(deployment, replica->service);
+		const struct wire_rollout *rollout =
+			deploy_find_rollout(facts, deployment->name, replica->service);
+		const struct wire_replica_gen *gen = replica->generations.v;
+		bool is_rolling =
+			rollout && rollout->to_revision == deployment->revision &&
+			rollout->state != JACO_ROLLOUT_COMPLETED &&
+			(rollout->state != JACO_ROLLOUT_ROLLED_BACK || rollout->from_revision);
+
+		if (!service || service->job || replica->generations.n == 0)
+			continue;
+		if (is_rolling || !jaco_str_eq(replica->phase, "settled") ||
+		    gen->revision != deployment->revision ||
+		    ((service->covers || service->standby_of) &&
+		     jaco_liveness_is_lost(facts->view, gen->host)))
+			return false;
+	}
+	return true;
+}
+
+bool cover_is_due(const struct api_facts *facts, const struct wire_deployment *deployment)
+{
+	bool has_new_server =
+		deployment->protect && !deployment->expanded && expand_is_complete(facts);
+	struct documents found = {.arena = facts->arena};
+
+	cover_add_new(facts, deployment, NULL, &found);
+	return (has_new_server || found.anonymous.n > 0) && !deployment->deleting &&
+	       feature_gate_is_open(facts, JACO_FEATURE_COVER) && cover_is_calm(facts, deployment);
+}
+
+static struct wire_dict cover_read_list(const struct documents *stored, const char *key)
+{
+	const struct jaco_yaml_node *map = jaco_yaml_get(stored->compose_tree, key);
+	struct wire_dict list = {.n = 0};
+
+	for (size_t i = 0; map && map->kind == JACO_YAML_MAP && i < map->n; i++)
+		if (map->entries[i].value->text)
+			wire_dict_add(&list, map->entries[i].key, map->entries[i].value->text,
+				      stored->arena);
+	return list;
+}
+
+/* The secrets stay sealed: they do not change what is protected. */
+int cover_revise(const struct api_facts *facts, const struct wire_deployment *deployment,
+		 struct wire_revision *revision, struct jaco_err *err)
+{
+	struct documents stored = documents_parse_revision(revision, facts->arena);
+	struct documents files = documents_parse(revision->jaco, revision->compose, facts->arena);
+	const struct jaco_manifest *manifest;
+	struct jaco_findings findings;
+
+	if (documents_resolve(&stored, &findings, &manifest, err) < 0)
+		return jaco_err_pass(err);
+	files.images = cover_read_list(&stored, JACO_FOLLOWED_KEY);
+	files.anonymous = cover_read_list(&stored, JACO_ANONYMOUS_KEY);
+	for (size_t i = 0; i < manifest->n_volumes; i++)
+		if (manifest->volumes[i].is_kept)
+			wire_dict_add(&files.volumes, manifest->volumes[i].name,
+				      manifest->volumes[i].engine_name, facts->arena);
+	cover_add_new(facts, deployment, manifest, &files);
+	JACO_SORT(files.anonymous.v, files.anonymous.n, key);
+	expand_derive(facts, manifest, manifest, &files);
+	revision->volumes = files.volumes;
+	return documents_write(&files, &revision->compose, err);
+}

@@ -1,0 +1,88 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "daemons/raftd/admission/expand.h"
+
+#include "daemons/raftd/admission/feature_gate.h"
+#include "libjaco/base/str.h"
+#include "libjaco/daemon/keys.h"
+#include "libjaco/model/manifest/data/protect.h"
+#include "libjaco/model/manifest/load/derive.h"
+#include "libjaco/model/manifest/yaml/read.h"
+#include "libjaco/wire/records.h"
+
+struct expand_paths {
+	struct jaco_copies copies;
+	const struct jaco_manifest *manifest;
+};
+
+/* No node reports a path before it is deployed.  But the command has asked them. */
+static bool expand_is_shared(void *ctx, const char *path)
+{
+	const struct expand_paths *paths = ctx;
+
+	for (size_t i = 0; i < paths->copies.n_members; i++)
+		if (jaco_copies_look(&paths->copies, &paths->copies.members[i], path).is_shared)
+			return true;
+	return jaco_protect_was_shared(paths->manifest, path);
+}
+
+static bool expand_is_same(const struct jaco_yaml_node *a, const struct jaco_yaml_node *b)
+{
+	if (a->kind != b->kind || a->n != b->n || !jaco_str_eq(a->text, b->text))
+		return false;
+	for (size_t i = 0; i < a->n; i++)
+		if (!jaco_str_eq(a->entries[i].key, b->entries[i].key) ||
+		    !expand_is_same(a->entries[i].value, b->entries[i].value))
+			return false;
+	return true;
+}
+
+/* The services that keep several replicas from jaco scale. */
+static struct jaco_strings expand_list_scaled(const struct api_facts *facts,
+					      const struct jaco_manifest *manifest,
+					      const struct jaco_manifest *deployed)
+{
+	const struct wire_deployment *record =
+		jaco_keys_find_deployment(facts->view, manifest->deployment);
+	struct jaco_strings names = {.n = 0};
+
+	for (size_t i = 0; deployed && deployed->is_protected && i < deployed->n_services; i++) {
+		const struct jaco_service *before = &deployed->services[i];
+		const struct jaco_service *now = jaco_manifest_service(manifest, before->name);
+		const struct wire_service *service = jaco_records_service(record, before->name);
+
+		if (service && service->scaled && service->replicas > 1 && now &&
+		    now->replicas == before->replicas)
+			jaco_strings_add(facts->arena, &names, before->name);
+	}
+	return names;
+}
+
+void expand_derive(const struct api_facts *facts, const struct jaco_manifest *manifest,
+		   const struct jaco_manifest *deployed, struct documents *files)
+{
+	const struct jaco_yaml_node *sent = jaco_yaml_get(files->compose_tree, JACO_PROTECT_KEY);
+	const struct wire_deployment named = {.name = manifest->deployment};
+	struct expand_paths paths = {.manifest = manifest};
+	struct jaco_yaml_node *keys;
+
+	if (!manifest->is_protected || !sent || !feature_gate_is_open(facts, JACO_FEATURE_COVER))
+		return;
+	paths.copies = api_facts_get_copies(facts, &named);
+	keys = jaco_derive_keys(
+		&(struct jaco_derive){.arena = facts->arena,
+				      .jaco = files->jaco_tree,
+				      .compose = documents_complete_tree(files),
+				      .deployed = deployed,
+				      .scaled = expand_list_scaled(facts, manifest, deployed),
+				      .n_servers = paths.copies.n_members,
+				      .is_shared = expand_is_shared,
+				      .ctx = &paths});
+	files->derived = keys && !expand_is_same(keys, sent) ? keys : NULL;
+}
+
+bool expand_is_complete(const struct api_facts *facts)
+{
+	return feature_gate_is_open(facts, JACO_FEATURE_COVER) &&
+	       jaco_view_count(facts->view, jaco_keys_node(facts->arena, "")) >=
+		       JACO_DERIVE_SERVERS;
+}

@@ -1,0 +1,14 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * expand.h - derives the keys that protect: true stands for, with the facts of the cluster.  Pure. */
+#pragma once
+
+#include "daemons/raftd/admission/documents.h"
+#include "daemons/raftd/request/api_facts.h"
+
+/* Set @files->derived.  @manifest is that of @files so far, and @deployed may be NULL. */
+void expand_derive(const struct api_facts *facts, const struct jaco_manifest *manifest,
+		   const struct jaco_manifest *deployed, struct documents *files);
+
+/* The value of deployment.expanded for protection that is derived now. */
+bool expand_is_complete(const struct api_facts *facts);
