@@ -208,9 +208,9 @@ def test_replicas_never_share_a_covered_volume_unasked(application):
     assert len(application.running) == 3
 
 
-def list_mounts(application, shape):
+def list_mounts(application, shape, *more):
     """Applies @shape, and returns what each new container finds."""
-    application.save(shape)
+    application.save(shape, *more)
     application.jaco("apply", "--wait")
     application.cluster.settle(SETTLE_S, None)
     return {event["env"]["SERVICE"]: {path: marks for path, marks in event["found"].items() if "/etc/" not in path}
@@ -300,3 +300,22 @@ def test_protection_needs_a_deployment(application):
     for words in (), ("gen", "--watch"):
         assert "--protection needs a deployment, and no other option of status" in application.cluster.jaco(
             "status", "--protection", *words)[2]
+
+
+@pytest.mark.parametrize("more", ["protect: true", "services: [{name: web, standby: true, failover: reschedule}]"])
+def test_services_that_share_an_anonymous_volume_take_over_together(application, more):
+    list_mounts(application, {"web": app("/shared"), "side": app(volumes_from=["web"])}, more)
+    row, = application.rows().values()
+    application.cluster.power(row["node"], False)
+    application.cluster.settle(LOSS_S, None)
+    starts = [event for event in application.cluster.take_events() if event["event"] == "start"]
+    assert [(event["node"], len(event["found"]["/shared"]) >= 2) for event in starts] == [(row["standby"], True)] * 2
+
+
+@pytest.mark.parametrize("shape", [{"web": app("/shared"), "side": app(volumes_from=["web"])}, {"web": app("v:/data")}])
+def test_undeclared_volume_gets_a_backup(application, shape):
+    application.save(shape)
+    directory = pathlib.Path(application.cluster.directory)
+    for name, text in ("jaco.yaml", "backup: off"), ("compose.yaml", '"v": {}'):
+        (directory / name).write_text((directory / name).read_text().replace(text, ""))
+    assert "backup-" in application.jaco("diff", "-o", "json")

@@ -14,12 +14,32 @@ static bool protect_ask_shared(void *ctx, const char *path)
 	return options->is_shared && options->is_shared(options->read_ctx, path);
 }
 
+/* A backup needs a declared volume.  That of volumes_from has a name only in the manifest. */
+static void protect_declare_volume(struct jaco_client *client, const struct jaco_mount *mount)
+{
+	struct jaco_yaml_node *volumes = jaco_yaml_get(client->root, "volumes");
+
+	if (jaco_yaml_get(volumes, mount->source) ||
+	    jaco_yaml_get(jaco_yaml_get(client->root, JACO_ANONYMOUS_KEY), mount->source))
+		return;
+	if (!volumes || volumes->kind != JACO_YAML_MAP) {
+		volumes = jaco_yaml_new(client->arena, JACO_YAML_MAP, mount->pos);
+		jaco_yaml_set(client->arena, client->root, "volumes", mount->pos, volumes);
+	}
+	jaco_yaml_append(client->arena, volumes, mount->source, mount->pos,
+			 jaco_yaml_new(client->arena, JACO_YAML_MAP, mount->pos));
+}
+
 /* What is next to the compose file, and no directory yet, is a file or belongs to a checkout. */
-static void protect_on_path(void *ctx, const struct jaco_service *service,
+static void protect_on_data(void *ctx, const struct jaco_service *service,
 			    const struct jaco_mount *mount)
 {
 	struct jaco_client *client = ctx;
 
+	if (mount->engine_name) {
+		protect_declare_volume(client, mount);
+		return;
+	}
 	if (client->options->is_node_file &&
 	    client->options->is_node_file(client->options->read_ctx, mount->source))
 		return;
@@ -53,7 +73,7 @@ void jaco_client_protect(struct jaco_client *client)
 			.is_shared = protect_ask_shared,
 			.ctx = client,
 			.findings = client->findings,
-			.on_path = protect_on_path});
+			.on_data = protect_on_data});
 	jaco_yaml_append(client->arena, client->root, JACO_PROTECT_KEY, written->pos,
 			 keys ? keys : jaco_yaml_new(client->arena, JACO_YAML_MAP, written->pos));
 }

@@ -349,6 +349,17 @@ static void fill_volumes(struct jaco_read *read, const struct jaco_yaml_node *no
 	JACO_SORT(doc->volumes, doc->n_volumes, name);
 }
 
+void jaco_compose_keep_name(const struct compose_doc *doc, struct jaco_volume *volume)
+{
+	const char *name = jaco_pairs_get(&doc->kept_names, volume->name);
+
+	if (!name)
+		return;
+	volume->is_kept = true;
+	volume->said_name = volume->engine_name;
+	volume->engine_name = name;
+}
+
 /* Behind the volumes, where the cluster has put it: that is their name, whatever people said. */
 static void fill_kept(struct jaco_read *read, const struct jaco_yaml_node *node, void *out)
 {
@@ -356,16 +367,9 @@ static void fill_kept(struct jaco_read *read, const struct jaco_yaml_node *node,
 
 	if (!jaco_read_is_map(read, node))
 		return;
-	for (size_t i = 0; i < node->n; i++)
-		for (size_t v = 0; v < doc->n_volumes; v++) {
-			struct jaco_volume *volume = &doc->volumes[v];
-
-			if (!jaco_str_eq(volume->name, node->entries[i].key))
-				continue;
-			volume->is_kept = true;
-			volume->said_name = volume->engine_name;
-			(void)jaco_read_text(read, node->entries[i].value, &volume->engine_name);
-		}
+	jaco_fill_pairs(read, node, &doc->kept_names);
+	for (size_t i = 0; i < doc->n_volumes; i++)
+		jaco_compose_keep_name(doc, &doc->volumes[i]);
 }
 
 /* Pin images to the digests that follow_tag found. */

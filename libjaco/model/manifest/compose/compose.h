@@ -91,6 +91,7 @@ struct compose_doc {
 	size_t n_paths;
 	struct compose_blob *blobs;
 	size_t n_blobs;
+	struct jaco_pairs kept_names; /* x-jaco-volumes */
 	struct jaco_pairs protect_notes;
 	struct jaco_pairs error_pages;
 };
@@ -98,6 +99,9 @@ struct compose_doc {
 /* The whole document.  Findings tell what is wrong; @out is filled as far as possible. */
 void jaco_compose_read(struct jaco_read *read, const struct jaco_yaml_node *root,
 		       struct compose_doc *out);
+
+/* Give @volume the engine name that the cluster has recorded for it, if any. */
+void jaco_compose_keep_name(const struct compose_doc *doc, struct jaco_volume *volume);
 
 /* One service; every key by its row. */
 void jaco_compose_read_service(struct jaco_read *read, const struct jaco_yaml_node *map,

@@ -108,16 +108,18 @@ static bool protect_is_shared(const struct protect *p, const struct jaco_mount *
 }
 
 /* As a directory, an absolute path can be moved and have a standby. */
-static void protect_add_path(struct protect *p, const struct jaco_service *service,
-			     const struct jaco_mount *mount, enum jaco_protect_way way)
+static void protect_declare(struct protect *p, const struct jaco_service *service,
+			    const struct jaco_mount *mount, enum jaco_protect_way way)
 {
+	if (mount->engine_name && p->in->on_data)
+		p->in->on_data(p->in->ctx, service, mount);
 	if (jaco_pieces_name(mount) || way == JACO_PROTECT_SCRATCH ||
 	    jaco_manifest_path(p->manifest, mount->source) || protect_overlaps(p, mount->source))
 		return;
 	if (protect_is_shared(p, mount))
 		protect_note(p, mount, "it is on a file server, which needs its own backup");
-	else if (p->in->on_path)
-		p->in->on_path(p->in->ctx, service, mount);
+	else if (p->in->on_data)
+		p->in->on_data(p->in->ctx, service, mount);
 }
 
 /* --- backups --- */
@@ -375,8 +377,8 @@ struct jaco_yaml_node *jaco_derive_keys(const struct jaco_derive *in)
 
 	if (!protect_read(&p))
 		return NULL;
-	protect_walk(&p, protect_add_path);
-	if (in->on_path && !protect_read(&p))
+	protect_walk(&p, protect_declare);
+	if (in->on_data && !protect_read(&p))
 		return NULL;
 	if (in->findings)
 		protect_check_exclude(&p);

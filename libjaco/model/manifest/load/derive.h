@@ -25,8 +25,8 @@ struct jaco_derive {
 
 	/* Only the command has these two. */
 	struct jaco_findings *findings;
-	/* It may list the absolute path of @mount in @compose as a directory. */
-	void (*on_path)(void *ctx, const struct jaco_service *service,
+	/* It may declare the volume or the absolute path of @mount in @compose. */
+	void (*on_data)(void *ctx, const struct jaco_service *service,
 			const struct jaco_mount *mount);
 };
 

@@ -315,6 +315,7 @@ struct jaco_volume *jaco_resolve_declare_volume(struct resolve *resolve,
 				       : jaco_arena_strdup(resolve->read->arena, name),
 		.pos = mount->pos,
 	};
+	jaco_compose_keep_name(doc, &doc->volumes[at]);
 	return &doc->volumes[at];
 }
 
