@@ -319,3 +319,18 @@ def test_undeclared_volume_gets_a_backup(application, shape):
     for name, text in ("jaco.yaml", "backup: off"), ("compose.yaml", '"v": {}'):
         (directory / name).write_text((directory / name).read_text().replace(text, ""))
     assert "backup-" in application.jaco("diff", "-o", "json")
+
+
+@pytest.mark.parametrize("first", ["", "protect: true"])
+def test_service_without_replicas_owns_no_standby(application, first):
+    shape = {"web": app("files:/data"), "admin": app("files:/data")}
+    application.apply(shape, first)
+    application.jaco("scale", "gen/admin", "0")
+    if not first:
+        application.apply(shape)
+    application.wait(SETTLE_S)
+    node = application.node_of("web")
+    assert application.lose(node) == {"admin"}
+    application.cluster.power(node, True)
+    application.wait(LOSS_S)
+    assert application.lose(application.node_of("web")) == {"admin"}

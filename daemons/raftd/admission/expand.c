@@ -36,47 +36,57 @@ static bool expand_is_same(const struct jaco_yaml_node *a, const struct jaco_yam
 	return true;
 }
 
-/* The services that keep several replicas from jaco scale. */
-static struct jaco_strings expand_list_scaled(const struct api_facts *facts,
-					      const struct jaco_manifest *manifest,
-					      const struct jaco_manifest *deployed)
+/* Fill @in with the services of @manifest that keep their replicas from jaco scale. */
+static void expand_list_scaled(const struct api_facts *facts, const struct jaco_manifest *manifest,
+			       struct jaco_derive *in)
 {
 	const struct wire_deployment *record =
 		jaco_keys_find_deployment(facts->view, manifest->deployment);
-	struct jaco_strings names = {.n = 0};
 
-	for (size_t i = 0; deployed && deployed->is_protected && i < deployed->n_services; i++) {
-		const struct jaco_service *before = &deployed->services[i];
+	for (size_t i = 0; in->deployed && i < in->deployed->n_services; i++) {
+		const struct jaco_service *before = &in->deployed->services[i];
 		const struct jaco_service *now = jaco_manifest_service(manifest, before->name);
 		const struct wire_service *service = jaco_records_service(record, before->name);
 
-		if (service && service->scaled && service->replicas > 1 && now &&
-		    now->replicas == before->replicas)
-			jaco_strings_add(facts->arena, &names, before->name);
+		if (!service || !service->scaled || !now || now->replicas != before->replicas)
+			continue;
+		if (service->replicas == 0)
+			jaco_strings_add(facts->arena, &in->halted, before->name);
+		else if (service->replicas > 1 && in->deployed->is_protected)
+			jaco_strings_add(facts->arena, &in->scaled, before->name);
 	}
-	return names;
+}
+
+static struct jaco_derive expand_prepare(const struct api_facts *facts,
+					 const struct jaco_manifest *deployed,
+					 const struct documents *files, struct expand_paths *paths)
+{
+	struct wire_deployment *named = jaco_arena_alloc(facts->arena, sizeof(*named));
+
+	named->name = files->deployment;
+	paths->copies = api_facts_get_copies(facts, named);
+	return (struct jaco_derive){.arena = facts->arena,
+				    .jaco = files->jaco_tree,
+				    .compose = documents_complete_tree(files),
+				    .deployed = deployed,
+				    .n_servers = paths->copies.n_members,
+				    .is_shared = expand_is_shared,
+				    .ctx = paths};
 }
 
 void expand_derive(const struct api_facts *facts, const struct jaco_manifest *manifest,
 		   const struct jaco_manifest *deployed, struct documents *files)
 {
 	const struct jaco_yaml_node *sent = jaco_yaml_get(files->compose_tree, JACO_PROTECT_KEY);
-	const struct wire_deployment named = {.name = manifest->deployment};
 	struct expand_paths paths = {.manifest = manifest};
 	struct jaco_yaml_node *keys;
+	struct jaco_derive in;
 
 	if (!manifest->is_protected || !sent || !feature_gate_is_open(facts, JACO_FEATURE_COVER))
 		return;
-	paths.copies = api_facts_get_copies(facts, &named);
-	keys = jaco_derive_keys(
-		&(struct jaco_derive){.arena = facts->arena,
-				      .jaco = files->jaco_tree,
-				      .compose = documents_complete_tree(files),
-				      .deployed = deployed,
-				      .scaled = expand_list_scaled(facts, manifest, deployed),
-				      .n_servers = paths.copies.n_members,
-				      .is_shared = expand_is_shared,
-				      .ctx = &paths});
+	in = expand_prepare(facts, deployed, files, &paths);
+	expand_list_scaled(facts, manifest, &in);
+	keys = jaco_derive_keys(&in);
 	files->derived = keys && !expand_is_same(keys, sent) ? keys : NULL;
 }
 

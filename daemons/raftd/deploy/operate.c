@@ -142,6 +142,9 @@ int raftd_on_deploy_scale(struct raftd *raftd, struct jaco_call *call, const str
 	if ((req->reset || (replicas > 1 && (service->stateful || service->volumes.n > 0))) &&
 	    scale_read_manifest(facts, &deployment, service, req->reset, &replicas, err) < 0)
 		return -(int)err->code;
+	/* A standby is made while its owner runs, so protect may have to choose another one. */
+	if (service->standby_of && (replicas == 0) != (service->replicas == 0))
+		deployment.expanded = false;
 	JACO_SET(service, service, replicas, replicas);
 	JACO_SET(service, service, scaled, !req->reset);
 	if (foresee_change(facts, &deployment, NULL, err) < 0)

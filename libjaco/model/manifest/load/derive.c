@@ -185,7 +185,9 @@ static int protect_rank(const struct protect *p, const struct jaco_service *s)
 {
 	if (!s || s->job || s->is_one_shot || s->replicas == 0)
 		return 0;
-	return protect_get_own(p, s->name, "standby") ? 3 : jaco_service_may_complete(s) ? 1 : 2;
+	if (protect_get_own(p, s->name, "standby"))
+		return 4;
+	return jaco_strings_has(&p->in->halted, s->name) ? 1 : jaco_service_may_complete(s) ? 2 : 3;
 }
 
 static void protect_add_member(const struct protect *p, struct protect_group *group,

@@ -19,6 +19,7 @@ struct jaco_derive {
 	const struct jaco_yaml_node *compose;
 	const struct jaco_manifest *deployed; /* or NULL */
 	struct jaco_strings scaled;           /* services with more replicas than the files say */
+	struct jaco_strings halted;           /* those that are scaled to none */
 	size_t n_servers;                     /* 0: unknown */
 	bool (*is_shared)(void *ctx, const char *path); /* is it on a network file system? */
 	void *ctx;
