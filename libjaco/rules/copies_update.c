@@ -180,7 +180,7 @@ static void update_anonymous(struct jaco_copies *copies, const struct user *user
 	const struct placed *one = user->n == 1 && user->v->seen ? user->v : NULL;
 	bool is_single = service->replicas <= 1 && !jaco_records_has_copies(service);
 	bool is_lasting = !service->disposable && !copies->deployment->preview_of;
-	bool is_data = is_single && is_lasting && !update_follows_others(user);
+	bool is_data = is_single && is_lasting && !service->job;
 
 	for (size_t i = 0; i < copies->n; i++) {
 		bool is_unmounted = one && !wire_strs_has(&one->seen->volumes, copies->v[i].place);

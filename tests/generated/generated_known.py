@@ -41,18 +41,6 @@ def was(life, service):
                                  or (s.domain and s.domain == service.domain)), None)
 
 
-# --- a service lacks something that it had ---
-
-
-def is_anonymous(service, piece):
-    return piece.startswith("anonymous ") or (piece.startswith("own ") and service.own != "named")
-
-
-@known("data")
-def task_leaves_anonymous_volume(life, service, facts):
-    return facts.is_empty and is_anonymous(service, facts.piece) and facts.node != facts.home and service.role == "task"
-
-
 # --- releases ---
 
 

@@ -4,6 +4,7 @@ import collections
 import contextlib
 import json
 import pathlib
+import re
 
 import pytest
 
@@ -334,3 +335,29 @@ def test_service_without_replicas_owns_no_standby(application, first):
     application.cluster.power(node, True)
     application.wait(LOSS_S)
     assert application.lose(application.node_of("web")) == {"admin"}
+
+
+@pytest.mark.parametrize("volumes", [(), ("files:/data",)])
+@pytest.mark.parametrize("event", ["nothing", "loss", "drain"])
+def test_one_shot_finds_its_anonymous_volume_in_the_next_release(application, volumes, event):
+    def shape(release):
+        return {"web": app("files:/data", after=["init"]),
+                "init": app(*volumes, task=True, image="example/volume:" + release)}
+    application.apply(shape("1"))
+    node = next(row["node"] for row in json.loads(application.jaco("get", "replicas", "-o", "json"))
+                if row["service"] == "init")
+    if event == "loss":
+        assert not application.lose(node)
+        if not volumes:     # only a service that keeps running can have a standby
+            application.save(shape("2"))
+            application.jaco("apply", "--no-wait")
+            application.wait(LOSS_S)
+            assert node in application.jaco("status")
+            application.cluster.power(node, True)
+    elif event == "drain":
+        if not volumes:
+            advice = "".join(application.cluster.jaco("node", "drain", node)[1:])
+            application.jaco(*re.search("jaco (volume move .*)", advice)[1].split())
+        application.jaco("node", "drain", node)
+        application.wait(SETTLE_S)
+    application.apply(shape("2"))

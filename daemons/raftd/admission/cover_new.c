@@ -32,7 +32,7 @@ static void cover_add_container(const struct api_facts *facts,
 		jaco_copies_find_container(facts->view, replica, &seen);
 	struct jaco_copies_member member = {.node = NULL};
 
-	if (!seen || seen->state != JACO_REPLICA_RUNNING)
+	if (!seen || (seen->state != JACO_REPLICA_RUNNING && seen->state != JACO_REPLICA_COMPLETED))
 		return;
 	member.places = api_facts_find_report(facts, gen->host, "places");
 	for (size_t i = 0; i < seen->volumes.n && i < seen->targets.n; i++) {

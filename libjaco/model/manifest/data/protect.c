@@ -177,7 +177,7 @@ bool jaco_protect_covers(const struct jaco_manifest *manifest, const struct jaco
 		if (manifest->services[i].standby &&
 		    jaco_strings_has(&manifest->services[i].standby->services, s->name))
 			return true;
-	return manifest->is_protected && !is_disposable && !s->is_one_shot;
+	return manifest->is_protected && !is_disposable;
 }
 
 bool jaco_protect_is_excluded(const struct jaco_manifest *manifest, const struct jaco_mount *mount)
