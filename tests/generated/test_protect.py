@@ -361,3 +361,38 @@ def test_one_shot_finds_its_anonymous_volume_in_the_next_release(application, vo
         application.jaco("node", "drain", node)
         application.wait(SETTLE_S)
     application.apply(shape("2"))
+
+
+@pytest.mark.parametrize("switches", [0, 1])
+def test_advice_of_scale_leads_to_several_replicas(application, switches):
+    application.apply({"web": app(image="example/volume")})
+    for _ in range(switches):
+        application.jaco("promote", "gen/web")
+    assert "set the replicas in the files" in application.cluster.jaco("scale", "gen/web", "3")[2]
+    application.disposable.add("web")
+    shape = {"web": app(image="example/volume", deploy={"replicas": 3})}
+    if switches:
+        application.save(shape)
+        assert "mount a tmpfs" in application.cluster.jaco("apply")[2]
+        shape["web"]["tmpfs"] = [OWN]
+    application.apply(shape)
+    assert len(application.running) == 3
+    application.jaco("status", "--exit-code")
+
+
+@pytest.mark.parametrize("event", ["nothing", "switch", "loss"])
+def test_sleeping_service_wakes_with_its_covered_volume(application, event):
+    application.apply({"web": app(needs=["db"]), "db": app(image="example/volume")},
+                      "protect: true\nservices: [{name: web, idle: 5m}, {name: db, idle: 5m}]")
+    node = application.node_of("db")
+    application.jaco("scale", "gen/web", "0")
+    application.wait(600)
+    assert not application.running
+    if event == "switch":
+        application.jaco("promote", "gen/db")
+    elif event == "loss":
+        application.lose(node)
+    application.jaco("scale", "gen/web", "1")
+    application.wait(LOSS_S)
+    assert application.running, application.jaco("status")
+    assert (application.node_of("db") == node) == (event == "nothing")
