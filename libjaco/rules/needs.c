@@ -165,6 +165,48 @@ static bool needs_is_left(const struct jaco_copies *copies, const struct jaco_ne
 	       !(jaco_copies_locate(copies, service, copy->place) >> (to - copies->members) & 1);
 }
 
+/* The record has no data of jobs, caches and several replicas, nor of a node that cannot look. */
+static const char *needs_find_unrecorded(const struct jaco_copies *copies, const char *service,
+					 const struct jaco_copies_member *from)
+{
+	const char *prefix = jaco_copies_replicas(copies, service);
+	const struct wire_obs_gen *seen;
+
+	for (size_t i = 0; i < copies->deployment->pieces.n; i++) {
+		const struct wire_piece *piece = &copies->deployment->pieces.v[i];
+
+		if (!piece->name && wire_strs_has(&piece->writers, service) &&
+		    !(from && jaco_copies_look(copies, from, piece->place).is_shared))
+			return piece->place;
+	}
+	JACO_VIEW_FOREACH_RECORD(copies->view, prefix, wire_replica, replica) {
+		(void)jaco_copies_find_container(copies->view, replica, &seen);
+		if (seen && seen->keeps_data && seen->volumes.n == 0) /* an older version */
+			return JACO_REPLICA_VOLUME_PREFIX;
+		for (size_t i = 0; from && seen && i < seen->volumes.n; i++) {
+			const struct wire_obs_place *files =
+				jaco_copies_find_place(from, seen->volumes.v[i]);
+
+			if (files && files->content != JACO_CONTENT_EMPTY &&
+			    !jaco_records_piece(copies->deployment, files->place))
+				return files->place;
+		}
+	}
+	return NULL;
+}
+
+static const char *needs_find_left(const struct jaco_copies *copies,
+				   const struct jaco_needs_move *move,
+				   const struct wire_service *service)
+{
+	for (size_t i = 0; !service->job && i < copies->n; i++)
+		if (needs_is_left(copies, move, service->name, &copies->v[i]))
+			return copies->v[i].place;
+	if (!move->counts_doubts)
+		return NULL;
+	return needs_find_unrecorded(copies, service->name, jaco_copies_member(copies, move->from));
+}
+
 /* A job finds its node at each run. */
 struct jaco_needs_gap jaco_needs_find_gap(const struct jaco_copies *copies,
 					  const struct jaco_needs_move *move)
@@ -175,19 +217,20 @@ struct jaco_needs_gap jaco_needs_find_gap(const struct jaco_copies *copies,
 		const struct wire_service *service =
 			jaco_records_service(copies->deployment, move->services.v[i]);
 
-		if (!service || service->job)
+		if (!service)
 			continue;
-		for (size_t k = 0; k < service->needs.n && !gap.is_fatal; k++) {
+		for (size_t k = 0; !service->job && k < service->needs.n && !gap.is_fatal; k++) {
 			const struct wire_need *need = &service->needs.v[k];
 
 			if (needs_is_missed(copies, move, service->name, need))
 				gap = (struct jaco_needs_gap){service->name, need, NULL,
 							      need->kind != JACO_NEED_FILES};
 		}
-		for (size_t k = 0; k < copies->n && !gap.service; k++)
-			if (needs_is_left(copies, move, service->name, &copies->v[k]))
-				gap = (struct jaco_needs_gap){service->name, NULL,
-							      copies->v[k].place};
+		if (gap.service && !(move->counts_doubts && gap.service == service->name))
+			continue;
+		gap.place = needs_find_left(copies, move, service);
+		if (gap.place)
+			gap.service = service->name;
 	}
 	return gap;
 }

@@ -37,6 +37,8 @@ struct jaco_needs_move {
 	const char *from, *to;
 	struct wire_strs services;
 	struct wire_strs carried; /* the names of the volumes and directories that move too */
+	/* A person decides, so any data that may stay counts, and is reported beside a need. */
+	bool counts_doubts;
 };
 
 /* A fatal gap comes first, then files that @move->to lacks, then data that stays. */

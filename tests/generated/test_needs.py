@@ -194,3 +194,16 @@ def test_administrator_may_give_up_the_path_of_a_lost_node(site):
     site.jaco("promote", "gen/web", "--yes")
     site.wait(SETTLE_S)
     assert site.node_of("web") != home
+
+
+@pytest.mark.parametrize("service, left", [
+    (app("files:/data", "/srv/films:/media"), "/srv/films"), (app("files:/data", "/tmp/films:/media"), "/tmp/films"),
+    (app("files:/data", image="example/volume"), "an anonymous volume"),
+    (app("files:/data", "/var/run/docker.sock:/var/run/docker.sock"), None)])
+def test_move_asks_only_about_data_that_stays(site, service, left):
+    site.apply({"web": service}, "")
+    words = "volume", "move", "gen/files", min(set(NODES) - {site.node_of("web")})
+    if left:
+        assert "web has data in " + left in refusal(site, *words)
+    else:
+        site.jaco(*words)

@@ -73,61 +73,6 @@ int move_check_node(const struct wire_service *service, const struct wire_node *
 	return 0;
 }
 
-/* Would @service lose something with @mount, which has no name that could move it? */
-static bool move_leaves_mount(const struct jaco_mount *mount)
-{
-	const char *place = jaco_pieces_place(mount);
-
-	if (!place || jaco_pieces_name(mount))
-		return mount->type == JACO_MOUNT_VOLUME && !mount->source;
-	return !mount->read_only;
-}
-
-/* Does a container of @service have an anonymous volume that is not known to be empty? */
-static bool move_has_anonymous(const struct move *move, const char *service)
-{
-	const char *prefix = jaco_copies_replicas(&move->copies, service);
-	const struct jaco_copies_member *member =
-		jaco_copies_member(&move->copies, move->asked->from_node);
-	const struct wire_obs_gen *seen;
-
-	JACO_VIEW_FOREACH_RECORD(move->copies.view, prefix, wire_replica, replica) {
-		(void)jaco_copies_find_container(move->copies.view, replica, &seen);
-		if (seen && seen->keeps_data && seen->volumes.n == 0) /* an older version */
-			return true;
-		for (size_t i = 0; member && seen && i < seen->volumes.n; i++) {
-			const struct wire_obs_place *files =
-				jaco_copies_find_place(member, seen->volumes.v[i]);
-
-			if (files && files->content != JACO_CONTENT_EMPTY &&
-			    !jaco_records_piece(move->deployment, files->place))
-				return true;
-		}
-	}
-	return false;
-}
-
-/* Describe what the service uses on its node that does not move; NULL if there is nothing. */
-static const char *move_find_local_data(const struct move *move, const struct jaco_service *service)
-{
-	for (size_t i = 0; i < service->n_mounts; i++) {
-		const struct jaco_mount *mount = &service->mounts[i];
-
-		if (!move_leaves_mount(mount))
-			continue;
-		if (!mount->source)
-			return jaco_arena_printf(move->arena,
-						 "writes to an anonymous volume at %.200s",
-						 mount->target);
-		return jaco_arena_printf(move->arena, "writes to %.200s of %s", mount->source,
-					 move->asked->from_node);
-	}
-	return jaco_copies_is_bound(&move->copies, service->name) ||
-			       move_has_anonymous(move, service->name)
-		       ? "writes to an anonymous volume declared by its image"
-		       : NULL;
-}
-
 static enum jaco_access move_access(const struct move *move, const struct jaco_service *service)
 {
 	return jaco_pieces_access_to_any(move->manifest, service, &move->together);
@@ -135,9 +80,9 @@ static enum jaco_access move_access(const struct move *move, const struct jaco_s
 
 static struct jaco_needs_gap move_find_gap(const struct move *move, const char *service)
 {
-	struct jaco_needs_move change = {move->asked->from_node, move->asked->node,
-					 .services = {&service, 1},
-					 .carried = {move->together.items, move->together.n}};
+	struct jaco_needs_move change = {
+		move->asked->from_node, move->asked->node, .services = {&service, 1},
+		.carried = {move->together.items, move->together.n}, .counts_doubts = true};
 
 	return jaco_needs_find_gap(&move->copies, &change);
 }
@@ -148,7 +93,7 @@ static int move_check_service(struct move *move, const struct jaco_service *serv
 {
 	const struct wire_service *stored = deploy_service(move->deployment, service->name);
 	struct wire_strs hosts = move_list_hosts(move, move->deployment->name, service->name);
-	const char *from = move->asked->from_node, *local = move_find_local_data(move, service);
+	const char *from = move->asked->from_node;
 	struct jaco_needs_gap gap = move_find_gap(move, service->name);
 	const char *lack =
 		gap.need ? jaco_needs_describe(&gap, move->asked->node, move->arena) : NULL;
@@ -166,9 +111,11 @@ static int move_check_service(struct move *move, const struct jaco_service *serv
 		return jaco_err_set(err, JACO_CONFLICT, "%s", lack);
 	if (lack)
 		move_ask(move, jaco_arena_printf(move->arena, "%s.", lack));
-	if (local)
-		move_ask(move, jaco_arena_printf(move->arena, "%s also %s, which does not move.",
-						 service->name, local));
+	gap.need = NULL;
+	if (gap.place)
+		move_ask(move, jaco_arena_printf(
+				       move->arena, "%s.",
+				       jaco_needs_describe(&gap, move->asked->node, move->arena)));
 	if (service->job)
 		return 0;
 	if (wire_strs_has(&hosts, from))

@@ -333,7 +333,7 @@ def test_move_and_drain_warn_about_anonymous_volumes(cluster):
                             "deployment: kept\nacme: off\nservices: [{name: kv, failover: reschedule}]\n"))
     rows = {r["service"]: r["node"] for r in n1.replicas("kept")}
     asked = move(n1, "kept/more", next(h.name for h in cluster.hosts if h.name != rows["db"]))
-    assert asked.returncode == 65 and "db also writes to an anonymous volume declared by its image" in asked.stderr
+    assert asked.returncode == 65 and "db has data in an anonymous volume" in asked.stderr
     told = n1.jaco("node", "drain", rows["kv"], "--force")
     n1.do("node", "uncordon", rows["kv"])
     assert "kept-kv-0: data in anonymous volumes stays on " + rows["kv"] in told.stderr, told
