@@ -172,8 +172,10 @@ static int apply(struct cli *cli, struct deploy_request *request, struct traffic
 				 .pull = request->is_pull,
 				 .hostnames = request->hostnames,
 				 .networks = request->networks};
-	int rc = prepare_files(cli, &request->files, dry_run, &findings, &resolved, err);
+	int rc;
 
+	request->files.is_for_cluster = true;
+	rc = prepare_files(cli, &request->files, dry_run, &findings, &resolved, err);
 	if (rc < 0)
 		return manifest_refuse(cli, &findings, dry_run ? "not valid" : "not applied", err);
 	if (deploy_recall_data(cli, &request->files, dry_run, &findings, &resolved, err) < 0)
@@ -217,6 +219,9 @@ static int apply(struct cli *cli, struct deploy_request *request, struct traffic
 					"in the env file of each deployment");
 		return rc;
 	}
+	protection_complete(cli, out_files, out->derived);
+	out->derived = (struct wire_bin){.n = 0};
+	out->has &= ~(UINT64_C(1) << wire_applied_derived_); /* -o json prints the rest */
 	warnings_relocate(&resolved, out);
 	(void)warnings_print_cluster(cli, out, &findings);
 	if (dry_run)
@@ -235,7 +240,7 @@ int deploy_plan(struct cli *cli, struct deploy_request request, struct jaco_err 
 	if (rc != 0)
 		return rc;
 	plan_print(cli, &got);
-	protection_print_plan(cli, &files);
+	protection_print_plan(cli, files.manifest);
 	upgrade_say_plan(cli, &got);
 	(void)out_message(cli, &wire_applied_desc, &got);
 	out_say(cli, "%s: %s; plan %.12s", got.deployment, plan_describe(&got),
@@ -267,7 +272,7 @@ int deploy_submit(struct cli *cli, struct deploy_request request, struct jaco_er
 	if (!got.upgrade)
 		plan_print(cli, &got);
 	if (plan_changes_protection(&got))
-		protection_print_plan(cli, &files);
+		protection_print_plan(cli, files.manifest);
 	out_say(cli, "%s: revision %llu %s", got.deployment, (unsigned long long)got.revision,
 		plan_describe_result(&got));
 	plan_print_overrides(cli, &got, files.manifest);

@@ -23,12 +23,14 @@
 #include "cli/terminal/out.h"
 #include "libjaco/base/path.h"
 #include "libjaco/base/str.h"
+#include "libjaco/daemon/keys.h"
 #include "libjaco/io/fs.h"
 #include "libjaco/model/manifest/compose/differences.h"
 #include "libjaco/model/manifest/client/interpolate.h"
 #include "libjaco/model/manifest/yaml/read.h"
 #include "libjaco/model/manifest/yaml/yaml.h"
 #include "libjaco/wire/finding.h"
+#include "libjaco/rules/gate.h"
 #include "libjaco/wire/fits.h"
 #include "libjaco/wire/print.h"
 
@@ -318,6 +320,15 @@ static size_t count_nodes(struct cli *cli)
 	return target_choose(cli, NULL) == 0 && !cli->is_remote ? mounted_count_servers(cli) : 0;
 }
 
+static bool manifest_cluster_derives(void *ctx)
+{
+	const char *const nodes[] = {jaco_keys_node(&((struct cli *)ctx)->arena, ""), NULL};
+	jaco_auto(jaco_view) struct jaco_view view = {.n = 0};
+
+	return cli_view(ctx, &view, nodes, &JACO_ERR_INIT) == 0 && view.n > 0 &&
+	       !jaco_gate_find_old_node(&view, JACO_FEATURE_DERIVE);
+}
+
 /* HEAD of the Git checkout that contains jaco.yaml; NULL if there is none. */
 static const char *manifest_find_commit(struct cli *cli, const char *path)
 {
@@ -367,6 +378,7 @@ int manifest_resolve(struct cli *cli, const struct manifest_request *request,
 		.deployed = mounted_deployed,
 		.count_servers = mounted_count_servers,
 		.is_shared = mounted_is_shared,
+		.is_derived_later = request->is_for_cluster ? manifest_cluster_derives : NULL,
 		.is_node_file = mounted_is_file,
 		.pack = getenv("JACO_NO_FILES") ? NULL : manifest_pack,
 		.look = look,

@@ -219,8 +219,11 @@ int pushed_check_nodes(struct cli *cli, const struct jaco_manifest *manifest, st
 		const struct wire_service *stored = jaco_records_service(record, rows[i].service);
 		const struct jaco_service *own = jaco_manifest_service(manifest, rows[i].service);
 		const char *node = rows[i].node;
+		/* the files lack the failover: that protect stands for */
+		bool stays =
+			record->protect ? stored && !stored->reschedule : own && own->failover_stay;
 
-		if (stored && stored->stateful && !stored->job && own && own->failover_stay &&
+		if (stored && stored->stateful && !stored->job && own && stays &&
 		    pushed_mounts_files(cli, own) && !jaco_str_eq(node, "-") &&
 		    !jaco_str_eq(node, info->host))
 			return pushed_refuse_node(own, manifest->deployment, node, info->host, err);

@@ -11,7 +11,6 @@
 #include "libjaco/base/time.h"
 #include "libjaco/daemon/keys.h"
 #include "libjaco/model/manifest/data/protect.h"
-#include "libjaco/model/manifest/load/derive.h"
 #include "libjaco/model/manifest/load/load.h"
 #include "libjaco/model/manifest/yaml/read.h"
 #include "libjaco/rules/sites.h"
@@ -292,30 +291,13 @@ static int protection_print(struct protection *p, struct jaco_err *err)
 	return 0;
 }
 
-static bool protection_is_shared(void *ctx, const char *path)
+/* The cluster has named anonymous volumes of @deployed, and moved or restored volumes have other
+ * names in the engine than the files give them. */
+static void protection_add_volumes(struct jaco_arena *arena, struct jaco_yaml_node *compose,
+				   const struct jaco_manifest *deployed)
 {
-	return jaco_protect_was_shared(((struct protection *)ctx)->manifest, path);
-}
-
-/* The manifest that the cluster makes of @resolved.  It has named anonymous volumes of @deployed,
- * and moved or restored volumes have other names in the engine than the files give them. */
-static void protection_foresee(struct protection *p, const struct jaco_resolved *resolved,
-			       const struct jaco_manifest *deployed)
-{
-	struct jaco_arena *arena = &p->cli->arena;
-	struct jaco_findings findings = JACO_FINDINGS_INIT(arena);
-	struct jaco_yaml_node *compose = jaco_yaml_copy(arena, resolved->tree), *keys;
 	struct jaco_yaml_node *mounts = jaco_yaml_new(arena, JACO_YAML_MAP, compose->pos);
 	struct jaco_yaml_node *names = jaco_yaml_new(arena, JACO_YAML_MAP, compose->pos);
-	const struct wire_cluster_info *cluster = cli_cluster(p->cli, NULL);
-	struct jaco_derive in = {.arena = arena,
-				 .jaco = jaco_yaml_parse("jaco.yaml", resolved->jaco.data,
-							 resolved->jaco.n, arena, &findings),
-				 .compose = compose,
-				 .deployed = deployed,
-				 .n_servers = cluster ? cluster->members.n : 0,
-				 .is_shared = protection_is_shared,
-				 .ctx = p};
 
 	for (size_t i = 0; i < deployed->n_volumes; i++) {
 		const struct jaco_volume *one = &deployed->volumes[i];
@@ -329,24 +311,37 @@ static void protection_foresee(struct protection *p, const struct jaco_resolved 
 	}
 	jaco_yaml_set(arena, compose, JACO_ANONYMOUS_KEY, compose->pos, mounts);
 	jaco_yaml_set(arena, compose, "x-jaco-volumes", compose->pos, names);
-	keys = mounts->n > 0 && jaco_yaml_get(in.jaco, "protect") ? jaco_derive_keys(&in) : NULL;
-	if (keys)
-		jaco_yaml_set(arena, compose, JACO_DERIVED_KEY, compose->pos, keys);
-	(void)jaco_load_trees(in.jaco, compose, &findings, false, &p->manifest, &JACO_ERR_INIT);
 }
 
-void protection_print_plan(struct cli *cli, const struct jaco_resolved *resolved)
+void protection_complete(struct cli *cli, struct jaco_resolved *resolved, struct wire_bin derived)
 {
-	struct protection p = {.cli = cli, .manifest = resolved->manifest, .is_plan = true};
-	struct jaco_err ignored = JACO_ERR_INIT;
-	const struct jaco_manifest *deployed;
+	struct jaco_arena *arena = &cli->arena;
+	struct jaco_findings findings = JACO_FINDINGS_INIT(arena);
+	const struct jaco_manifest *deployed, *complete;
+	struct jaco_yaml_node *jaco, *compose, *keys = NULL;
 
-	if (!p.manifest->is_protected || cli->is_quiet || cli->format != CLI_TABLE)
+	if (derived.n > 0)
+		keys = jaco_yaml_parse(JACO_DERIVED_KEY, derived.data, derived.n, arena, &findings);
+	if (!keys && !resolved->manifest->is_protected)
 		return;
-	if (revision_read_current(cli, p.manifest->deployment, false, NULL, &deployed, &ignored) ==
-	    0)
-		protection_foresee(&p, resolved, deployed);
-	(void)protection_print(&p, &ignored);
+	jaco = jaco_yaml_parse("jaco.yaml", resolved->jaco.data, resolved->jaco.n, arena,
+			       &findings);
+	compose = jaco_yaml_copy(arena, resolved->tree);
+	if (revision_read_current(cli, resolved->manifest->deployment, false, NULL, &deployed,
+				  &JACO_ERR_INIT) == 0)
+		protection_add_volumes(arena, compose, deployed);
+	if (keys)
+		jaco_yaml_set(arena, compose, JACO_DERIVED_KEY, compose->pos, keys);
+	if (jaco_load_trees(jaco, compose, &findings, false, &complete, &JACO_ERR_INIT) == 0)
+		resolved->manifest = complete;
+}
+
+void protection_print_plan(struct cli *cli, const struct jaco_manifest *manifest)
+{
+	struct protection p = {.cli = cli, .manifest = manifest, .is_plan = true};
+
+	if (manifest->is_protected && !cli->is_quiet && cli->format == CLI_TABLE)
+		(void)protection_print(&p, &JACO_ERR_INIT);
 }
 
 int protection_run(struct cli *cli, struct jaco_err *err)

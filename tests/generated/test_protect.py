@@ -396,3 +396,19 @@ def test_sleeping_service_wakes_with_its_covered_volume(application, event):
     application.wait(LOSS_S)
     assert application.running, application.jaco("status")
     assert (application.node_of("db") == node) == (event == "nothing")
+
+
+def test_cluster_stores_the_same_text_as_a_command_that_derives_the_keys(application):
+    """Or the first apply after an upgrade would make a revision."""
+    pathlib.Path(application.cluster.directory, "vars").write_text("".join("V%d='a b'\n" % i for i in range(200)))
+    application.apply({"web": app("files:/data", "/srv/up:/up", env_file="vars"), "api": app(env_file="vars")})
+    stored = json.loads(application.jaco("get", "deployment", "gen", "-o", "json"))["literal"]["compose"]
+    assert "x-jaco-protect" in stored and stored in application.jaco("config")
+    assert "derived" not in json.loads(application.jaco("diff", "-o", "json"))
+
+
+@pytest.mark.parametrize("keys, error", [("protect: maybe", "jaco.yaml:4:10: protect"),
+                                         ("protect: true\nservices: [{name: web, standby: 7}]", "jaco.yaml:5:")])
+def test_cluster_names_the_line_of_a_wrong_setting(application, keys, error):
+    application.save({"web": app("files:/data")}, keys)
+    assert error in application.cluster.jaco("apply")[2]

@@ -175,15 +175,16 @@ static int admission_refuse_reserved_keys(const struct jaco_manifest *manifest,
 static int admission_read(struct apply *apply, struct jaco_err *err)
 {
 	const char *name = apply->files.deployment;
+	bool is_covered = *name && scope_covers(apply->call, name);
 
 	facts_gather(apply->facts, apply->call, name, &apply->cluster);
 	apply->cluster.is_renamed = apply->req->renamed;
 	apply->cluster.is_pooled = apply->cause->is_pooled;
-	if (*name && scope_covers(apply->call, name)) {
+	if (is_covered)
 		admission_read_old(apply);
-		if (admission_read_secrets(apply, err) < 0)
-			return jaco_err_pass(err);
-	}
+	expand_files(apply->facts, apply->old_manifest, &apply->files);
+	if (is_covered && admission_read_secrets(apply, err) < 0)
+		return jaco_err_pass(err);
 	if (admission_resolve(apply, err) < 0 ||
 	    admission_refuse_reserved_keys(apply->manifest, err) < 0)
 		return jaco_err_pass(err);
@@ -493,6 +494,8 @@ static int admission_plan(struct apply *apply, struct wire_applied *plan, struct
 				      .store_revision = apply->facts->view->revision,
 				      .rolled_back = cause->rolled_back,
 				      .kept_secrets = apply->kept_secrets};
+	if (cause->is_by_user)
+		plan->derived = expand_render(&apply->files);
 	plan_answer_fill(apply, plan);
 	plan->changed = apply->diff.n > 0 || plan->changes.n > 0;
 	JACO_SET(plan, applied, same, admission_is_same(apply));

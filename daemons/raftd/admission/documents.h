@@ -22,7 +22,7 @@ struct documents {
 	/* Added by the cluster.  The first three are appended to the stored compose document. */
 	struct wire_dict anonymous; /* an imported or covered volume -> "<service>:<path>" */
 	struct wire_dict images;    /* a service -> the digest that follow_tag has found */
-	struct jaco_yaml_node *derived; /* the keys of protect:, if the command has sent others */
+	struct jaco_yaml_node *derived; /* the keys of protect:, if the document has others */
 	struct wire_dict volumes;   /* a volume -> the engine name of its data */
 };
 

@@ -9,9 +9,11 @@
 #include "libjaco/model/manifest/yaml/read.h"
 #include "libjaco/wire/records.h"
 
+#define RENDERED_MAX (128u << 10) /* leaves room for the plan in the same answer */
+
 struct expand_paths {
 	struct jaco_copies copies;
-	const struct jaco_manifest *manifest;
+	const struct jaco_manifest *manifest; /* or NULL */
 };
 
 /* No node reports a path before it is deployed.  But the command has asked them. */
@@ -22,7 +24,7 @@ static bool expand_is_shared(void *ctx, const char *path)
 	for (size_t i = 0; i < paths->copies.n_members; i++)
 		if (jaco_copies_look(&paths->copies, &paths->copies.members[i], path).is_shared)
 			return true;
-	return jaco_protect_was_shared(paths->manifest, path);
+	return paths->manifest && jaco_protect_was_shared(paths->manifest, path);
 }
 
 static bool expand_is_same(const struct jaco_yaml_node *a, const struct jaco_yaml_node *b)
@@ -72,6 +74,44 @@ static struct jaco_derive expand_prepare(const struct api_facts *facts,
 				    .n_servers = paths->copies.n_members,
 				    .is_shared = expand_is_shared,
 				    .ctx = paths};
+}
+
+/* The text is that of an older command.  So the same files remain the same revision, and such a
+ * command finds the keys in it. */
+void expand_files(const struct api_facts *facts, const struct jaco_manifest *deployed,
+		  struct documents *files)
+{
+	jaco_auto(jaco_buf) struct jaco_buf text = JACO_BUF_SECRET(0);
+	struct jaco_yaml_node *root = files->compose_tree, *keys;
+	struct expand_paths paths = {.manifest = NULL};
+	struct jaco_derive in;
+
+	if (!jaco_derive_is_asked(files->jaco_tree) || !root || root->kind != JACO_YAML_MAP ||
+	    jaco_yaml_get(root, JACO_PROTECT_KEY))
+		return;
+	in = expand_prepare(facts, deployed, files, &paths);
+	keys = jaco_derive_keys(&in);
+	root = jaco_yaml_copy(facts->arena, root);
+	jaco_yaml_append(facts->arena, root, JACO_PROTECT_KEY, root->pos,
+			 keys ? keys : jaco_yaml_new(facts->arena, JACO_YAML_MAP, root->pos));
+	jaco_yaml_render(&text, root);
+	files->compose_tree = root;
+	files->compose =
+		(struct wire_bin){jaco_arena_memdup(facts->arena, text.data, text.n), text.n};
+}
+
+struct wire_bin expand_render(const struct documents *files)
+{
+	const struct jaco_yaml_node *keys =
+		files->derived ? files->derived
+			       : jaco_yaml_get(files->compose_tree, JACO_PROTECT_KEY);
+	jaco_auto(jaco_buf) struct jaco_buf text = JACO_BUF_INIT;
+
+	if (keys)
+		jaco_yaml_render(&text, keys);
+	if (text.n == 0 || text.n > RENDERED_MAX)
+		return (struct wire_bin){.n = 0};
+	return (struct wire_bin){jaco_arena_memdup(files->arena, text.data, text.n), text.n};
 }
 
 void expand_derive(const struct api_facts *facts, const struct jaco_manifest *manifest,

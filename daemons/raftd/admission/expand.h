@@ -6,6 +6,13 @@
 #include "daemons/raftd/admission/documents.h"
 #include "daemons/raftd/request/api_facts.h"
 
+/* Add the keys for what @files name themselves, unless they have them.  @deployed may be NULL. */
+void expand_files(const struct api_facts *facts, const struct jaco_manifest *deployed,
+		  struct documents *files);
+
+/* The keys that count in @files, for applied.derived. */
+struct wire_bin expand_render(const struct documents *files);
+
 /* Set @files->derived.  @manifest is that of @files so far, and @deployed may be NULL. */
 void expand_derive(const struct api_facts *facts, const struct jaco_manifest *manifest,
 		   const struct jaco_manifest *deployed, struct documents *files);

@@ -289,7 +289,7 @@ void plan_answer_fill(const struct apply *apply, struct wire_applied *out)
 		plan_rows_add(&plan.mounts, arena, JACO_DIFF_CHANGED,
 			      jaco_arena_printf(arena, "service %s", apply->moves.v[i].key),
 			      jaco_arena_printf(arena, MOVES_TO, apply->moves.v[i].value));
-	room -= out->left.n * LEFT_BYTES;
+	room -= out->left.n * LEFT_BYTES + out->derived.n;
 	out->deployment = apply->manifest->deployment;
 	out->findings.v = jaco_arena_alloc_n(arena, findings->n + 1, sizeof(*out->findings.v));
 	for (size_t i = 0; i < findings->n; i++)

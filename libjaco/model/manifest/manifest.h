@@ -336,6 +336,8 @@ struct jaco_manifest_options {
 	size_t (*count_servers)(void *ctx);
 	bool (*is_shared)(void *ctx, const char *path);
 	bool (*is_node_file)(void *ctx, const char *path);
+	/* Will the cluster add the keys that protect stands for?  NULL: no. */
+	bool (*is_derived_later)(void *ctx);
 	/* NULL: only small files are sent, in the document.  Errors: LIMIT_EXCEEDED, and others. */
 	int (*pack)(void *ctx, const struct jaco_parcel *parcel, struct jaco_packed *out,
 		    struct jaco_err *err);

@@ -388,9 +388,9 @@ int jaco_manifest_resolve(const struct jaco_manifest_options *options,
 	}
 	resolved.env = jaco_client_tell_env(&client);
 	is_assumed = jaco_client_assume_backend(&client, jaco);
-	if (root && root->kind == JACO_YAML_MAP)
-		jaco_client_protect(&client);
-	rc = jaco_load_trees(jaco, root, findings, true, &resolved.manifest, err);
+	rc = jaco_load_trees(root && root->kind == JACO_YAML_MAP ? jaco_client_protect(&client)
+								 : jaco,
+			     root, findings, true, &resolved.manifest, err);
 	if (rc < 0) {
 		jaco_client_explain_missing(&client);
 		jaco_client_explain_places(&client);

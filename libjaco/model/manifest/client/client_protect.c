@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * client_protect.c - lists the absolute paths that protect: true covers, and writes the keys that
- * it stands for as far as the files tell.  The cluster decides them, see load/derive.h. */
+ * client_protect.c - declares the data that protect: true covers.  It writes the keys that protect
+ * stands for only if no cluster will, see load/derive.h. */
 #include "libjaco/base/str.h"
 #include "libjaco/model/manifest/client/client.h"
 #include "libjaco/model/manifest/load/derive.h"
@@ -50,30 +50,35 @@ static void protect_on_data(void *ctx, const struct jaco_service *service,
 	jaco_client_list_path(client, mount->source, jaco_yaml_get(client->jaco, "protect")->pos);
 }
 
-void jaco_client_protect(struct jaco_client *client)
+const struct jaco_yaml_node *jaco_client_protect(struct jaco_client *client)
 {
 	const struct jaco_yaml_node *written = jaco_yaml_get(client->jaco, "protect");
 	const struct jaco_manifest_options *options = client->options;
+	struct jaco_derive in = {.arena = client->arena,
+				 .jaco = client->jaco,
+				 .compose = client->root,
+				 .is_shared = protect_ask_shared,
+				 .ctx = client,
+				 .findings = client->findings,
+				 .on_data = protect_on_data};
 	struct jaco_yaml_node *keys = NULL;
 
 	(void)jaco_yaml_remove(client->root, JACO_PROTECT_KEY); /* of a stored revision */
 	(void)jaco_yaml_remove(client->root, JACO_DERIVED_KEY);
 	jaco_client_drop_paths(client);
-	if (!written || jaco_read_is_unset(written) || jaco_read_is_off(written))
-		return;
-	if (!options->preview)
-		keys = jaco_derive_keys(&(struct jaco_derive){
-			.arena = client->arena,
-			.jaco = client->jaco,
-			.compose = client->root,
-			.deployed = jaco_client_deployed(client),
-			.n_servers = options->count_servers
-					     ? options->count_servers(options->read_ctx)
-					     : 0,
-			.is_shared = protect_ask_shared,
-			.ctx = client,
-			.findings = client->findings,
-			.on_data = protect_on_data});
+	if (!jaco_derive_is_asked(client->jaco))
+		return client->jaco;
+	if (!options->preview) {
+		if (options->is_derived_later && options->is_derived_later(options->read_ctx)) {
+			jaco_derive_declare(&in);
+			return jaco_derive_strip(client->arena, client->jaco);
+		}
+		in.deployed = jaco_client_deployed(client);
+		in.n_servers =
+			options->count_servers ? options->count_servers(options->read_ctx) : 0;
+		keys = jaco_derive_keys(&in);
+	}
 	jaco_yaml_append(client->arena, client->root, JACO_PROTECT_KEY, written->pos,
 			 keys ? keys : jaco_yaml_new(client->arena, JACO_YAML_MAP, written->pos));
+	return client->jaco;
 }

@@ -353,37 +353,67 @@ static void protect_check_exclude(const struct protect *p)
 	}
 }
 
-/* False if the files have an error, which the final reading reports. */
-static bool protect_read(struct protect *p)
+struct jaco_yaml_node *jaco_derive_strip(struct jaco_arena *arena,
+					 const struct jaco_yaml_node *jaco)
 {
-	struct jaco_findings ignored = JACO_FINDINGS_INIT(p->in->arena);
-	struct jaco_yaml_node *plain = jaco_yaml_copy(p->in->arena, p->in->jaco);
+	struct jaco_yaml_node *plain = jaco_yaml_copy(arena, jaco);
 	const struct jaco_yaml_node *services = jaco_yaml_get(plain, "services");
-	struct jaco_err err = JACO_ERR_INIT;
 
 	(void)jaco_yaml_remove(plain, "protect");
 	(void)jaco_yaml_remove(plain, "backup");
 	for (size_t i = 0; services && i < services->n; i++)
 		if (jaco_yaml_get(services->entries[i].value, "standby"))
 			(void)jaco_yaml_remove(services->entries[i].value, "standby");
-	return jaco_load_trees(plain, p->in->compose, &ignored, p->in->findings != NULL,
-			       &p->manifest, &err) == 0;
+	return plain;
+}
+
+bool jaco_derive_is_asked(const struct jaco_yaml_node *jaco)
+{
+	const struct jaco_yaml_node *written = jaco_yaml_get(jaco, "protect");
+
+	return written && !jaco_read_is_unset(written) && !jaco_read_is_off(written);
+}
+
+/* False if the files have an error, which the final reading reports. */
+static bool protect_read(struct protect *p)
+{
+	struct jaco_findings ignored = JACO_FINDINGS_INIT(p->in->arena);
+
+	return jaco_load_trees(jaco_derive_strip(p->in->arena, p->in->jaco), p->in->compose,
+			       &ignored, p->in->findings != NULL, &p->manifest,
+			       &JACO_ERR_INIT) == 0;
+}
+
+static bool protect_find_data(struct protect *p, const struct jaco_derive *in)
+{
+	const struct jaco_yaml_node *written = jaco_yaml_get(in->jaco, "protect");
+
+	*p = (struct protect){.in = in,
+			      .exclude = jaco_yaml_get(written, "exclude"),
+			      .keys = jaco_yaml_new(in->arena, JACO_YAML_MAP, written->pos)};
+	if (!protect_read(p))
+		return false;
+	protect_walk(p, protect_declare);
+	if (in->on_data && !protect_read(p))
+		return false;
+	if (in->findings)
+		protect_check_exclude(p);
+	return true;
+}
+
+void jaco_derive_declare(const struct jaco_derive *in)
+{
+	struct protect p;
+
+	(void)protect_find_data(&p, in);
 }
 
 struct jaco_yaml_node *jaco_derive_keys(const struct jaco_derive *in)
 {
-	const struct jaco_yaml_node *written = jaco_yaml_get(in->jaco, "protect");
-	struct protect p = {.in = in,
-			    .exclude = jaco_yaml_get(written, "exclude"),
-			    .keys = jaco_yaml_new(in->arena, JACO_YAML_MAP, written->pos)};
+	struct protect p;
 
-	if (!protect_read(&p))
+	if (!protect_find_data(&p, in))
 		return NULL;
-	protect_walk(&p, protect_declare);
-	if (in->on_data && !protect_read(&p))
-		return NULL;
-	if (in->findings)
-		protect_check_exclude(&p);
 	protect_walk(&p, protect_add_backup);
 	protect_walk(&p, protect_add_standby);
 	for (size_t i = 0; i < p.manifest->n_services; i++)

@@ -4,7 +4,7 @@
  *
  * The cluster derives them at each apply, and again when it finds more data or gets a third server.
  * They are stored with the revision, which therefore keeps its meaning in later versions.  The
- * command derives what it can know, for jaco config and for the clusters of earlier versions. */
+ * command derives them only for jaco config and for the clusters of earlier versions. */
 #pragma once
 
 #include "libjaco/model/manifest/manifest.h"
@@ -30,6 +30,16 @@ struct jaco_derive {
 	void (*on_data)(void *ctx, const struct jaco_service *service,
 			const struct jaco_mount *mount);
 };
+
+/* Is protect on in @jaco, which may be NULL? */
+bool jaco_derive_is_asked(const struct jaco_yaml_node *jaco);
+
+/* A copy of @jaco without protect, and without the settings that may depend on its keys. */
+struct jaco_yaml_node *jaco_derive_strip(struct jaco_arena *arena,
+					 const struct jaco_yaml_node *jaco);
+
+/* Only call @in->on_data, and check protect.exclude. */
+void jaco_derive_declare(const struct jaco_derive *in);
 
 /* The value of JACO_PROTECT_KEY or JACO_DERIVED_KEY; NULL if the files have an error. */
 struct jaco_yaml_node *jaco_derive_keys(const struct jaco_derive *in);
