@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * expand.h - derives the keys that protect: true stands for, with the facts of the cluster.  Pure. */
+ * expand.h - derives the keys that protect: true stands for in this cluster.  Pure. */
 #pragma once
 
 #include "daemons/raftd/admission/documents.h"
