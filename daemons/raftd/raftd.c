@@ -27,6 +27,7 @@
 #include "daemons/raftd/gossip/probe.h"
 #include "daemons/raftd/link/introduction.h"
 #include "daemons/raftd/link/raftmsg.h"
+#include "daemons/raftd/link/identity.h"
 #include "daemons/raftd/member/member.h"
 #include "daemons/raftd/member/removed.h"
 #include "daemons/raftd/member/renew.h"
@@ -38,6 +39,7 @@
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"
 #include "libjaco/daemon/metrics_server.h"
+#include "libjaco/daemon/node_name.h"
 #include "libjaco/io/fs.h"
 #include "libjaco/io/sock.h"
 
@@ -128,6 +130,25 @@ static const struct link_events link_events = {.on_notice = on_notice,
 
 /* --- opening --- */
 
+/* A member keeps the name in its certificate.  A removed node may join under another one. */
+static void raftd_choose_name(struct raftd *raftd, struct jaco_daemon *daemon)
+{
+	char joined[sizeof(daemon->host)], dir[sizeof(daemon->run_dir) + 8];
+	struct jaco_err err = JACO_ERR_INIT;
+
+	if (store_exists(raftd->node.dir) && !removed_is_recorded(raftd) &&
+	    identity_read_host(raftd->node.dir, joined, sizeof(joined)) &&
+	    !jaco_str_eq(joined, daemon->host)) {
+		(void)jaco_str_copy(daemon->host, sizeof(daemon->host), joined);
+		jaco_log_notice("this node keeps the name with which it joined",
+				KV_STR(host, daemon->host));
+	}
+	(void)jaco_str_copy(raftd->node.host, sizeof(raftd->node.host), daemon->host);
+	(void)jaco_str_format(dir, sizeof(dir), "%s/raftd", daemon->run_dir);
+	if (jaco_node_name_write(dir, daemon->host, &err) < 0)
+		JACO_LOG_FAILURE(JACO_LOG_WARNING, "cannot announce the name of this node", &err);
+}
+
 int raftd_open(struct raftd *raftd, struct jaco_daemon *daemon, struct jaco_err *err)
 {
 	char lock[sizeof(raftd->node.dir) + 8];
@@ -140,8 +161,8 @@ int raftd_open(struct raftd *raftd, struct jaco_daemon *daemon, struct jaco_err 
 	if (daemon->config.idle) /* one of the daemons tells */
 		jaco_log_warning("some keys of jacod.yaml have no effect yet",
 				 KV_STR(option, daemon->config.idle));
-	(void)jaco_str_copy(raftd->node.host, sizeof(raftd->node.host), daemon->host);
 	(void)jaco_str_copy(raftd->node.dir, sizeof(raftd->node.dir), daemon->state_dir);
+	raftd_choose_name(raftd, daemon);
 	raftd->node.knows = feature_gate_level();
 	TAILQ_INIT(&raftd->leader_readers);
 	records_init(&raftd->node.records, raftd->node.host, (uint64_t)jaco_time_wall_ms());

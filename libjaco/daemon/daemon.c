@@ -15,6 +15,7 @@
 #include "libjaco/base/version.h"
 #include "libjaco/daemon/common.h"
 #include "libjaco/daemon/confine.h"
+#include "libjaco/daemon/node_name.h"
 #include "libjaco/io/fs.h"
 #include "libjaco/io/notify.h"
 
@@ -304,11 +305,7 @@ int jaco_daemon_begin(struct jaco_daemon *daemon, int argc, char **argv, struct 
 	jaco_timer_init(&daemon->loop, &daemon->raftd_overdue, daemon_on_raftd_overdue, NULL);
 	jaco_tidy_start(&daemon->tidy, &daemon->loop);
 	daemon->started_wall_ms = jaco_time_wall_ms();
-	if (*daemon->config.node_name)
-		(void)jaco_str_copy(daemon->host, sizeof(daemon->host), daemon->config.node_name);
-	else
-		(void)gethostname(daemon->host, sizeof(daemon->host) - 1);
-	daemon->host[strcspn(daemon->host, ".")] = '\0';
+	jaco_node_name_choose(daemon);
 	(void)signal(SIGPIPE, SIG_IGN);
 	jaco_signal_start(&daemon->loop, &daemon->signals[0], SIGTERM, on_stop_signal, daemon);
 	jaco_signal_start(&daemon->loop, &daemon->signals[1], SIGINT, on_stop_signal, daemon);
@@ -325,6 +322,11 @@ static void on_raftd(struct jaco_client *client, bool is_up, void *ctx)
 	struct jaco_daemon *daemon = ctx;
 	struct jaco_publication *pub;
 
+	/* At once, so that nothing is published or removed under the wrong name. */
+	if (is_up && !jaco_node_name_confirm(daemon)) {
+		jaco_log_notice("restarting, because raftd has another name for this node");
+		_exit(jaco_code_exit(JACO_UNAVAILABLE));
+	}
 	if (is_up) {
 		jaco_log_debug("connected to raftd");
 		jaco_timer_disarm(&daemon->raftd_overdue);

@@ -1,5 +1,6 @@
 libjaco_daemon = static_library('jaco-daemon',
     files('accounts.c', 'authority.c', 'changes.c', 'common.c', 'config.c', 'config_value.c', 'confine.c', 'daemon.c',
+          'node_name.c',
           'settings.c',
           'dns_advice.c',
           'holder.c',

@@ -26,10 +26,6 @@ def find(life, violation):
                  if violation.rule in rules and fits(life, service, facts)), None)
 
 
-def is_in_step(life, *names):
-    return bool(life.happened) and life.happened[-1] in names
-
-
 def has_standby(life, service):
     return bool(life.project.joined_pieces(service) & (life.project.standby_pieces(True)
                                                        | life.project.standby_pieces(False)))
@@ -62,8 +58,3 @@ def loss_raises_no_alarm(life, service, facts):
 def task_stays_paused_after_its_dependency_returns(life, service, facts):
     tasks = [s for s in life.project.active if s.role == "task" and s.depends and has_standby(life, s)]
     return bool(life.failures and tasks and re.search(r"is paused: \S+ on n\d: waits for", facts.output))
-
-
-@known("alarm", "state")
-def renamed_host_drops_out(life, service, facts):
-    return is_in_step(life, "rename_host")

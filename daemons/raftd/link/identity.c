@@ -370,6 +370,22 @@ int identity_read(const char *dir, const char *name, struct jaco_buf *out, struc
 	return jaco_fs_read(path, IDENTITY_PEM_MAX - 1, out, err);
 }
 
+bool identity_read_host(const char *dir, char *out_host, size_t bytes)
+{
+	jaco_auto(jaco_buf) struct jaco_buf pem = JACO_BUF_INIT;
+	X509 *cert;
+	bool is_read;
+
+	if (identity_read(dir, "node.crt", &pem, &JACO_ERR_INIT) < 0)
+		return false;
+	cert = jaco_ssl_cert(jaco_buf_str(&pem));
+	is_read = cert && X509_NAME_get_text_by_NID(X509_get_subject_name(cert), NID_commonName,
+						    out_host, (int)bytes) > 0;
+	X509_free(cert);
+	ERR_clear_error();
+	return is_read;
+}
+
 int identity_save(const char *dir, const char *ca_cert, const char *cert, const char *key,
 		  struct jaco_err *err)
 {

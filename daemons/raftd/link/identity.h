@@ -51,6 +51,9 @@ struct identity_life {
 /* Errors: VALIDATION_FAILED - not a certificate. */
 int identity_get_life(const char *cert_pem, struct identity_life *out_life, struct jaco_err *err);
 
+/* The node that the certificate below @dir was made for.  False: there is none. */
+bool identity_read_host(const char *dir, char *out_host, size_t bytes);
+
 /* A new certificate for the key that node @host has already.  Errors: INTERNAL - not a key. */
 int identity_renew(const struct identity *ca, const char *cluster_id, const char *host,
 		   const char *key_pem, char out_cert[static IDENTITY_PEM_MAX],

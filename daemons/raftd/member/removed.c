@@ -141,6 +141,14 @@ static void on_cut(struct jaco_timer *timer, void *ctx)
 		link_stop(&raftd->link);
 }
 
+bool removed_is_recorded(const struct raftd *raftd)
+{
+	char path[640];
+
+	path_of(raftd, "removed", path);
+	return jaco_fs_exists(path);
+}
+
 void removed_open(struct raftd *raftd)
 {
 	jaco_auto(jaco_buf) struct jaco_buf file = JACO_BUF_INIT;

@@ -37,3 +37,6 @@ void removed_hear(struct raftd *raftd, const struct wire_raft_hello *hello);
 /* Before this node joins anew: put the raft group it had into former/, where the last one stays,
  * and forget that it was put out.  Errors: INTERNAL. */
 int removed_set_aside(struct raftd *raftd, struct jaco_err *err);
+
+/* Has an earlier process learned of a removal?  Needs only the node's directory. */
+bool removed_is_recorded(const struct raftd *raftd);

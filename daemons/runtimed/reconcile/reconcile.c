@@ -55,6 +55,7 @@
 #include "libjaco/base/fault.h"
 #include "libjaco/base/skew.h"
 #include "libjaco/base/str.h"
+#include "libjaco/daemon/keys.h"
 #include "libjaco/wire/records.h"
 
 #define DRAIN_DEFAULT_MS 10000
@@ -120,6 +121,13 @@ static bool is_evicted(const struct runtimed *rt)
 {
 	return rt->view->is_current &&
 	       jaco_view_getf(rt->view, "/obs/node/%s/membership", rt->daemon->host);
+}
+
+/* A cluster that neither lists this node nor has removed it says nothing about its containers. */
+static bool reconcile_is_sure(const struct runtimed *rt)
+{
+	return rt->view->is_current &&
+	       (rt->is_evicted || jaco_keys_find_node(rt->view, rt->daemon->host));
 }
 
 static void read_replicas(struct runtimed *rt, const char *prefix)
@@ -441,7 +449,7 @@ static void gather(struct slot *slot, const struct gate_state *gate, int64_t now
 		.is_confirming = !slot->fence.has_failed,
 		.is_fenced_out = slot->fence.was_killed,
 		.may_engine_end = rt->may_engine_end,
-		.view_is_current = rt->view->is_current,
+		.view_is_current = reconcile_is_sure(rt),
 		.engine_is_up = rt->is_engine_up,
 		.is_gone = cgroup_proves_stopped(slot),
 		.engine_error = rt->engine_error[0] ? rt->engine_error : NULL,
@@ -546,7 +554,7 @@ static bool may_publish(const struct runtimed *rt, int64_t now)
  * until the store is heard. */
 static bool is_judged(const struct slot *slot)
 {
-	return slot->intent != PLAN_REMOVE || slot->rt->view->is_current;
+	return slot->intent != PLAN_REMOVE || reconcile_is_sure(slot->rt);
 }
 
 /* The step of one slot; true when it may have changed the list of slots. */
@@ -664,7 +672,7 @@ static void reconcile_slots(struct runtimed *rt, int64_t now)
 /* Release what no slot has used since the last time, which only a full pass can tell. */
 static void reconcile_sweep(struct runtimed *rt, int64_t now)
 {
-	rt->sweep_ms = net_sweep(rt, rt->view->is_current, now);
+	rt->sweep_ms = net_sweep(rt, reconcile_is_sure(rt), now);
 	image_sweep(rt);
 	spec_sweep(&rt->specs);
 	rt->n_sweeps_due -= rt->n_sweeps_due > 0;

@@ -20,6 +20,7 @@
 #include "libjaco/base/str.h"
 #include "libjaco/base/version.h"
 #include "libjaco/daemon/keys.h"
+#include "libjaco/daemon/node_name.h"
 #include "libjaco/io/fs.h"
 #include "tests/generated/simulator/simulator.h"
 #include "tests/lib/memspace.h"
@@ -434,6 +435,7 @@ static void control_open_link(const struct sim_node *node)
 
 	network_format_link(node, link);
 	SIM_MUST(jaco_fs_mkdirs(link, 0755, &err));
+	SIM_MUST(jaco_node_name_write(link, node->name, &err));
 	(void)jaco_str_format(path, sizeof(path), "%s/runtimed.sock", link);
 	SIM_MUST(jaco_server_listen(&raftd_daemon.server, path, 0660, "jaco", ROLE_RUNTIMED, &err));
 }
