@@ -27,7 +27,7 @@ struct written {
 
 /* --- durations --- */
 
-/* "10 minutes", "1 hour 30 min". */
+/* "10 minutes", "an hour", "1 hour 30 min". */
 static bool when_parse_words(const char *text, int64_t *out_ms)
 {
 	static const struct {
@@ -41,8 +41,12 @@ static bool when_parse_words(const char *text, int64_t *out_ms)
 		size_t n = strspn(text, DIGITS), i = 0;
 		int64_t count = 0;
 
-		if (n == 0 || n > 6)
+		if (jaco_str_starts(text, "a ") || jaco_str_starts(text, "an ")) {
+			count = 1;
+			text += strcspn(text, " ");
+		} else if (n == 0 || n > 6) {
 			return false;
+		}
 		while (n-- > 0)
 			count = count * 10 + (*text++ - '0');
 		text += strspn(text, " ");
@@ -100,6 +104,10 @@ static void when_take_day(const char **at, struct written *out)
 
 static void when_take_clock(const char **at, struct written *out)
 {
+	out->has_clock = when_take(at, "%I:%M:%S %p", &out->tm) ||
+			 when_take(at, "%I:%M %p", &out->tm) || when_take(at, "%I %p", &out->tm);
+	if (out->has_clock)
+		return;
 	out->has_clock = when_take(at, "%H:%M", &out->tm);
 	if (!out->has_clock || !when_take(at, ":%S", &out->tm) || (**at != '.' && **at != ','))
 		return;
