@@ -22,12 +22,30 @@ int raftd_on_hooks_list(struct raftd *raftd, struct jaco_call *call, const struc
 	return 0;
 }
 
+/* Web pages add these to a URL that is copied, and a terminal does not show them. */
+static bool hooks_has_invisible(const char *url)
+{
+	static const char *const marks[] = {"\u00a0", "\u00ad", "\u2007", "\u2009",
+					    "\u200b", "\u200e", "\u200f", "\u202f",
+					    "\u2060", "\u3000", "\ufeff"};
+
+	for (size_t i = 0; i < JACO_ARRAY_SIZE(marks); i++)
+		if (strstr(url, marks[i]))
+			return true;
+	return false;
+}
+
 /* Only URLs: hookd would run a path as a command. */
 static int hooks_add(struct wire_hook_list *list, const char *url, struct jaco_arena *arena,
 		     struct jaco_err *err)
 {
 	uint64_t id = list->items.n ? list->items.v[list->items.n - 1].id + 1 : 1;
 
+	if (hooks_has_invisible(url))
+		return jaco_err_set(
+			err, JACO_VALIDATION_FAILED,
+			"cannot add the hook: its URL has a no-break space or another "
+			"invisible character. Copy it again, without what surrounds it");
 	if ((!jaco_str_starts(url, "https://") && !jaco_str_starts(url, "http://")) ||
 	    strpbrk(url, " \t\r\n"))
 		return jaco_err_set(err, JACO_VALIDATION_FAILED,
