@@ -180,6 +180,15 @@ bool jaco_protect_covers(const struct jaco_manifest *manifest, const struct jaco
 	return manifest->is_protected && !is_disposable;
 }
 
+const char *jaco_protect_trim(struct jaco_arena *arena, const char *item)
+{
+	size_t n = strlen(item);
+
+	while (n > 1 && item[n - 1] == '/')
+		n--;
+	return jaco_arena_strndup(arena, item, n);
+}
+
 bool jaco_protect_is_excluded(const struct jaco_manifest *manifest, const struct jaco_mount *mount)
 {
 	const struct jaco_strings *list = &manifest->protect_exclude;

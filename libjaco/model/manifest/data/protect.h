@@ -43,6 +43,9 @@ bool jaco_protect_is_single(const struct jaco_service *service);
 /* Does the cluster name and protect the anonymous volumes of @service? */
 bool jaco_protect_covers(const struct jaco_manifest *manifest, const struct jaco_service *service);
 
+/* An item of protect.exclude without the slashes at its end, as mounts have it. */
+const char *jaco_protect_trim(struct jaco_arena *arena, const char *item);
+
 /* Does protect: leave the data of @mount out on purpose? */
 bool jaco_protect_is_excluded(const struct jaco_manifest *manifest, const struct jaco_mount *mount);
 

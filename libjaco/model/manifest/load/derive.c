@@ -332,17 +332,14 @@ static void protect_explain(const struct protect *p, const struct jaco_service *
 
 static void protect_check_exclude(const struct protect *p)
 {
-	bool is_list = p->exclude && p->exclude->kind == JACO_YAML_SEQ;
-
-	for (size_t i = 0; p->exclude && i < (is_list ? p->exclude->n : 1); i++) {
-		const struct jaco_yaml_node *item =
-			is_list ? p->exclude->entries[i].value : p->exclude;
-		bool is_piece = item->text && jaco_pieces_access_by_any(p->manifest, item->text);
+	for (size_t i = 0; i < p->exclude->n; i++) {
+		const struct jaco_yaml_node *item = p->exclude->entries[i].value;
+		bool is_piece = jaco_pieces_access_by_any(p->manifest, item->text);
 
 		for (size_t k = 0; is_piece && k < p->manifest->n_directories; k++)
 			is_piece =
 				!jaco_path_is_below(item->text, p->manifest->directories[k].path);
-		if (item->text && *item->text && !is_piece && !jaco_covered_name_is(item->text) &&
+		if (!is_piece && !jaco_covered_name_is(item->text) &&
 		    !jaco_manifest_volume(p->manifest, item->text) &&
 		    !jaco_manifest_directory(p->manifest, item->text))
 			jaco_findings_error(
@@ -384,13 +381,31 @@ static bool protect_read(struct protect *p)
 			       &JACO_ERR_INIT) == 0;
 }
 
+/* @written is a list, one item or NULL.  The result is a list. */
+static struct jaco_yaml_node *protect_read_exclude(struct jaco_arena *arena,
+						   const struct jaco_yaml_node *written)
+{
+	struct jaco_yaml_node *list = jaco_yaml_new(arena, JACO_YAML_SEQ, (struct jaco_pos){0});
+	bool is_list = written && written->kind == JACO_YAML_SEQ;
+
+	for (size_t i = 0; written && i < (is_list ? written->n : 1); i++) {
+		const struct jaco_yaml_node *item = is_list ? written->entries[i].value : written;
+
+		if (item->text && *item->text)
+			jaco_yaml_append_text(arena, list, NULL, item->pos,
+					      jaco_protect_trim(arena, item->text));
+	}
+	return list;
+}
+
 static bool protect_find_data(struct protect *p, const struct jaco_derive *in)
 {
 	const struct jaco_yaml_node *written = jaco_yaml_get(in->jaco, "protect");
 
-	*p = (struct protect){.in = in,
-			      .exclude = jaco_yaml_get(written, "exclude"),
-			      .keys = jaco_yaml_new(in->arena, JACO_YAML_MAP, written->pos)};
+	*p = (struct protect){
+		.in = in,
+		.exclude = protect_read_exclude(in->arena, jaco_yaml_get(written, "exclude")),
+		.keys = jaco_yaml_new(in->arena, JACO_YAML_MAP, written->pos)};
 	if (!protect_read(p))
 		return false;
 	protect_walk(p, protect_declare);

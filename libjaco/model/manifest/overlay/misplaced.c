@@ -82,7 +82,16 @@ const char *jaco_misplaced_in_overlay(struct jaco_read *read, const struct jaco_
 const char *jaco_misplaced_in_compose(struct jaco_read *read, const struct jaco_yaml_entry *entry)
 {
 	const char *list = read->depth == ITEM_DEPTH + 2 ? read->path[2].key : NULL;
+	bool is_in_service =
+		read->depth == ITEM_DEPTH && jaco_str_eq(read->path[0].key, "services");
 
+	if ((read->depth == 1 || is_in_service) &&
+	    is_key_of(jaco_overlay_document_rows, entry->key) &&
+	    !is_key_of(jaco_compose_service_rows, entry->key) &&
+	    !jaco_str_eq(entry->key, "services"))
+		return "it belongs at the top of jaco.yaml";
+	if (is_in_service && jaco_str_eq(entry->key, "standby"))
+		return "it belongs to the service in jaco.yaml";
 	if ((!jaco_str_eq(list, "volumes") && !jaco_str_eq(list, "ports")) ||
 	    entry->value->kind != JACO_YAML_SCALAR)
 		return NULL;

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * overlay.c - jaco.yaml: the deployment, and what each service adds to compose. */
+#include "libjaco/model/manifest/data/protect.h"
 #include "libjaco/model/manifest/overlay/overlay.h"
 
 #include <string.h>
@@ -327,11 +328,17 @@ static void fill_protect(struct jaco_read *read, const struct jaco_yaml_node *no
 {
 	struct overlay *overlay = out;
 
+	if (read->is_client && jaco_yaml_is_null(node))
+		jaco_read_error(read, node->pos, "write protect: true, or protect: false",
+				"it has no value, so nothing would be protected");
 	overlay->is_protected = node->kind == JACO_YAML_MAP;
 	if (overlay->is_protected)
 		jaco_fill_rows(read, node, protect_rows, &overlay->protect_exclude, "protect");
 	else
 		jaco_fill_bool(read, node, &overlay->is_protected);
+	for (size_t i = 0; i < overlay->protect_exclude.n; i++)
+		overlay->protect_exclude.items[i] =
+			jaco_protect_trim(read->arena, overlay->protect_exclude.items[i]);
 }
 
 const struct jaco_key_row jaco_overlay_document_rows[] = {
