@@ -53,6 +53,10 @@ static struct down hold_count_down(const struct plan_pass *pass, size_t self)
 
 		if (i == self || !hold_is_down(pass, i))
 			continue;
+		/* A global replica serves its own node, so no other one has to stand in for it. */
+		if (pass->service->placement == JACO_PLACE_GLOBAL && pass->work[i].now.generation &&
+		    hold_is_node_lost(pass, pass->work[i].now.host))
+			continue;
 		if (!down.first || (is_unavailable && !down.n_unavailable))
 			down.first = &pass->work[i];
 		down.n++;
