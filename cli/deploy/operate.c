@@ -184,7 +184,7 @@ int operate_stop(struct cli *cli, struct jaco_err *err)
 	if (!req.service) /* raftd refuses to stop one service */
 		users_warn(cli, req.deployment);
 	if (cli_call(cli, &wire_raftd_deploy_stop, &req, &got, err) < 0 ||
-	    (ms >= 0 && gone_wait(cli, req.deployment, ms, err) < 0))
+	    (ms >= 0 && gone_wait(cli, req.deployment, ms, NULL, err) < 0))
 		return -(int)err->code;
 	out_say(cli, "%s %s; to start it again, run: jaco start %s", req.deployment,
 		ms >= 0 ? "stopped" : "is stopping", req.deployment);
@@ -242,7 +242,7 @@ static int remove_volumes(struct cli *cli, const char *deployment, struct jaco_e
 int operate_remove_data(struct cli *cli, const char *deployment, bool is_known,
 			struct jaco_err *err)
 {
-	if (gone_wait(cli, deployment, CLI_WAIT_MS, err) < 0 ||
+	if (gone_wait(cli, deployment, CLI_WAIT_MS, remove_volumes, err) < 0 ||
 	    remove_volumes(cli, deployment, err) < 0)
 		return jaco_err_wrap(err,
 				     "some volumes may remain; run jaco delete %s --volumes again",
@@ -295,7 +295,7 @@ int operate_delete(struct cli *cli, struct jaco_err *err)
 	if (req.volumes)
 		rc = operate_remove_data(cli, req.deployment, rc >= 0, err);
 	else if (cli_opt(cli, "wait"))
-		rc = gone_wait(cli, req.deployment, CLI_WAIT_MS, err);
+		rc = gone_wait(cli, req.deployment, CLI_WAIT_MS, NULL, err);
 	if (rc < 0)
 		return rc;
 	(void)out_message(cli, &wire_changed_desc, &got);

@@ -7,6 +7,7 @@
  * it has settled since. */
 #include "cli/follow/restart.h"
 
+#include "cli/follow/absent.h"
 #include "cli/follow/await.h"
 #include "cli/terminal/out.h"
 #include "libjaco/base/str.h"
@@ -111,7 +112,8 @@ static int timed_out(const char *deployment, const struct restart_progress *prog
 }
 
 struct restart {
-	const struct cli *cli;
+	struct cli *cli;
+	struct wire_strs absent;
 	const struct wire_deployment_ref *what;
 	uint64_t revision;
 	struct restart_progress progress;
@@ -127,6 +129,11 @@ static int restart_check(const struct jaco_view *view, void *ctx, struct jaco_er
 	if (now.n_left && now.n_left != restart->progress.n_left)
 		out_say(restart->cli, "%s: %zu replica%s to replace", deployment, now.n_left,
 			OUT_S(now.n_left));
+	if (now.n_left)
+		absent_tell(restart->cli, view, restart->what,
+			    "Replicas that cannot move restart when it returns, even if you stop "
+			    "waiting",
+			    &restart->absent);
 	restart->progress = now;
 	if (stopped)
 		return jaco_err_set(

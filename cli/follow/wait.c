@@ -3,6 +3,7 @@
  * wait.c - follows a view until a deployment is ready, or has failed. */
 #include "cli/follow/wait.h"
 
+#include "cli/follow/absent.h"
 #include "cli/follow/await.h"
 #include "cli/follow/outcome.h"
 #include "cli/follow/rebuilt.h"
@@ -153,6 +154,14 @@ static void wait_look(struct waiter *waiter, const struct jaco_view *view)
 		waiter->is_done = waiter_are_ports_open(waiter, view, &arena);
 	else
 		waiter->is_done = waiter->is_port_taken = false;
+	if (!is_done && waiter->some.n == 0)
+		absent_tell(
+			waiter->cli, view,
+			&(struct wire_deployment_ref){.deployment = waiter->deployment,
+						      .service = waiter->service},
+			"Replicas that cannot move get this change when it returns, even if you "
+			"stop waiting",
+			&waiter->absent);
 	waiter->has_looked = true;
 }
 

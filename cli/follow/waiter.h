@@ -19,6 +19,7 @@ struct waiter {
 	const struct wire_applied *applied; /* the revision to wait for; NULL: the current one */
 	uint64_t started_ms;                /* wall time: rollouts that ended before are history */
 	struct jaco_shown *shown;           /* by replica generation */
+	struct wire_strs absent;            /* the unreachable nodes that were named */
 	bool is_done;
 	bool has_looked;
 	struct jaco_time began;
