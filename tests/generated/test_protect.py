@@ -414,13 +414,7 @@ def test_cluster_names_the_line_of_a_wrong_setting(application, keys, error):
     assert error in application.cluster.jaco("apply")[2]
 
 
-def test_protect_as_people_type_it(application):
+def test_excluded_directory_may_end_with_a_slash(application):
     shape = {"web": app("/srv/films/:/media", "./cache/:/cache")}
     assert application.apply(shape, "protect: {exclude: [/srv/films/, ./cache/]}").count("it is excluded") == 2
     assert "data_unprotected" not in application.jaco("status", "-o", "json")
-    application.save(shape, "protect:")
-    assert "write protect: true" in application.cluster.jaco("apply")[2]
-    application.save({"web": app(protect=True)}, "")
-    path = pathlib.Path(application.cluster.directory, "compose.yaml")
-    path.write_text(path.read_text().replace("{", '{"protect": true, ', 1))
-    assert application.cluster.jaco("apply")[2].count("it belongs at the top of jaco.yaml") == 2

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * overlay.c - jaco.yaml: the deployment, and what each service adds to compose. */
-#include "libjaco/model/manifest/data/protect.h"
 #include "libjaco/model/manifest/overlay/overlay.h"
 
 #include <string.h>
@@ -336,9 +335,6 @@ static void fill_protect(struct jaco_read *read, const struct jaco_yaml_node *no
 		jaco_fill_rows(read, node, protect_rows, &overlay->protect_exclude, "protect");
 	else
 		jaco_fill_bool(read, node, &overlay->is_protected);
-	for (size_t i = 0; i < overlay->protect_exclude.n; i++)
-		overlay->protect_exclude.items[i] =
-			jaco_protect_trim(read->arena, overlay->protect_exclude.items[i]);
 }
 
 const struct jaco_key_row jaco_overlay_document_rows[] = {

@@ -3,6 +3,8 @@
  * resolve.c - from the two typed documents to one manifest. */
 #include "libjaco/model/manifest/resolve/resolve.h"
 
+#include "libjaco/model/manifest/data/protect.h"
+
 #define WEEK_MS (7 * 24 * 3600 * 1000LL)
 
 static const char *overlay_path(struct resolve *resolve, size_t index, const char *key)
@@ -74,11 +76,14 @@ void jaco_resolve_run(struct resolve *resolve)
 		.acme_email = overlay->acme_email,
 		.has_backup = overlay->backup.is_written,
 		.is_protected = overlay->is_protected && !overlay->preview.of,
-		.protect_exclude = overlay->protect_exclude,
 		.protect_notes = resolve->compose->protect_notes,
 		.preview_of = overlay->preview.of,
 		.preview_ms = overlay->preview.keep.is_set ? overlay->preview.keep.value : WEEK_MS,
 	};
+	for (size_t i = 0; i < overlay->protect_exclude.n; i++)
+		jaco_strings_add(
+			resolve->read->arena, &resolve->manifest->protect_exclude,
+			jaco_protect_trim(resolve->read->arena, overlay->protect_exclude.items[i]));
 	jaco_resolve_containers(resolve);
 	jaco_resolve_volumes_from(resolve);
 	for (size_t i = 0; i < resolve->compose->n_services; i++)
