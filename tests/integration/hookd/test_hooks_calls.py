@@ -242,8 +242,10 @@ def test_burst_of_events_is_batched(start, store, phone):
     phone.status = 503
     node = start("n1", "  url: %s\n" % phone.url)
     for n in range(100, 160):
-        store.put("/node/n%d" % n, {"host": "n%d" % n, "raft_id": n, "intent": "active"})
-        lose(store, "n%d" % n)
+        store.put("/cron/d%d/job" % n, {"deployment": "d%d" % n, "job": "job", "clock": "x", "problem": "invalid"})
+        store.put("/deployment/d%d" % n, {"name": "d%d" % n, "revision": 1, "created": 1, "updated": 1, "services": [
+            {"name": "job", "spec_hash": "a", "placement": "spread", "replicas": 0,
+             "job": {"schedule": "x", "timezone": "UTC", "overlap": "skip"}}]})
     wait(lambda: "status 503" in node.daemon.log(), node.daemon.log)
     phone.status = 200
     wait(lambda: any("more changes" in text for text in phone.texts()), lambda: (phone.told, node.daemon.log()))
