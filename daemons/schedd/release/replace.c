@@ -35,6 +35,7 @@
 #include "daemons/schedd/release/verdict.h"
 #include "libjaco/base/assert.h"
 #include "libjaco/base/skew.h"
+#include "libjaco/base/str.h"
 #include "libjaco/model/ids.h"
 
 /* How long a replica that serves in no reachable table yet holds up its predecessor's drain. */
@@ -73,6 +74,17 @@ static const char *gate_find_lack(const struct plan_pass *pass, const struct wor
 		       : NULL;
 }
 
+/* After a switch there is nothing to return to, and a dependency may be down for any time.  The
+ * steps that follow such a wait are not late either. */
+static bool gate_awaits_others(const struct plan_pass *pass, const struct world_replica *replica,
+			       const struct world_observed *observed)
+{
+	static const char *const waits[] = {"depends_on_unmet", "isolation_pending", ""};
+
+	return pass->service->n_depends > 0 && data_is_replaced(pass->service, &replica->old) &&
+	       jaco_str_is_in(observed->code, waits, JACO_ARRAY_SIZE(waits));
+}
+
 /* Has the present generation become healthy?  Time spent pulling does not count.  Only a container
  * that is running gets the whole timeout. */
 static enum gate gate_of(const struct plan_pass *pass, const struct world_replica *replica)
@@ -102,6 +114,8 @@ static enum gate gate_of(const struct plan_pass *pass, const struct world_replic
 		if (strcmp(observed->code, JACO_REPLICA_DATA_IN_USE) == 0 ||
 		    strcmp(observed->code, JACO_REPLICA_DATA_MISSING) == 0 ||
 		    strcmp(observed->code, JACO_REPLICA_CERTIFICATE_MISSING) == 0)
+			return GATE_WAITING;
+		if (gate_awaits_others(pass, replica, observed))
 			return GATE_WAITING;
 		if (replica->phase == WORLD_PREPARING &&
 		    strcmp(observed->code, JACO_REPLICA_PREPARED) == 0)
