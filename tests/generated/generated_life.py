@@ -7,7 +7,7 @@ import re
 import shlex
 
 import generated_known
-from generated_outage import Availability
+from generated_outage import HOLD_S, Availability
 from generated_project import (ABSOLUTE, BOUND, DEVICE, NAME, REAL_SETTINGS, SETTINGS, SHARED, image_name,
                                write_files)
 from generated_rules import Ledger, Violation
@@ -271,9 +271,11 @@ class Life:
                     s.name, down_s, plain_s), service=s.name, extra_s=down_s - plain_s))
 
     def check_requests(self, domains):
+        """Two containers cannot share data or a device, so such a service is away while it starts."""
         for s in self.project.active:
+            wait_s = max(HOLD_S, s.start_s + 5 if s.pieces or s.has_device else 0)
             if s.domain in domains and (failed := self.availability.find_failed_requests(
-                    s.domain, self.began, self.cluster.now)):
+                    s.domain, self.began, self.cluster.now, wait_s)):
                 self.report(Violation("requests", "requests to %s are %s for %.2f s" % (s.domain, *failed),
                                       service=s.name, how=failed[0], seconds=failed[1]))
 

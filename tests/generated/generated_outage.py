@@ -52,11 +52,11 @@ class Availability:
             for span in subtract([(ready, end)], [(f.began, f.ended) for f in failures if f.node == node])]
         return sum(end - start for start, end in subtract([(began, ended)], up))
 
-    def find_failed_requests(self, domain, began, ended):
+    def find_failed_requests(self, domain, began, ended, wait_s):
         """How requests failed, "refused" or "timed out", and for how many seconds; or None."""
         refused = subtract([(began, ended)], self.list_spans(domain, ["answered", "held"]))
-        late = [end - start - HOLD_S for start, end in subtract([(began, ended)], self.list_spans(domain, ["answered"]))
-                if end - start > HOLD_S]
+        late = [end - start - wait_s for start, end in subtract([(began, ended)], self.list_spans(domain, ["answered"]))
+                if end - start > wait_s]
         if late:
             return "timed out", sum(late)
         return ("refused", sum(end - start for start, end in refused)) if refused else None
