@@ -14,8 +14,16 @@
 #include "daemons/runtimed/fence/watchdog.h"
 #include "daemons/runtimed/reconcile/agenda.h"
 #include "daemons/runtimed/reconcile/runtimed.h"
+#include "daemons/runtimed/standby/copy_watch.h"
 
 #define DEBOUNCE_MS 20
+
+static void main_find_fault(void *self, struct jaco_err *out)
+{
+	watchdog_fault(self, out);
+	if (out->code == JACO_OK)
+		copy_watch_fault(self, out);
+}
 
 static const struct jaco_daemon_spec runtimed_spec = {
 	.name = "runtimed",
@@ -31,7 +39,7 @@ static const struct jaco_daemon_spec runtimed_spec = {
 	.metrics = runtimed_metrics,
 	.reloaded = runtimed_reloaded,
 	.facts = runtimed_facts,
-	.fault = watchdog_fault,
+	.fault = main_find_fault,
 };
 
 int main(int argc, char **argv)

@@ -23,6 +23,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	static struct tree tree;
 	struct record record;
 
+	tree_init(&tree);
 	for (int n; (n = record_parse(data, size, &record, &err)) > 0; data += n, size -= n) {
 		jaco_auto(jaco_buf) struct jaco_buf again = JACO_BUF_INIT;
 
@@ -35,6 +36,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		JACO_ASSERT(again.n == (size_t)n && memcmp(again.data, data, again.n) == 0);
 		(void)tree_load(&tree, &record, &err);
 	}
-	tree_forget(&tree.root);
+	tree_fini(&tree);
 	return 0;
 }

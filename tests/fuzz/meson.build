@@ -31,6 +31,7 @@ fuzz_deps = {
     'signature': [dep_cli],
     'tar': [dep_cli, dep_runtimed],
     'h2c': [dep_proxyd],
+    'copy_events': [dep_copy_record],
     'copy_record': [dep_copy_record],
     'permit': [dep_runtimed],
     'segment': [dep_fwd],

@@ -6,7 +6,13 @@ import subprocess
 
 PROGRAM = os.path.join(os.environ.get("JACO_BUILD", "build"), "daemons/runtimed/jaco-copy")
 END, DATA, NOTE = 2, 6, 11
-NOTES = "origin loaded warm quiet still disturbed overflow dropped".split()
+NOTES = "origin loaded warm quiet still disturbed overflow dropped unwatched missed".split()
+# As in a container, a sender does not have the mounts of other tests: the removal of one would make every file due.
+OWN_MOUNTS = ["unshare", "--mount", "--propagation", "private", "sh", "-c", """
+for point in $(findmnt -rno TARGET | grep -E '^/(tmp|var|run)/' | grep -vF "$0"); do
+    case "$PWD/ $*" in *"$point/"*) ;; *) umount -nl "$point" 2>/dev/null ;; esac
+done
+exec "$@" """]
 
 
 def start(*argv, through=()):
@@ -41,8 +47,10 @@ def identify(top):
 class Sender:
     """Of the volumes in @source, which has read the description of those in @target.  It collects its stream."""
 
-    def __init__(self, source, target):
-        self.process, self.stream, self.data_bytes = start("serve", source), bytearray(), 0
+    def __init__(self, source, target, through=()):
+        self.process = start("serve", source, through=[*OWN_MOUNTS, source, *through])
+        self.stream, self.data_bytes = bytearray(), 0
+        self.remarks = []   # the notes that answer no letter
         self.origin = self.read()[1]
         describer, kind = start("describe", target), None
         while kind != END:
@@ -57,7 +65,9 @@ class Sender:
             kind, a, data, raw = read_record(self.process)
             self.stream += raw
             self.data_bytes += len(data) if kind == DATA else 0
-            if kind == NOTE:
+            if kind == NOTE and NOTES[a] in ("unwatched", "missed"):
+                self.remarks.append((NOTES[a], data[:-1].decode()))
+            elif kind == NOTE:
                 return NOTES[a], data[:-1].decode()
             if (kind, a) == (END, 1):
                 return "commit", ""
@@ -77,7 +87,8 @@ class Sender:
         return self.take()
 
     def bytes_read(self):
-        with open("/proc/%d/io" % self.process.pid) as file:
+        """By its main thread: the files, and the last events."""
+        with open("/proc/{0}/task/{0}/io".format(self.process.pid)) as file:
             return int(file.readline().split()[1])
 
     def close(self):

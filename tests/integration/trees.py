@@ -56,7 +56,7 @@ def extents(path):
             found.append((start, end - start, hashlib.sha256(os.pread(file.fileno(), end - start, start)).hexdigest()))
 
 
-def describe(top):
+def describe(top, read=extents):
     """{path: all that a copy must keep}"""
     found, first_names = {}, {}
     paths = [top] + [os.path.join(parent, name) for parent, dirs, files in os.walk(top) for name in dirs + files]
@@ -67,6 +67,6 @@ def describe(top):
             "same as": first_names.setdefault(st.st_ino, name),
             "attributes": {key: os.getxattr(path, key, follow_symlinks=False)
                            for key in os.listxattr(path, follow_symlinks=False)},
-            "content": (st.st_size, extents(path)) if stat.S_ISREG(st.st_mode) else
+            "content": (st.st_size, read(path)) if stat.S_ISREG(st.st_mode) else
             os.readlink(path) if stat.S_ISLNK(st.st_mode) else None}
     return found

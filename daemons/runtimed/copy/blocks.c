@@ -14,6 +14,8 @@
 #define HASH_BYTES   16
 #define THREADS_MAX  16
 #define BATCH_BLOCKS 64 /* that a thread compares at a time */
+#define LOG_BLOCKS   16 /* a shorter log is read whole */
+#define MAGIC_BYTES  4
 
 /* Data without a hole that does not cross a multiple of BLOCKS_BYTES. */
 struct block {
@@ -47,24 +49,58 @@ static unsigned __int128 blocks_hash(const struct blocks_key *key, uint64_t *wor
 	return sum;
 }
 
+bool blocks_is_same(const struct blocks *blocks, size_t index, const struct blocks_key *key, int fd)
+{
+	uint64_t words[BLOCKS_BYTES / sizeof(uint64_t)];
+	const struct block *block = &blocks->items[index];
+	size_t n = block->end - block->start;
+
+	return pread(fd, words, n, (off_t)block->start) == (ssize_t)n &&
+	       blocks_hash(key, words, n) == block->hash;
+}
+
+/* --- logs --- */
+
+/* The binary and relay logs of MySQL and MariaDB, and MySQL's encrypted ones.  Replicas read them
+ * while they grow, so only their header is ever rewritten. */
+static const char *const log_magics[] = {"\376bin", "\375bin"};
+
+bool blocks_is_continued_log(const struct blocks *blocks, const struct blocks_key *key, int fd)
+{
+	char magic[MAGIC_BYTES];
+
+	if (blocks->n < LOG_BLOCKS || pread(fd, magic, sizeof(magic), 0) != sizeof(magic))
+		return false;
+	for (size_t i = 0; i < JACO_ARRAY_SIZE(log_magics); i++)
+		if (memcmp(magic, log_magics[i], sizeof(magic)) == 0)
+			return blocks_is_same(blocks, blocks->n - 2, key, fd) &&
+			       blocks_is_same(blocks, blocks->n - 1, key, fd);
+	return false;
+}
+
+bool blocks_is_skipped(const struct blocks *blocks, size_t index)
+{
+	return index > 0 && index + 1 < blocks->n;
+}
+
+static void blocks_skip_middle(struct blocks_scan *scan)
+{
+	scan->is_same = jaco_alloc_n(scan->old->n, sizeof(*scan->is_same));
+	for (size_t i = 0; i < scan->old->n; i++)
+		scan->is_same[i] = blocks_is_skipped(scan->old, i);
+}
+
 /* --- comparing in parallel --- */
 
 static void *blocks_compare_some(void *ctx)
 {
-	uint64_t words[BLOCKS_BYTES / sizeof(uint64_t)];
 	struct blocks_scan *scan = ctx;
 	size_t first;
 
-	while ((first = atomic_fetch_add(&scan->n_taken, BATCH_BLOCKS)) < scan->old->n) {
-		for (size_t i = first; i < JACO_MIN(first + BATCH_BLOCKS, scan->old->n); i++) {
-			const struct block *old = &scan->old->items[i];
-			size_t n = old->end - old->start;
-
+	while ((first = atomic_fetch_add(&scan->n_taken, BATCH_BLOCKS)) < scan->old->n)
+		for (size_t i = first; i < JACO_MIN(first + BATCH_BLOCKS, scan->old->n); i++)
 			scan->is_same[i] =
-				pread(scan->fd, words, n, (off_t)old->start) == (ssize_t)n &&
-				blocks_hash(scan->reader->key, words, n) == old->hash;
-		}
-	}
+				blocks_is_same(scan->old, i, scan->reader->key, scan->fd);
 	return NULL;
 }
 
@@ -193,12 +229,14 @@ static int blocks_scan_file(struct blocks_scan *scan, int fd, uint64_t size, str
 }
 
 int blocks_update(struct blocks *blocks, const struct blocks_reader *reader, int fd, uint64_t size,
-		  struct jaco_err *err)
+		  bool is_skimming, struct jaco_err *err)
 {
 	struct blocks_scan scan = {.old = blocks, .reader = reader, .fd = fd};
 	int rc;
 
-	if (reader->is_urgent && blocks->n > 2UL * BATCH_BLOCKS)
+	if (is_skimming)
+		blocks_skip_middle(&scan);
+	else if (reader->is_urgent && blocks->n > 2UL * BATCH_BLOCKS)
 		blocks_compare_all(&scan);
 	rc = blocks_scan_file(&scan, fd, size, err);
 	jaco_free(scan.is_same);

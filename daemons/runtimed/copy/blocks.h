@@ -20,7 +20,7 @@ struct blocks_key {
 /* The contents of a file as the receiver has them; zeroed: an empty file. */
 struct blocks {
 	struct block *items; /* sorted by offset; holes have none */
-	size_t n, cap;
+	uint32_t n, cap;
 };
 
 /* Gets a RECORD_DATA, a RECORD_HOLE or a RECORD_HASH without a path. */
@@ -35,9 +35,21 @@ struct blocks_reader {
 };
 
 /* Read the first @size bytes of @fd, emit what differs from @blocks, and update @blocks.  The file
- * may change meanwhile: @blocks always describes what was emitted. */
+ * may change meanwhile: @blocks always describes what was emitted.  @is_skimming: assume that the
+ * blocks of blocks_is_skipped() have not changed. */
 int blocks_update(struct blocks *blocks, const struct blocks_reader *reader, int fd, uint64_t size,
-		  struct jaco_err *err);
+		  bool is_skimming, struct jaco_err *err);
+
+/* True if @fd is large, has a format whose writer only appends, and still ends as @blocks do.
+ * Growth alone proves nothing: a database may grow for hours, and then change a page. */
+bool blocks_is_continued_log(const struct blocks *blocks, const struct blocks_key *key, int fd);
+
+/* True for the blocks between a log's header and its end. */
+bool blocks_is_skipped(const struct blocks *blocks, size_t index);
+
+/* True if @fd still has that block. */
+bool blocks_is_same(const struct blocks *blocks, size_t index, const struct blocks_key *key,
+		    int fd);
 
 /* Append the block of a RECORD_HASH.  False if it is invalid, or not after the last one. */
 bool blocks_load(struct blocks *blocks, const struct record *record);

@@ -68,7 +68,7 @@ static int passes_run_standby(struct sender *sender, int base, char command, str
 
 	switch (command) {
 	case 'w':
-		if (passes_warm(sender, true, err) < 0)
+		if (send_audit(sender, err) < 0 || passes_warm(sender, true, err) < 0)
 			return jaco_err_pass(err);
 		return send_note(sender,
 				 send_was_quiet(sender) ? RECORD_NOTE_QUIET : RECORD_NOTE_WARM,

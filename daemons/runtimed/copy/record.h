@@ -45,6 +45,9 @@ enum record_note {
 	RECORD_NOTE_DISTURBED, /* the text is the path of a file that did */
 	RECORD_NOTE_OVERFLOW,  /* the changes do not fit into memory */
 	RECORD_NOTE_DROPPED,   /* the pass has ended without a commit */
+	/* These answer no letter, and earlier releases ignore them: */
+	RECORD_NOTE_UNWATCHED, /* each walk visits every file; the text is the obstacle (watch.h) */
+	RECORD_NOTE_MISSED,    /* the text is a path whose change earlier passes lacked (audit.h) */
 };
 
 enum record_end {

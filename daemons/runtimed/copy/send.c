@@ -6,25 +6,22 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
-#include <linux/magic.h>
 #include <string.h>
 #include <sys/sysmacros.h>
-#include <sys/vfs.h>
 #include <time.h>
 #include <unistd.h>
 
 #include "daemons/runtimed/copy/attrs.h"
+#include "daemons/runtimed/copy/audit.h"
+#include "daemons/runtimed/copy/filesystem.h"
 #include "daemons/runtimed/copy/names.h"
 #include "daemons/runtimed/copy/stream.h"
 #include "daemons/runtimed/copy/tree.h"
 #include "libjaco/base/arena.h"
 #include "libjaco/base/mem.h"
-#include "libjaco/base/random.h"
 #include "libjaco/base/strmap.h"
 
-#define ZFS_MAGIC 0x2fc12fc1 /* not in linux/magic.h */
-
-#define DEPTH_MAX   900 /* each level keeps a descriptor open */
+#define MISSES_MAX  3 /* then fanotify is no longer trusted */
 #define FLUSH_BYTES (32U << 10)
 #define HOLD_BYTES  (256U << 20)
 /* A timestamp is trusted only if it was this old when the file was read.  A later write could
@@ -35,6 +32,15 @@
 struct owner {
 	const char *path;
 	uint64_t file;
+};
+
+/* A file as a walk finds it. */
+struct sighting {
+	int fd; /* O_PATH */
+	uint64_t id;
+	struct stat st;
+	bool is_settled; /* its ctime is old enough */
+	bool is_covered; /* any change after @st comes with an event, or after one */
 };
 
 struct sender {
@@ -51,18 +57,44 @@ struct sender {
 	bool is_quiet;
 	const char *slow; /* see send_find_slow_file_system() */
 
+	struct watch *watch;
+	struct due due;
+	struct audit audit;
+	unsigned n_misses;
+	bool is_obstacle_reported;
+
 	/* send_snapshot() */
 	bool is_checking;
 	bool is_holding; /* nothing is flushed */
+	size_t first_walk; /* the bytes in @queue that a RECORD_END must follow; 0: none */
 	struct timespec since;
 	struct jaco_buf disturbed; /* the first path that changed after @since */
 };
 
 /* --- output --- */
 
+/* The end of a walk counts all bytes before it, so it is written only when no note can overtake it
+ * any more.  Returns -1 with errno. */
+static int send_flush_first_walk(struct sender *sender)
+{
+	jaco_auto(jaco_buf) struct jaco_buf end = JACO_BUF_INIT;
+	size_t n = sender->first_walk;
+
+	record_write(&end, &(struct record){.type = RECORD_END,
+					    .a = RECORD_END_WARM,
+					    .b = sender->bytes - (sender->queue.n - n)});
+	if (stream_write(sender->out, sender->queue.data, n) < 0)
+		return -1;
+	jaco_buf_consume(&sender->queue, n);
+	sender->first_walk = 0;
+	sender->bytes += end.n;
+	return stream_write(sender->out, end.data, end.n);
+}
+
 static int send_flush(struct sender *sender, struct jaco_err *err)
 {
-	if (stream_write(sender->out, sender->queue.data, sender->queue.n) < 0)
+	if ((sender->first_walk > 0 && send_flush_first_walk(sender) < 0) ||
+	    stream_write(sender->out, sender->queue.data, sender->queue.n) < 0)
 		return jaco_err_errno(err, "cannot send");
 	if (sender->queue.cap > RECORD_DATA_MAX)
 		jaco_buf_fini(&sender->queue);
@@ -113,7 +145,7 @@ static int send_removal(struct sender *sender, struct entry *entry, struct jaco_
 {
 	bool exists = entry->file != 0;
 
-	tree_forget(entry);
+	tree_forget(&sender->tree, entry);
 	return exists ? send_record(sender, &(struct record){.type = RECORD_REMOVE}, err) : 0;
 }
 
@@ -134,7 +166,7 @@ static int send_creation(struct sender *sender, struct entry *entry, int fd, con
 		target[n] = '\0';
 		record.n = (size_t)n + 1;
 	}
-	tree_forget(entry);
+	tree_forget(&sender->tree, entry);
 	entry->file = ++sender->tree.n_files;
 	entry->type = st->st_mode & S_IFMT;
 	return send_record(sender, &record, err);
@@ -156,21 +188,6 @@ static int send_attrs(struct sender *sender, int fd, const struct stat *st, stru
 			   err);
 }
 
-/* On these file systems, a write through mmap(2) changes the ctime if the page was clean.  tmpfs,
- * for one, never updates it, and ZFS has not been tested.  Returns the name of any other one. */
-static const char *send_find_unreliable_times(int fd)
-{
-	struct statfs fs = {.f_type = 0};
-
-	(void)fstatfs(fd, &fs);
-	if (fs.f_type == EXT4_SUPER_MAGIC || fs.f_type == XFS_SUPER_MAGIC ||
-	    fs.f_type == BTRFS_SUPER_MAGIC)
-		return NULL;
-	return fs.f_type == ZFS_MAGIC     ? "ZFS"
-	       : fs.f_type == TMPFS_MAGIC ? "tmpfs"
-					  : "this file system";
-}
-
 /* Write the dirty pages back, unless that would keep the writers waiting. */
 static bool send_clean_pages(struct sender *sender, int fd)
 {
@@ -178,7 +195,7 @@ static bool send_clean_pages(struct sender *sender, int fd)
 
 	if (sender->is_holding)
 		return false;
-	slow = send_find_unreliable_times(fd);
+	slow = filesystem_find_unreliable_at(fd);
 	if (slow)
 		sender->slow = slow;
 	return !slow && sync_file_range(fd, 0, 0, SYNC_FILE_RANGE_WRITE_AND_WAIT) == 0;
@@ -197,27 +214,18 @@ static int send_contents(struct sender *sender, struct entry *entry, int path_fd
 	if (fd < 0)
 		return jaco_err_errno(err, "cannot open it");
 	entry->is_settled = entry->is_settled && send_clean_pages(sender, fd);
-	return blocks_update(&entry->blocks, &sender->reader, fd, (uint64_t)st->st_size, err);
+	entry->is_skimmed =
+		entry->may_skim && blocks_is_continued_log(&entry->blocks, &sender->tree.key, fd);
+	entry->may_skim = true;
+	return blocks_update(&entry->blocks, &sender->reader, fd, (uint64_t)st->st_size,
+			     entry->is_skimmed, err);
 }
 
-static bool send_is_unchanged(const struct entry *entry, const struct stat *st)
+static bool send_is_unchanged(const struct sender *sender, const struct entry *entry,
+			      const struct stat *st)
 {
 	return entry->is_settled && entry->type == (st->st_mode & S_IFMT) &&
-	       entry->inode == st->st_ino && entry->size == st->st_size &&
-	       entry->ctime.tv_sec == st->st_ctim.tv_sec &&
-	       entry->ctime.tv_nsec == st->st_ctim.tv_nsec;
-}
-
-/* @now: the time before @st was read. */
-static void send_remember(struct entry *entry, const struct stat *st, const struct timespec *now)
-{
-	double age_ms = ((double)now->tv_sec - (double)st->st_ctim.tv_sec) * 1e3 +
-			(double)(now->tv_nsec - st->st_ctim.tv_nsec) / 1e6;
-
-	entry->inode = st->st_ino;
-	entry->size = st->st_size;
-	entry->ctime = st->st_ctim;
-	entry->is_settled = age_ms > SETTLE_MS;
+	       entry->stamp == tree_make_stamp(&sender->tree, st);
 }
 
 static bool send_is_later(const struct timespec *a, const struct timespec *b)
@@ -238,29 +246,42 @@ static void send_check_still(struct sender *sender, int fd)
 		jaco_buf_add_str(&sender->disturbed, jaco_buf_str(&sender->path));
 }
 
-static int send_children(struct sender *sender, struct entry *dir, int fd, bool has_same_names,
+static int send_children(struct sender *sender, struct entry *dir, int fd, bool has_known_names,
 			 struct jaco_err *err);
+
+/* True if a directory that the tree has need not be listed.  With fanotify, its stamp does not say
+ * so, since it may be from a walk that did not list it. */
+static bool send_knows_names(const struct sender *sender, int fd, bool is_unchanged)
+{
+	return watch_is_on(sender->watch) ? !sender->due.is_all
+					  : is_unchanged && !filesystem_find_unreliable_at(fd);
+}
 
 /* Only files and directories change in place.  A directory gets its attributes last, because
  * changes to its entries alter its times. */
-static int send_file(struct sender *sender, struct entry *entry, int fd, const struct stat *st,
-		     const struct timespec *now, struct jaco_err *err)
+static int send_file(struct sender *sender, struct entry *entry, const struct sighting *seen,
+		     struct jaco_err *err)
 {
-	bool is_unchanged = send_is_unchanged(entry, st);
+	const struct stat *st = &seen->st;
+	bool is_unchanged = send_is_unchanged(sender, entry, st);
 	bool is_kept = !entry->is_link && entry->type == (st->st_mode & S_IFMT) &&
 		       (S_ISREG(st->st_mode) || S_ISDIR(st->st_mode));
+	bool is_known = is_kept && entry->id == seen->id;
 	uint64_t before = sender->bytes;
+	int fd = seen->fd;
 
 	if (is_unchanged && !S_ISDIR(st->st_mode))
 		return 0;
 	if (!is_kept && send_creation(sender, entry, fd, st, err) < 0)
 		return -(int)err->code;
 	sender->is_quiet &= is_unchanged;
-	send_remember(entry, st, now);
+	tree_set_id(&sender->tree, entry, seen->id);
+	entry->stamp = tree_make_stamp(&sender->tree, st);
+	entry->is_settled = seen->is_settled;
 	if ((S_ISREG(st->st_mode) && send_contents(sender, entry, fd, st, err) < 0) ||
 	    (S_ISDIR(st->st_mode) &&
-	     send_children(sender, entry, fd, is_unchanged && !send_find_unreliable_times(fd),
-			   err) < 0) ||
+	     send_children(sender, entry, fd,
+			   is_known && send_knows_names(sender, fd, is_unchanged), err) < 0) ||
 	    ((!is_unchanged || sender->bytes != before) && send_attrs(sender, fd, st, err) < 0))
 		return -(int)err->code;
 	send_check_still(sender, fd);
@@ -272,7 +293,7 @@ static int send_link(struct sender *sender, struct entry *entry, const struct ow
 {
 	if (entry->is_link && entry->file == owner->file)
 		return 0;
-	tree_forget(entry);
+	tree_forget(&sender->tree, entry);
 	entry->is_link = true;
 	entry->file = owner->file;
 	return send_record(sender,
@@ -282,17 +303,19 @@ static int send_link(struct sender *sender, struct entry *entry, const struct ow
 			   err);
 }
 
-static int send_shared_file(struct sender *sender, struct entry *entry, int fd,
-			    const struct stat *st, const struct timespec *now, struct jaco_err *err)
+static int send_shared_file(struct sender *sender, struct entry *entry, const struct sighting *seen,
+			    struct jaco_err *err)
 {
+	const struct stat *st = &seen->st;
+	/* Unlike an id, the number of an inode may be used again during the walk. */
 	const char *key =
 		jaco_arena_printf(&sender->arena, "%llx %llx", (unsigned long long)st->st_dev,
-				  (unsigned long long)st->st_ino);
+				  (unsigned long long)(seen->id ? seen->id : st->st_ino));
 	struct owner *owner = jaco_strmap_find(&sender->owners, key);
 
 	if (owner)
 		return send_link(sender, entry, owner, err);
-	if (send_file(sender, entry, fd, st, now, err) < 0)
+	if (send_file(sender, entry, seen, err) < 0)
 		return -(int)err->code;
 	owner = jaco_arena_alloc(&sender->arena, sizeof(*owner));
 	owner->path = jaco_arena_strdup(&sender->arena, jaco_buf_str(&sender->path));
@@ -301,21 +324,60 @@ static int send_shared_file(struct sender *sender, struct entry *entry, int fd,
 	return 0;
 }
 
+/* Returns -1 with errno. */
+static int send_read_status(struct sighting *seen)
+{
+	const struct timespec *ctime = &seen->st.st_ctim;
+	struct timespec now;
+	double age_ms;
+
+	if (clock_gettime(CLOCK_REALTIME, &now) < 0 || fstat(seen->fd, &seen->st) < 0)
+		return -1;
+	age_ms = ((double)now.tv_sec - (double)ctime->tv_sec) * 1e3 +
+		 (double)(now.tv_nsec - ctime->tv_nsec) / 1e6;
+	seen->is_settled = age_ms > SETTLE_MS;
+	return 0;
+}
+
+/* The status is read again last, so that it shows what happened before the file was covered.  A
+ * busy file gets no lease, which could disturb its writer.  A write to a FIFO or a device changes
+ * its times without an event.  Returns -1 with errno. */
+static int send_look(struct sender *sender, struct sighting *seen)
+{
+	mode_t mode;
+
+	if (send_read_status(seen) < 0)
+		return -1;
+	seen->id = watch_add(sender->watch, seen->fd, seen->st.st_dev);
+	if (!seen->id)
+		return 0;
+	mode = seen->st.st_mode;
+	seen->is_covered = S_ISREG(mode)
+				   ? seen->is_settled && watch_is_closed(sender->watch, seen->fd)
+				   : S_ISDIR(mode) || S_ISLNK(mode) || S_ISSOCK(mode);
+	return send_read_status(seen);
+}
+
 static int send_entry(struct sender *sender, struct entry *entry, int dir, struct jaco_err *err)
 {
 	jaco_auto(names_fd) int fd = openat(dir, entry->name, O_PATH | O_NOFOLLOW | O_CLOEXEC);
-	struct timespec now;
-	struct stat st;
+	struct sighting seen = {.fd = fd};
 
 	if (fd < 0 && errno == ENOENT)
 		return send_removal(sender, entry, err);
-	if (fd < 0 || clock_gettime(CLOCK_REALTIME, &now) < 0 || fstat(fd, &st) < 0)
+	if (fd < 0 || send_look(sender, &seen) < 0)
 		return jaco_err_errno(err, "cannot open it");
-	if (sender->path.n > RECORD_PATH_MAX || sender->depth > DEPTH_MAX)
+	if (sender->path.n > RECORD_PATH_MAX || sender->depth > TREE_DEPTH_MAX)
 		return jaco_err_set(err, JACO_LIMIT_EXCEEDED, "its path is too long");
-	return st.st_nlink > 1 && !S_ISDIR(st.st_mode)
-		       ? send_shared_file(sender, entry, fd, &st, &now, err)
-		       : send_file(sender, entry, fd, &st, &now, err);
+	if ((seen.st.st_nlink > 1 && !S_ISDIR(seen.st.st_mode)
+		     ? send_shared_file(sender, entry, &seen, err)
+		     : send_file(sender, entry, &seen, err)) < 0)
+		return jaco_err_pass(err);
+	tree_set_id(&sender->tree, entry, seen.id);
+	entry->outline = tree_make_outline(&sender->tree, &seen.st);
+	if (!seen.is_covered || !(entry->is_settled || entry->is_link))
+		due_keep(&sender->due, seen.id);
+	return 0;
 }
 
 /* --- directories --- */
@@ -328,14 +390,15 @@ static void send_forget_owners(struct sender *sender)
 	sender->arena = JACO_ARENA_INIT;
 }
 
-/* The common case, with one system call: the time of a freeze depends on it. */
-static bool send_may_skip(const struct entry *child, int dir)
+/* The common case, with one system call: the time of a freeze depends on it.  It does not show
+ * whether the file is covered, which is left to the walks while the writers run. */
+static bool send_may_skip(const struct sender *sender, const struct entry *child, int dir)
 {
 	struct stat st;
 
-	return child->is_settled && !S_ISDIR(child->type) &&
-	       fstatat(dir, child->name, &st, AT_SYMLINK_NOFOLLOW) == 0 && st.st_nlink == 1 &&
-	       send_is_unchanged(child, &st);
+	return (sender->is_checking || !watch_is_on(sender->watch)) && child->is_settled &&
+	       !S_ISDIR(child->type) && fstatat(dir, child->name, &st, AT_SYMLINK_NOFOLLOW) == 0 &&
+	       st.st_nlink == 1 && send_is_unchanged(sender, child, &st);
 }
 
 /* After an error, the path remains that of the entry that failed. */
@@ -343,8 +406,13 @@ static int send_child(struct sender *sender, struct entry *child, int dir, struc
 {
 	size_t n = sender->path.n;
 
-	if (send_may_skip(child, dir))
+	child->is_due = child->is_file_due = false;
+	if (sender->due.is_all)
+		tree_distrust_log(child);
+	if (send_may_skip(sender, child, dir)) {
+		due_keep(&sender->due, child->id);
 		return 0;
+	}
 	jaco_buf_printf(&sender->path, "%s%s", n ? "/" : "", child->name);
 	sender->depth++;
 	if (!(sender->is_standby && record_is_journal(sender->path.data)) &&
@@ -358,53 +426,72 @@ static int send_child(struct sender *sender, struct entry *child, int dir, struc
 	return 0;
 }
 
-/* Add the new ones of @names to the children of @dir, and drop those that have been removed. */
-static void send_merge_names(struct entry *dir, const struct names *names)
-{
-	struct entry *merged = jaco_alloc_n(dir->n_children + names->n + 1, sizeof(*merged));
-	size_t n = 0, i = 0, k = 0;
-
-	while (i < dir->n_children || k < names->n) {
-		int order = i == dir->n_children ? 1
-			    : k == names->n      ? -1
-						 : strcmp(dir->children[i].name, names->items[k]);
-
-		if (order > 0)
-			merged[n++].name = jaco_strdup(names->items[k]);
-		else if (order == 0 || dir->children[i].file)
-			merged[n++] = dir->children[i];
-		else
-			jaco_free(dir->children[i].name);
-		i += order <= 0;
-		k += order >= 0;
-	}
-	jaco_free(dir->children);
-	dir->children = jaco_realloc(merged, (n + 1) * sizeof(*merged));
-	dir->n_children = n;
-}
-
-static int send_children(struct sender *sender, struct entry *dir, int fd, bool has_same_names,
-			 struct jaco_err *err)
+static int send_due_children(struct sender *sender, struct entry *dir, int fd, struct jaco_err *err)
 {
 	jaco_auto(names) struct names names = {.n = 0};
 
-	if (!has_same_names) {
-		if (names_read(&names, fd, err) < 0)
-			return -(int)err->code;
-		send_merge_names(dir, &names);
-	}
-	for (size_t i = 0; i < dir->n_children; i++)
-		if (send_child(sender, &dir->children[i], fd, err) < 0)
-			return -(int)err->code;
+	due_list(&sender->due, dir, &names);
+	tree_add_names(dir, &names);
+	for (size_t i = 0; i < names.n; i++)
+		if (send_child(sender, tree_find_child(dir, names.items[i]), fd, err) < 0)
+			return jaco_err_pass(err);
+	tree_prune(dir, &names);
 	return 0;
 }
 
+static int send_children(struct sender *sender, struct entry *dir, int fd, bool has_known_names,
+			 struct jaco_err *err)
+{
+	if (has_known_names && !sender->due.is_all)
+		return send_due_children(sender, dir, fd, err);
+	if (!has_known_names) {
+		jaco_auto(names) struct names names = {.n = 0};
+
+		if (names_read(&names, fd, err) < 0)
+			return -(int)err->code;
+		tree_add_names(dir, &names);
+	}
+	for (size_t i = 0; i < dir->n_children; i++)
+		if (send_child(sender, dir->children[i], fd, err) < 0)
+			return -(int)err->code;
+	tree_prune(dir, NULL);
+	return 0;
+}
+
+/* Returns 1 if another walk must correct the hard links. */
+static int send_walk_once(struct sender *sender, struct jaco_err *err)
+{
+	if (send_children(sender, sender->tree.root, sender->base, false, err) < 0)
+		return jaco_err_wrap(err, "%.200s", jaco_buf_str(&sender->path));
+	return due_finish(&sender->due);
+}
+
+static int send_report_obstacle(struct sender *sender, struct jaco_err *err)
+{
+	const char *obstacle = watch_find_obstacle(sender->watch);
+
+	if (!obstacle || sender->is_obstacle_reported)
+		return 0;
+	sender->is_obstacle_reported = true;
+	return send_note(sender, RECORD_NOTE_UNWATCHED, obstacle, err);
+}
+
+/* A second walk may touch the same names, so the journal needs an end between the two. */
 static int send_walk(struct sender *sender, struct jaco_err *err)
 {
+	int rc;
+
 	sender->is_quiet = true;
-	if (send_children(sender, &sender->tree.root, sender->base, false, err) < 0)
-		return jaco_err_wrap(err, "%.200s", jaco_buf_str(&sender->path));
-	return 0;
+	due_collect(&sender->due);
+	rc = send_walk_once(sender, err);
+	if (rc > 0) {
+		if (sender->is_holding)
+			sender->first_walk = sender->queue.n;
+		else if (send_end(sender, RECORD_END_WARM, err) < 0)
+			return jaco_err_pass(err);
+		rc = send_walk_once(sender, err);
+	}
+	return rc < 0 ? rc : send_report_obstacle(sender, err);
 }
 
 int send_pass(struct sender *sender, struct jaco_err *err)
@@ -424,7 +511,7 @@ uint64_t send_measure(int dir, unsigned depth)
 	uint64_t bytes = 0;
 
 	(void)names_read(&names, dir, NULL);
-	for (size_t i = 0; i < names.n && depth < DEPTH_MAX; i++) {
+	for (size_t i = 0; i < names.n && depth < TREE_DEPTH_MAX; i++) {
 		jaco_auto(names_fd) int fd =
 			openat(dir, names.items[i], O_PATH | O_NOFOLLOW | O_CLOEXEC);
 		struct stat st;
@@ -448,15 +535,27 @@ int send_total(struct sender *sender, struct jaco_err *err)
 
 int send_end(struct sender *sender, enum record_end end, struct jaco_err *err)
 {
-	size_t before = sender->queue.n;
-
+	if (send_flush(sender, err) < 0)
+		return jaco_err_pass(err);
 	record_write(&sender->queue,
 		     &(struct record){.type = RECORD_END, .a = end, .b = sender->bytes});
-	sender->bytes += sender->queue.n - before;
+	sender->bytes += sender->queue.n;
 	return send_flush(sender, err);
 }
 
 /* --- standbys --- */
+
+int send_audit(struct sender *sender, struct jaco_err *err)
+{
+	jaco_auto(jaco_buf) struct jaco_buf path = JACO_BUF_INIT;
+
+	if (!audit_step(&sender->audit, &sender->due, sender->base, &path))
+		return 0;
+	sender->due.is_all = true;
+	if (++sender->n_misses == MISSES_MAX)
+		watch_stop(sender->watch, "fanotify has missed changes");
+	return send_note(sender, RECORD_NOTE_MISSED, path.data, err);
+}
 
 /* Files get their times from a clock that ticks every few milliseconds.  After its next tick, every
  * change gets a time after @since. */
@@ -478,6 +577,7 @@ int send_snapshot(struct sender *sender, bool is_frozen, struct jaco_err *err)
 	jaco_buf_reset(&sender->disturbed);
 	sender->is_checking = sender->reader.is_urgent = true;
 	sender->is_holding = is_frozen;
+	sender->due.is_all |= !is_frozen;
 	send_await_tick(&sender->since);
 	if (send_walk(sender, err) < 0)
 		return -(int)err->code;
@@ -520,6 +620,7 @@ static int send_on_described(void *ctx, const struct record *record, const void 
 int send_load(struct sender *sender, int in, struct jaco_err *err)
 {
 	sender->is_standby = true;
+	watch_start(sender->watch);
 	return stream_read(in, send_on_described, &(struct send_loading){.tree = &sender->tree},
 			   err);
 }
@@ -532,13 +633,17 @@ struct sender *send_new(int base, int out)
 	sender->out = out;
 	sender->reader = (struct blocks_reader){
 		.key = &sender->tree.key, .emit = send_record, .ctx = sender};
-	jaco_random_bytes(&sender->tree.key, sizeof(sender->tree.key));
+	tree_init(&sender->tree);
+	sender->watch = watch_new();
+	sender->due = (struct due){.tree = &sender->tree, .watch = sender->watch, .is_all = true};
 	return sender;
 }
 
 void send_free(struct sender *sender)
 {
-	tree_forget(&sender->tree.root);
+	due_fini(&sender->due);
+	watch_free(sender->watch);
+	tree_fini(&sender->tree);
 	send_forget_owners(sender);
 	jaco_buf_fini(&sender->path);
 	jaco_buf_fini(&sender->disturbed);

@@ -38,11 +38,16 @@ const char *send_find_slow_file_system(const struct sender *sender);
 /* Instead of a copy, send what a sender needs to continue this one: its names and hashes. */
 int send_describe(struct sender *sender, struct jaco_err *err);
 
-/* Read such a description from @in, before the first pass.  Returns 1, or 0 if @in has ended. */
+/* Read such a description from @in, before the first pass.  Returns 1, or 0 if @in has ended.
+ * The passes after the first one then visit only what is due (due.h). */
 int send_load(struct sender *sender, int in, struct jaco_err *err);
 
 int send_note(struct sender *sender, enum record_note note, const char *text, struct jaco_err *err);
 
+/* Continue the search for missed changes.  It reports one as a note, and the next pass sends it. */
+int send_audit(struct sender *sender, struct jaco_err *err);
+
 /* A pass that checks that no file changes meanwhile, and sends the result as a note.  If
- * @is_frozen, the changes stay in memory until that note, so a slow reader cannot delay it. */
+ * @is_frozen, the changes stay in memory until that note, so a slow reader cannot delay it.
+ * Otherwise it visits every file, since it may be the last pass before a switch. */
 int send_snapshot(struct sender *sender, bool is_frozen, struct jaco_err *err);

@@ -255,14 +255,15 @@ static void copier_on_poll(struct jaco_timer *timer, void *ctx)
 	helper_create(&copier->helper, copier_on_created, copier);
 }
 
-/* Without SYS_ADMIN, the kernel hides the attributes named trusted.*. */
+/* Without SYS_ADMIN, the kernel hides the attributes named trusted.*.  A sender also needs it and
+ * LEASE for copy/watch.h. */
 static json_t *copier_list_capabilities(const struct copier_spec *spec)
 {
 	if (spec->is_watchdog)
 		return json_pack("[ss]", "DAC_OVERRIDE", "KILL");
 	if (spec->is_freezer)
 		return json_pack("[ss]", "DAC_OVERRIDE", "SYS_PTRACE");
-	return spec->is_sender ? json_pack("[ss]", "DAC_OVERRIDE", "SYS_ADMIN")
+	return spec->is_sender ? json_pack("[sss]", "DAC_OVERRIDE", "SYS_ADMIN", "LEASE")
 			       : json_pack("[sssssss]", "DAC_OVERRIDE", "SYS_ADMIN", "CHOWN",
 					   "FOWNER", "FSETID", "MKNOD", "SETFCAP");
 }

@@ -99,6 +99,7 @@ static void disk_on_data_dir(void *ctx, const char *path, const struct jaco_err 
 	if (err)
 		return;
 	jaco_str_copy(rt->disk->path, sizeof(rt->disk->path), path);
+	rt->is_engine_dirty = true;
 	disk_check_paths(rt);
 }
 
@@ -200,10 +201,15 @@ int disk_need_room(struct runtimed *rt, struct jaco_err *err)
 	return disk_full(rt) ? jaco_err_set(err, JACO_IMAGE_PULL_FAILED, "%s", disk_full(rt)) : 0;
 }
 
+const char *disk_get_engine_dir(const struct runtimed *rt)
+{
+	return rt->disk ? rt->disk->path : "";
+}
+
 int disk_check_copy(const struct runtimed *rt, const char *directory, uint64_t bytes,
 		    struct jaco_err *err)
 {
-	const char *path = directory ? directory : rt->disk ? rt->disk->path : "";
+	const char *path = directory ? directory : disk_get_engine_dir(rt);
 	struct statvfs fs;
 	uint64_t lack;
 

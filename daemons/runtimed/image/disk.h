@@ -29,6 +29,9 @@ bool disk_is_no_space_error(const struct jaco_err *err);
  * queries the engine's data directory in the background. */
 void disk_check(struct runtimed *rt);
 
+/* The engine's data directory; "" until it is known. */
+const char *disk_get_engine_dir(const struct runtimed *rt);
+
 /* A message for users if an engine disk was full at the last check; else NULL. */
 const char *disk_full(const struct runtimed *rt);
 

@@ -13,6 +13,7 @@
 #include "daemons/runtimed/slot/cgroup.h"
 #include "daemons/runtimed/slot/diagnose.h"
 #include "daemons/runtimed/slot/port_watch.h"
+#include "daemons/runtimed/standby/copy_watch.h"
 #include "daemons/runtimed/telemetry/log_export.h"
 #include "libjaco/base/str.h"
 #include "libjaco/wire/faults.h"
@@ -224,6 +225,7 @@ void publish_engine(struct runtimed *rt)
 		record.api_version = api;
 		record.cpus = (uint32_t)sysconf(_SC_NPROCESSORS_ONLN);
 		record.api_offered = info->api_offered;
+		record.unwatched = copy_watch_find_obstacle(rt);
 	}
 	if (jaco_daemon_publish_topic(rt->daemon, "engine", &wire_obs_engine_desc, &record, &err) <
 	    0)

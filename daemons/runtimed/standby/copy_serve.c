@@ -11,6 +11,7 @@
 #include "daemons/runtimed/operation/relay.h"
 #include "daemons/runtimed/slot/slot.h"
 #include "daemons/runtimed/standby/copy_save.h"
+#include "daemons/runtimed/standby/copy_watch.h"
 #include "daemons/runtimed/standby/writers.h"
 #include "libjaco/base/fault.h"
 #include "libjaco/base/mem.h"
@@ -82,6 +83,7 @@ static void serve_fail(void *ctx, const struct jaco_err *err)
 	copier_end(serve->checker);
 	copier_end(serve->freezer);
 	copier_end(serve->out.copier);
+	copy_watch_on_end(serve->standby);
 	serve->standby->state = NULL;
 	jaco_life_end(&serve->life);
 }
@@ -185,6 +187,12 @@ static void serve_on_freezer_line(void *ctx, char *line)
 			"on %s, all data must be read within a freeze of one second, and it is "
 			"too much. Move it to ext4, XFS or Btrfs",
 			serve->slow);
+		serve->may_retry = false;
+	} else if (!jaco_str_eq(line, "thawed") && serve->standby->unwatched[0]) {
+		jaco_err_set(&serve->flaw, JACO_TIMEOUT,
+			     "the changes could not be read within a freeze of one second, "
+			     "which must visit every file (%s)",
+			     serve->standby->unwatched);
 		serve->may_retry = false;
 	} else if (!jaco_str_eq(line, "thawed")) {
 		jaco_err_set(&serve->flaw, JACO_TIMEOUT,
@@ -367,6 +375,12 @@ static void serve_on_note(struct copy_serve *serve, const struct record *note)
 	case RECORD_NOTE_DISTURBED:
 	case RECORD_NOTE_OVERFLOW:
 		serve_on_snapshot(serve, note);
+		break;
+	case RECORD_NOTE_UNWATCHED:
+		copy_watch_on_obstacle(serve->standby, note->data);
+		break;
+	case RECORD_NOTE_MISSED:
+		copy_watch_on_miss(serve->standby, note->data);
 		break;
 	case RECORD_NOTE_DROPPED:
 		serve_end_pass(serve);

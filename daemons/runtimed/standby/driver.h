@@ -27,6 +27,11 @@ struct standby {
 	/* The driver updates these at any time, and then calls standby_changed(). */
 	struct wire_obs_standby report; /* except deployment, id, problem, cleaned and exchanged */
 	char problem[JACO_TEXT_MAX + 1];
+
+	/* copy_watch.h */
+	char unwatched[32]; /* the obstacle of its sender, or "" */
+	struct jaco_err missed;
+	int64_t missed_ms;
 };
 
 /* The steps are called in every pass, and at least once a second.  They start what is due, and

@@ -15,6 +15,7 @@ import pytest
 import lab_databases
 from lab import COMMAND_S, JACO, at_end_of_test, begin, wait_for, write_manifest
 from lab_cluster import Cluster
+from unreported import silent_writer
 
 # A freeze of 100 ms more is long enough for a test to see it.
 FAULTS = "set1000:standby_interval_ms,sleep100:standby_frozen"
@@ -170,6 +171,22 @@ def test_freeze_ends_although_runtimed_is_stopped_or_killed(cluster):
     primary.kill("runtimed")
     await_upload(cluster)
     await_pass(cluster)
+
+
+def test_sender_uses_fanotify_in_its_container_and_a_missed_change_is_a_fault(cluster):
+    primary, other = await_pass(cluster)
+    path = volumes(primary)["jaco_shop_data"] + "/scanned"
+    with open(path, "w") as file:
+        file.write("old")
+    os.chown(path, 999, 999)
+    with silent_writer(path) as overwrite:
+        wait_for("a timestamp that is trusted", lambda: time.time() > os.stat(path).st_ctime + 2.1)
+        await_pass(cluster)
+        overwrite(b"new")
+    wait_for("the fault", lambda: "data/scanned" in json.dumps(primary.condition("daemon_fault")))
+    await_pass(cluster)
+    with open(copy_of_data(other) + "/scanned") as file:
+        assert file.read() == "new"
 
 
 def test_volume_of_a_standby_cannot_be_removed(cluster):

@@ -122,7 +122,7 @@ def test_old_files_make_a_quiet_pass_that_reads_nothing(pair):
         sender.whole_pass()
         before = sender.bytes_read()
         is_quiet = sender.ask("w") == "quiet"
-        assert is_quiet == (sender.bytes_read() - before < 4096) == (kind in ("ext2/ext3", "xfs", "btrfs"))
+        assert is_quiet == (sender.bytes_read() - before < 4 << 20) == (kind in ("ext2/ext3", "xfs", "btrfs"))
 
 
 def test_a_file_system_that_is_read_in_every_pass_is_named(pair):

@@ -40,9 +40,10 @@ static bool hashes(const char *path, uint64_t start, uint64_t end)
 
 JT_CASE(link_finds_its_owner_among_names_with_the_same_start)
 {
-	const struct entry *files;
+	struct entry **files;
 	char path[16];
 
+	tree_init(&tree);
 	JT_TRUE(creates("0", S_IFDIR) && creates("0/a", S_IFREG));
 	for (int i = 10; i < 50; i++) {
 		(void)jaco_str_format(path, sizeof(path), "0/a%d", i);
@@ -50,17 +51,18 @@ JT_CASE(link_finds_its_owner_among_names_with_the_same_start)
 	}
 	JT_TRUE(links("0/b", "0/a") && links("0/c", "0/a49"));
 	JT_FALSE(links("0/d", "0/a4"));
-	files = tree.root.children[0].children;
-	JT_EQ(tree.root.children[0].n_children, 43);
-	JT_TRUE(files[41].is_link);
-	JT_EQ(files[41].file, files[0].file);
-	JT_EQ(files[42].file, files[40].file);
-	JT_NE(files[41].file, files[42].file);
-	tree_forget(&tree.root);
+	files = tree.root->children[0]->children;
+	JT_EQ(tree.root->children[0]->n_children, 43);
+	JT_TRUE(files[41]->is_link);
+	JT_EQ(files[41]->file, files[0]->file);
+	JT_EQ(files[42]->file, files[40]->file);
+	JT_NE(files[41]->file, files[42]->file);
+	tree_fini(&tree);
 }
 
 JT_CASE(names_out_of_order_or_without_a_directory_are_refused)
 {
+	tree_init(&tree);
 	JT_TRUE(creates("0", S_IFDIR) && creates("0/b", S_IFREG));
 	JT_FALSE(creates("0/a", S_IFREG));
 	JT_FALSE(creates("0/b", S_IFREG));
@@ -69,12 +71,13 @@ JT_CASE(names_out_of_order_or_without_a_directory_are_refused)
 	JT_FALSE(links("0/c", "0"));
 	JT_FALSE(loads((struct record){.type = RECORD_REMOVE, .path = "0/b"}));
 	JT_FALSE(loads((struct record){.type = RECORD_KEY, .path = "", .data = "short", .n = 5}));
-	tree_forget(&tree.root);
+	tree_fini(&tree);
 }
 
 /* The sender reads each block into a buffer of BLOCKS_BYTES. */
 JT_CASE(blocks_that_overlap_or_cross_a_boundary_are_refused)
 {
+	tree_init(&tree);
 	JT_TRUE(creates("0", S_IFDIR) && creates("0/a", S_IFREG));
 	JT_FALSE(hashes("0", 0, 10));
 	JT_FALSE(hashes("0/a", 0, BLOCKS_BYTES + 1));
@@ -83,8 +86,8 @@ JT_CASE(blocks_that_overlap_or_cross_a_boundary_are_refused)
 	JT_FALSE(hashes("0/a", 8192, 9000));
 	JT_FALSE(hashes("0/a", UINT64_MAX - 1, UINT64_MAX));
 	JT_TRUE(hashes("0/a", 3UL * BLOCKS_BYTES, 3UL * BLOCKS_BYTES + 1));
-	JT_EQ(tree.root.children[0].children[0].blocks.n, 2);
-	tree_forget(&tree.root);
+	JT_EQ(tree.root->children[0]->children[0]->blocks.n, 2);
+	tree_fini(&tree);
 }
 
 JT_MAIN(JT_RUN(link_finds_its_owner_among_names_with_the_same_start),
