@@ -10,6 +10,7 @@
 #include "daemons/raftd/admission/together.h"
 #include "libjaco/base/limits.h"
 #include "libjaco/base/str.h"
+#include "libjaco/rules/liveness.h"
 #include "libjaco/wire/finding.h"
 #include "libjaco/wire/records.h"
 
@@ -29,6 +30,7 @@ struct plan {
 	const struct wire_deployment *record; /* of @manifest */
 	struct jaco_arena *arena;
 	const struct wire_dict *moves;
+	const struct jaco_view *view;
 	struct plan_rows mounts, others;
 };
 
@@ -175,6 +177,22 @@ static const char *plan_add_sharing(const struct plan *plan, const struct jaco_c
 				 effect, data);
 }
 
+/* After a takeover, any node may have the original. */
+static const char *plan_describe_copy(const struct plan *plan)
+{
+	JACO_VIEW_FOREACH_RECORD(plan->view, "/node/", wire_node, node) {
+		const struct wire_obs_engine *engine =
+			jaco_liveness_topic(plan->view, node->host, "engine");
+
+		if (engine && engine->unwatched)
+			return jaco_arena_printf(plan->arena,
+						 "a copy of its files; on %s (%s), each freeze "
+						 "takes 0.2 s or more per 100,000 files",
+						 node->host, engine->unwatched);
+	}
+	return "a copy of its files";
+}
+
 /* @effect, and the kind of the service's standby if that is new. */
 static const char *plan_add_standby(const struct plan *plan, const struct jaco_change_item *item,
 				    const char *effect)
@@ -189,7 +207,7 @@ static const char *plan_add_standby(const struct plan *plan, const struct jaco_c
 	return jaco_arena_printf(plan->arena, "%s; standby by %s", effect,
 				 service->standby->kind == JACO_STANDBY_POSTGRES
 					 ? "replication"
-					 : "a copy of its files");
+					 : plan_describe_copy(plan));
 }
 
 /* Bytes @n of the answer's message, if there is still room. */
@@ -278,8 +296,8 @@ void plan_answer_fill(const struct apply *apply, struct wire_applied *out)
 	const struct jaco_findings *findings = &apply->findings;
 	const struct jaco_diff *diff = &apply->diff;
 	struct jaco_arena *arena = apply->arena;
-	struct plan plan = {apply->old_manifest, apply->manifest, apply->after, arena,
-			    &apply->moves};
+	struct plan plan = {apply->old_manifest, apply->manifest,   apply->after, arena,
+			    &apply->moves,       apply->facts->view};
 	size_t room = JACO_MESSAGE_MAX - ANSWER_RESERVE, n_compared;
 
 	plan_add_mounts(apply, &plan.mounts, out);

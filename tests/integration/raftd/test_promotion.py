@@ -90,6 +90,15 @@ def test_promotion_without_the_original_asks_first_and_a_restore_names_the_stand
     assert operation["abandons"] and not operation.get("lossless")
 
 
+def test_plan_tells_the_cost_of_a_node_without_fanotify(two, tmp_path):
+    shop = Shop(two, "unwatched")
+    (tmp_path / "jaco.yaml").write_text(OVERLAY % "planned")
+    (tmp_path / "compose.yaml").write_bytes(COMPOSE)
+    for engine in ({"unwatched": "ZFS"}, {}):
+        shop.report("/obs/node/n1/engine", state="ready", **engine)
+        wait(lambda: ("(ZFS)" in jaco(shop.node, "apply", str(tmp_path), "--dry-run")) == bool(engine))
+
+
 def test_plan_names_the_kind_of_standby_and_advice_covers_every_volume(two, tmp_path):
     (tmp_path / "jaco.yaml").write_text("deployment: kinds\nservices: [{name: a, standby: on}, {name: b, standby: on}]")
     (tmp_path / "compose.yaml").write_text("""services:
