@@ -1,67 +1,124 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: Apache-2.0
-"""What a pass of a standby costs the node with the original.  Records, asserts nothing.
+"""What the passes of a standby cost, beside rsync over the same data.  Records, asserts nothing.
 
-The volume has FILES small files in directories of 1,000, files of 100 MB up to GB in all, and one of BUSY_MB.  It is
-its own copy, so nothing is transferred.  "freeze" is the time for which the writers would be stopped.
+One volume has NAMES files and directories: photos, each with a preview eight directories deep, as in Nextcloud.
+Another has a binary log of LOG_MB, and a third a database of that size.  "freeze" is the walk for which the writers
+would be stopped.  Each further PROGRAM is a jaco-copy to compare, such as that of an earlier release.
 
-usage: JACO_BUILD=build tests/bench/standby_pass.py [FILES [GB [BUSY_MB]]]"""
+usage: sudo JACO_BUILD=build tests/bench/standby_pass.py [NAMES [LOG_MB [PROGRAM...]]]"""
+import contextlib
+import hashlib
 import os
 import statistics
+import subprocess
 import sys
 import tempfile
 import time
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "integration"))
-from standby_pair import Sender  # noqa: E402
+import standby_pair  # noqa: E402
 from trees import write  # noqa: E402
 
-FILES, GB, BUSY_MB = [int(word) for word in sys.argv[1:]] + [100_000, 10, 1000][len(sys.argv) - 1:]
+NAMES, LOG_MB = [int(word) for word in sys.argv[1:3]] + [100_000, 1024][len(sys.argv) - 1:]
+PROGRAMS = [standby_pair.PROGRAM] + sys.argv[3:]
+RSYNC = ["rsync", "-aH", "--delete", "--inplace", "--no-whole-file"]
 ROUNDS = 5
+ROW = "%10s %10s %10s %10s %10s  %s"
 
 
-def fill(volume):
-    megabyte = os.urandom(1_000_000)
-    for n in range(FILES):
-        os.makedirs("%s/%d" % (volume, n // 1000), exist_ok=True)
-        write("%s/%d/upload-%d.jpg" % (volume, n // 1000, n), megabyte[:1000])
-    for name, size in [("large-%d" % n, 100) for n in range((GB * 1000 - BUSY_MB) // 100)] + [("busy", BUSY_MB)]:
-        with open(volume + "/" + name, "wb") as file:
-            file.writelines([megabyte] * size)
-    os.sync()
-    time.sleep(2.1)
+@contextlib.contextmanager
+def photos(volume):
+    def upload():
+        """Returns the number of new names."""
+        name, n = hashlib.md5(os.urandom(8)).hexdigest(), 2
+        for parts in (["files", name[:2]], ["preview", *name[:7], name[7:13]]):
+            path = volume
+            for part in parts:
+                path += "/" + part
+                with contextlib.suppress(FileExistsError):
+                    os.mkdir(path)
+                    n += 1
+            write("%s/IMG_%s.jpg" % (path, name[:15]), bytes(1000))
+        return n
+
+    n_names = 0
+    while n_names < NAMES:
+        n_names += upload()
+    yield upload
 
 
-def cpu_seconds(sender):
-    with open("/proc/%d/stat" % sender.process.pid) as file:
-        return sum(int(ticks) for ticks in file.read().split()[13:15]) / os.sysconf("SC_CLK_TCK")
+@contextlib.contextmanager
+def growing(volume, magic):
+    with open(volume + "/busy", "wb", buffering=0) as file:
+        file.write(magic)
+        file.writelines(os.urandom(1 << 20) for _ in range(LOG_MB))
+        yield lambda: file.write(os.urandom(500))
 
 
-def measure(what, sender, letter, expected, before=lambda: None):
-    rounds = []
-    for _ in range(ROUNDS):
-        before()
-        cpu, read, start = cpu_seconds(sender), sender.bytes_read(), time.monotonic()
-        assert sender.ask(letter) == expected
-        rounds.append((time.monotonic() - start, cpu_seconds(sender) - cpu, sender.bytes_read() - read - len(letter)))
-    print("%-42s %6.2f s, %.2f s of CPU, %d bytes read" % (what, *map(statistics.median, zip(*rounds))))
+def timed(run, *args):
+    start = time.monotonic()
+    run(*args)
+    return time.monotonic() - start
 
 
-with tempfile.TemporaryDirectory(dir="/var/tmp") as top:
-    fill(top + "/0")
-    begin = time.monotonic()
-    sender = Sender(top, top)
-    sender.whole_pass()
-    print("%-42s %6.2f s, %d bytes of data sent" % ("new session", time.monotonic() - begin, sender.data_bytes))
+def median(seconds):
+    return "%.0f ms" % (1000 * statistics.median(seconds))
 
-    def change(name):
-        write(top + "/0/" + name, os.urandom(8))
-        sender.ask("w")
-        write(top + "/0/" + name, os.urandom(8))
 
-    measure("pass without changes", sender, "w", "quiet")
-    measure("freeze, a small file is busy", sender, "f", "still", lambda: change("0/upload-0.jpg"))
-    measure("freeze, a file of %d MB is busy" % BUSY_MB, sender, "f", "still", lambda: change("busy"))
+def measure_program(source, target, change):
+    def commit():
+        sender.ask("c")
+        standby_pair.tell(receiver, sender.take())
+        assert any(line.startswith(b"done") for line in receiver.stdout)
+
+    def busy_pass():
+        for _ in range(20):
+            change()
+        warm = timed(sender.ask, "w")
+        change()
+        freeze, receive = timed(sender.ask, "f"), timed(commit)
+        return freeze, receive, warm + freeze + receive
+
+    sender = standby_pair.Sender(source, target)
+    receiver = standby_pair.start("follow", target, sender.origin)
+    while sender.ask("w") != "quiet":
+        time.sleep(1)
+    commit()
+    idle = [timed(sender.ask, "w") for _ in range(ROUNDS)]
+    busy = [busy_pass() for _ in range(ROUNDS)]
     with open("/proc/%d/status" % sender.process.pid) as status:
-        print("peak memory of the sender:", next(line for line in status if "VmHWM" in line).split(None, 1)[1], end="")
+        memory = int(next(line for line in status if "VmHWM" in line).split()[1]) * 1024
     sender.close()
+    standby_pair.finish(receiver)
+    print(ROW % (median(idle), *map(median, zip(*busy)), "%.0f MB" % (memory / 1e6), standby_pair.PROGRAM),
+          *sender.remarks, flush=True)
+
+
+def measure_rsync(source, target, change):
+    def run(n_changes):
+        for _ in range(n_changes):
+            change()
+        return timed(subprocess.check_call, RSYNC + [source + "/", target])
+
+    run(0)
+    os.sync()
+    idle, busy = [median([run(n)]) for n in (0, 21)]    # once each: a million names take minutes
+    print(ROW % (idle, "-", "-", busy, "-", "rsync"), flush=True)
+
+
+def measure(title, fill, *args):
+    print("\n%s\n" % title + ROW % ("idle pass", "freeze", "receiver", "busy pass", "sender", ""))
+    with tempfile.TemporaryDirectory(dir="/var/tmp") as top:
+        os.makedirs(top + "/from/0")
+        with fill(top + "/from/0", *args) as change:
+            measure_rsync(top + "/from", top + "/to", change)
+            for standby_pair.PROGRAM in PROGRAMS:
+                measure_program(top + "/from", top + "/to", change)
+
+
+if NAMES:
+    measure("%d files and directories" % NAMES, photos)
+if LOG_MB:
+    measure("a binary log of %d MiB" % LOG_MB, growing, b"\xfebin")
+    measure("a database of %d MiB" % LOG_MB, growing, b"SQLite format 3\0")
