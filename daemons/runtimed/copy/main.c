@@ -22,6 +22,13 @@
  *   jaco-copy demote DIR NAME NEW KEPT...   renames the previous original to NEW, see place.h
  *   jaco-copy freeze DIR           stops the writers for a moment, see freeze.h; DIR is not used
  *
+ * For the copy that a takeover has left behind, where VOLUME is the three words of visit.h:
+ *
+ *   jaco-copy digests DIR VOLUME...        see differ.h, also for the next two
+ *   jaco-copy compare DIR VOLUME... TIME
+ *   jaco-copy export DIR VOLUME...
+ *   jaco-copy duplicate DIR VOLUME         see duplicate.h; prints "placed"
+ *
  * DIR has one subdirectory per volume.  All exit when stdin ends.  The program may use no library
  * but the C library, which is all that its container has. */
 #include <fcntl.h>
@@ -29,6 +36,8 @@
 #include <stdio.h>
 #include <unistd.h>
 
+#include "daemons/runtimed/copy/differ.h"
+#include "daemons/runtimed/copy/duplicate.h"
 #include "daemons/runtimed/copy/follow.h"
 #include "daemons/runtimed/copy/freeze.h"
 #include "daemons/runtimed/copy/names.h"
@@ -123,6 +132,22 @@ static int main_promote(int base, char **names, size_t n, struct jaco_err *err)
 	return main_report(main_place(base, "place", names, n, err), "placed", err);
 }
 
+static int main_run_former(int base, const char *role, char **args, size_t n, struct jaco_err *err)
+{
+	uint64_t ms;
+
+	if (n % 3 == 0 && jaco_str_eq(role, "digests"))
+		return main_linger(differ_list(base, args, n / 3, err));
+	if (n % 3 == 1 && jaco_str_eq(role, "compare") &&
+	    jaco_str_to_u64(args[n - 1], UINT64_MAX, &ms))
+		return main_linger(differ_compare(base, args, n / 3, ms, err));
+	if (n % 3 == 0 && jaco_str_eq(role, "export"))
+		return main_linger(differ_export(base, args, n / 3, err));
+	if (n == 3 && jaco_str_eq(role, "duplicate"))
+		return main_report(duplicate_volume(base, args, err), "placed", err);
+	return jaco_err_set(err, JACO_VALIDATION_FAILED, "unknown task or arguments: %.40s", role);
+}
+
 static int main_run_on(int base, const char *role, char **args, size_t n, struct jaco_err *err)
 {
 	char identity[RECORD_IDENTITY_BYTES] = "", kept[PATH_MAX] = "";
@@ -154,7 +179,7 @@ static int main_run_on(int base, const char *role, char **args, size_t n, struct
 		return main_describe(base, err);
 	if (n == 0 && jaco_str_eq(role, "identify"))
 		return main_report(roots_identify(base, identity, err), identity, err);
-	return jaco_err_set(err, JACO_VALIDATION_FAILED, "unknown task or arguments: %.40s", role);
+	return main_run_former(base, role, args, n, err);
 }
 
 static int main_run(char **args, size_t n, struct jaco_err *err)
