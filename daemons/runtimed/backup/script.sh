@@ -62,6 +62,9 @@ explain() {
 		s/^client[^ ]*: //
 		s/[A-Z][a-z]* "[^"]*": //
 		s/: write \/[^ ]*: /: /
+		/^lock was created at /d
+		/^storage ID /d
+		/^the .unlock. command can be used/d
 		/^subprocess .*: Terminated$/d
 		/cannot dump file: context canceled$/d
 		/^$/d' "$1" >&2
@@ -195,7 +198,7 @@ save_stopped() {
 	remove_incomplete
 	until [ -e /jaco/end ]; do sleep 1; done
 	[ "${APPEND_ONLY:-}" ] ||
-		restic forget "$wait" --quiet --host jaco --tag "$part:copy" --unsafe-allow-remove-all || [ $? = 11 ]
+		alone forget --host jaco --tag "$part:copy" --unsafe-allow-remove-all || [ $? = 11 ]
 	[ -s /jaco/end ] || [ -z "$saved" ] || return 0
 	[ -z "$saved" ] || restic forget "$wait" --quiet "$(newest)" >&2
 	cat /jaco/end >&2
