@@ -168,3 +168,8 @@ CLI_RUN(volume_move);
 CLI_RUN(protection_run);
 CLI_RUN(promote_run);
 CLI_RUN(volume_remove);
+
+/* backup/loss.c */
+CLI_RUN(loss_dismiss);
+CLI_RUN(loss_export);
+CLI_RUN(loss_open);

@@ -51,8 +51,9 @@ static const struct jaco_mount *clone_find_data_mount(const struct jaco_service 
 }
 
 /* Replace each data mount with a new volume, and declare it in @volumes. */
-static void clone_replace_volumes(struct cli *cli, const struct jaco_service *service,
-				  struct jaco_yaml_node *own, struct jaco_yaml_node *volumes)
+static int clone_replace_volumes(struct cli *cli, const struct jaco_service *service,
+				 struct jaco_yaml_node *own, struct jaco_yaml_node *volumes,
+				 const struct clone_filler *filler, struct jaco_err *err)
 {
 	struct jaco_yaml_node *list = jaco_yaml_get(own, "volumes");
 
@@ -67,11 +68,15 @@ static void clone_replace_volumes(struct cli *cli, const struct jaco_service *se
 		name = mount->type == JACO_MOUNT_VOLUME && mount->source
 			       ? mount->source
 			       : jaco_arena_printf(&cli->arena, "data%zu", i);
+		if (filler && !jaco_yaml_get(volumes, name) &&
+		    filler->fill(filler->ctx, mount, name, err) < 0)
+			return jaco_err_pass(err);
 		text = jaco_arena_printf(&cli->arena, "%s:%s", name, target);
 		list->entries[i].value = jaco_yaml_new_text(&cli->arena, text, list->pos);
 		jaco_yaml_set(&cli->arena, volumes, name, list->pos,
 			      jaco_yaml_new(&cli->arena, JACO_YAML_MAP, list->pos));
 	}
+	return 0;
 }
 
 /* The stored file mounts the imported anonymous volumes through a list that the clone lacks. */
@@ -149,8 +154,8 @@ static void clone_stop_archiving(struct cli *cli, const struct jaco_yaml_node *o
 }
 
 static int clone_write_compose(struct cli *cli, const struct jaco_service *service,
-			       const struct wire_bin *compose, struct jaco_buf *out,
-			       struct jaco_err *err)
+			       const struct wire_bin *compose, const struct clone_filler *filler,
+			       struct jaco_buf *out, struct jaco_err *err)
 {
 	static const char *const files[] = {"configs", "secrets"};
 	struct jaco_arena *arena = &cli->arena;
@@ -170,7 +175,8 @@ static int clone_write_compose(struct cli *cli, const struct jaco_service *servi
 	clone_drop_keys(own);
 	clone_stop_archiving(cli, own);
 	clone_add_imported(cli, service, old, own);
-	clone_replace_volumes(cli, service, own, volumes);
+	if (clone_replace_volumes(cli, service, own, volumes, filler, err) < 0)
+		return jaco_err_pass(err);
 	jaco_yaml_set_text(arena, own, "image", pos, service->image);
 	jaco_yaml_append(arena, services, service->name, pos, own);
 	jaco_yaml_append(arena, root, "services", pos, services);
@@ -202,15 +208,23 @@ int clone_check(struct cli *cli, const char *name, struct jaco_err *err)
 }
 
 int clone_create(struct cli *cli, const struct jaco_service *service,
-		 const struct wire_revision *revision, const char *name, struct jaco_err *err)
+		 const struct wire_revision *revision, const char *name,
+		 const struct clone_filler *filler, struct jaco_err *err)
 {
-	const char *jaco = jaco_arena_printf(&cli->arena, "deployment: %s\nbackup: off\n", name);
+	const char *place =
+		filler ? jaco_arena_printf(
+				 &cli->arena,
+				 "services: [{name: '%s', placement: hosts, hosts: ['%s']}]\n",
+				 service->name, filler->node)
+		       : "";
+	const char *jaco =
+		jaco_arena_printf(&cli->arena, "deployment: %s\nbackup: off\n%s", name, place);
 	jaco_auto(jaco_buf) struct jaco_buf text = JACO_BUF_INIT;
 	struct wire_apply req = {.jaco = {jaco, strlen(jaco)},
-				 .message = MESSAGE,
+				 .message = filler ? "loss open" : MESSAGE,
 				 .secrets_of = revision->deployment};
 
-	if (clone_write_compose(cli, service, &revision->compose, &text, err) < 0)
+	if (clone_write_compose(cli, service, &revision->compose, filler, &text, err) < 0)
 		return -(int)err->code;
 	req.compose = (struct wire_bin){text.data, text.n};
 	return cli_call(cli, &wire_raftd_deploy_apply, &req, NULL, err);

@@ -11,9 +11,19 @@
  * an earlier deployment exist. */
 int clone_check(struct cli *cli, const char *name, struct jaco_err *err);
 
-/* Call after clone_check().  @service belongs to @revision. */
+/* Fills the volumes of a clone before it is created. */
+struct clone_filler {
+	const char *node; /* on which the clone then runs */
+	/* @volume is the name in the clone's compose file, which replaces @mount. */
+	int (*fill)(void *ctx, const struct jaco_mount *mount, const char *volume,
+		    struct jaco_err *err);
+	void *ctx;
+};
+
+/* Call after clone_check().  @service belongs to @revision.  @filler may be NULL. */
 int clone_create(struct cli *cli, const struct jaco_service *service,
-		 const struct wire_revision *revision, const char *name, struct jaco_err *err);
+		 const struct wire_revision *revision, const char *name,
+		 const struct clone_filler *filler, struct jaco_err *err);
 
 /* Is @name a clone into which nothing has been restored yet? */
 bool clone_is_unused(struct cli *cli, const char *name);

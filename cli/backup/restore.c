@@ -8,6 +8,7 @@
 
 #include "cli/backup/clone.h"
 #include "cli/backup/missing.h"
+#include "cli/backup/restored.h"
 #include "cli/backup/spans.h"
 #include "cli/command/when.h"
 #include "cli/commands.h"
@@ -231,7 +232,7 @@ static int restore_prepare_clone(struct cli *cli, struct restore *restore, const
 	if (revision_find(cli, name, true, NULL, NULL) != 0)
 		return restore_confirm_refresh(cli, restore, name, err);
 	if (clone_check(cli, name, err) < 0 ||
-	    clone_create(cli, restore->service, &restore->revision, name, err) < 0)
+	    clone_create(cli, restore->service, &restore->revision, name, NULL, err) < 0)
 		return -(int)err->code;
 	restore->is_fresh = true;
 	return 1;
@@ -334,6 +335,10 @@ static void restore_say_result(struct cli *cli, const struct restore *restore,
 		operation_say_unused(cli, done);
 	else if (!restore->was_lost || !jaco_operation_is_directory(done) || done->volumes.n > 1)
 		operation_say_previous(cli, done);
+	if (done->rewound && done->from_node && !restore->was_lost && restore->backup->log_ms)
+		out_say(cli, "to take the restore back, run: jaco backup restore %s/%s --undo",
+			done->deployment, done->part);
+	operation_say_loss(cli, done);
 }
 
 static void restore_conclude(struct cli *cli, const struct restore *restore,
@@ -527,6 +532,54 @@ static uint64_t restore_choose_time(struct cli *cli, struct restore *restore,
 	return at;
 }
 
+/* An undo that is running has no record yet, so the same command continues it. */
+static int restore_choose_undo(struct cli *cli, const char *node, struct restore *restore,
+			       struct jaco_err *err)
+{
+	const struct backup_part *part = restore->part;
+	struct restored last;
+	struct spans spans;
+
+	if (spans_read(cli, node, part, &spans, err) < 0 ||
+	    restored_read(cli, node, part, &last, err) < 0)
+		return jaco_err_pass(err);
+	restore->at = restored_find_undo(&last, &spans);
+	if (restore->at && restore_can_replay(cli, restore, NULL, restore->at))
+		return 0;
+	return jaco_err_set(err, JACO_PATH_NOT_FOUND,
+			    "cannot undo a restore of %s/%s: the storage has %s. To see what it "
+			    "has, run: jaco backup list %s/%s",
+			    part->deployment, part->name,
+			    last.when ? "no usable log from before it" : "no record of one",
+			    part->deployment, part->name);
+}
+
+/* If lost data was restored after it was last saved, the latest backup has what the user rejected.
+ * Returns 1 if @restore repeats that restore instead.  @rows may not have been read yet. */
+static int restore_choose_repeat(struct cli *cli, const char *node, struct restore *restore,
+				 const struct spans *spans, struct backup_rows rows,
+				 struct jaco_err *err)
+{
+	const struct backup_part *part = restore->part;
+	struct missing known = missing_read_part(cli, part);
+	struct restored last;
+
+	if (known.state != JACO_COPY_MISSING && known.state != JACO_COPY_AWAY &&
+	    !cli_opt(cli, "missing"))
+		return 0;
+	if (restored_read(cli, node, part, &last, err) < 0 ||
+	    (last.when && !rows.n && backups_read_rows(cli, node, part, &rows, err) < 0))
+		return jaco_err_pass(err);
+	if (!restored_is_latest(&last, &rows, spans) ||
+	    (last.at && !restore_can_replay(cli, restore, NULL, last.at)))
+		return 0;
+	restore->at = last.at ? spans_find_time(spans, last.at, UINT64_MAX) : 0;
+	restore->id = last.at ? NULL : last.id;
+	out_say(cli, "%s/%s: repeating the restore of %s, since nothing was saved after it",
+		part->deployment, part->name, spans_format_time(cli, last.when));
+	return 1;
+}
+
 /* Set the id or the time of @restore from --id or --at; neither means the latest backup. */
 static int restore_choose(struct cli *cli, const char *node, struct restore *restore,
 			  struct jaco_err *err)
@@ -538,7 +591,10 @@ static int restore_choose(struct cli *cli, const char *node, struct restore *res
 	struct spans spans = {.is_growing = false};
 	struct backup_rows rows = {.n = 0};
 	uint64_t end_ms = UINT64_MAX;
+	int rc;
 
+	if (cli_opt(cli, "undo"))
+		return restore_choose_undo(cli, node, restore, err);
 	if (!day && !id && !cli_opt(cli, "missing") && !is_file)
 		missing_warn(cli, node, part);
 	restore->id = jaco_str_eq(id, "latest") ? NULL : id;
@@ -546,6 +602,10 @@ static int restore_choose(struct cli *cli, const char *node, struct restore *res
 	    (!id && !is_file && spans_read(cli, node, part, &spans, err) < 0) ||
 	    ((day || spans.rows.n > 0) && backups_read_rows(cli, node, part, &rows, err) < 0))
 		return jaco_err_pass(err);
+	rc = day || id || is_file ? 0
+				  : restore_choose_repeat(cli, node, restore, &spans, rows, err);
+	if (rc != 0)
+		return JACO_MIN(rc, 0);
 	for (size_t i = 0; !dump && i < rows.n; i++)
 		dump = rows.items[i].time < end_ms ? &rows.items[i] : NULL;
 	if (spans.is_wanted)
@@ -565,7 +625,7 @@ static int restore_choose(struct cli *cli, const char *node, struct restore *res
 static int restore_check_options(struct cli *cli, const struct backup_parts *parts,
 				 struct jaco_err *err)
 {
-	static const char *const single[] = {"id", "output", "as"};
+	static const char *const single[] = {"id", "output", "as", "undo"};
 	bool is_one = parts->n == 1 && !cli_opt(cli, "missing");
 
 	for (size_t i = 0; parts->n > 0 && !is_one && i < JACO_ARRAY_SIZE(single); i++)
@@ -577,6 +637,10 @@ static int restore_check_options(struct cli *cli, const struct backup_parts *par
 	    (cli_opt_of(cli, "output", true) || cli_opt(cli, "wait") || cli_opt(cli, "timeout")))
 		return jaco_err_set(err, JACO_VALIDATION_FAILED,
 				    "--detach cannot be used with --output, --wait or --timeout");
+	if (cli_opt(cli, "undo") &&
+	    (cli_opt(cli, "id") || cli_opt(cli, "at") || cli_opt_of(cli, "output", true)))
+		return jaco_err_set(err, JACO_VALIDATION_FAILED,
+				    "--undo cannot be used with --id, --at or --output");
 	if (cli_opt(cli, "id") && cli_opt(cli, "at"))
 		return jaco_err_set(err, JACO_VALIDATION_FAILED,
 				    "--id and --at cannot be used together");

@@ -38,6 +38,8 @@ static const struct {
 	{"job history * -o json", ""},
 	{"job list * -o json", ""},
 	{"logs *", "-f,-n 500,--since *,-t,-o json"},
+	{"loss dismiss *", "--id *"},
+	{"loss open *", "--id *,--as *"},
 	{"node cordon *", ""},
 	{"node drain *", "--dry-run,--force,--no-wait,-o json"},
 	{"node uncordon *", ""},

@@ -64,6 +64,13 @@ static void channel_on_output(void *ctx, const void *event)
 		channel_set_paused(channel, true);
 }
 
+static void channel_on_piece(void *ctx, const void *event)
+{
+	const struct wire_volume_piece *piece = event;
+
+	channel_on_output(ctx, &(struct wire_exec_said){.data = piece->data});
+}
+
 static void channel_on_end(void *ctx, const void *out, const struct jaco_err *err)
 {
 	struct channel *channel = ctx;
@@ -127,8 +134,10 @@ static void channel_init(struct channel *channel, struct cli *cli, const char *n
 static int channel_request(struct channel *channel, const struct jaco_method *method,
 			   const void *req, struct jaco_err *err)
 {
-	(void)jaco_client_stream(channel->client, method, req, channel_on_output, channel_on_end,
-				 channel);
+	(void)jaco_client_stream(channel->client, method, req,
+				 method->out == &wire_volume_piece_desc ? channel_on_piece
+									: channel_on_output,
+				 channel_on_end, channel);
 	while (!channel->is_started && !channel->is_done)
 		channel_run_loop(channel);
 	if (channel->err.code == JACO_OK)
@@ -174,6 +183,15 @@ int channel_open_separate(struct channel *channel, struct cli *cli,
 		return jaco_err_pass(err);
 	own.session = channel->session;
 	return channel_request(channel, &wire_runtimed_exec_open, &own, err);
+}
+
+int channel_open_former(struct channel *channel, struct cli *cli,
+			const struct wire_volume_former *open, struct jaco_err *err)
+{
+	channel_init(channel, cli, open->node, "-");
+	if (channel_connect_own(channel, err) < 0)
+		return jaco_err_pass(err);
+	return channel_request(channel, &wire_runtimed_volume_former, open, err);
 }
 
 int channel_open_backup(struct channel *channel, struct cli *cli,

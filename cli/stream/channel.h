@@ -40,6 +40,11 @@ int channel_open_separate(struct channel *channel, struct cli *cli,
 int channel_open_volume(struct channel *channel, struct cli *cli,
 			const struct wire_volume_open *open, struct jaco_err *err);
 
+/* Read or copy what a takeover has left behind, on a separate connection.  A copy is complete when
+ * this returns. */
+int channel_open_former(struct channel *channel, struct cli *cli,
+			const struct wire_volume_former *open, struct jaco_err *err);
+
 /* Read the backups of one part of a deployment, on a separate connection.
  * Errors: CONTAINER_EXITED - restic failed, with its reason. */
 int channel_open_backup(struct channel *channel, struct cli *cli,

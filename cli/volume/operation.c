@@ -17,6 +17,7 @@
 #define LINE_MS    10000 /* between progress lines without a terminal */
 #define CLEANUP_MS 30000 /* to wait for the volumes of a failed operation to be removed */
 #define PATIENT_MS 60000 /* to wait for the record */
+#define RECORD_MS  150000 /* to wait until the storage has a record of a restore */
 #define PAUSE_MS   200
 
 static const char *const prefixes[] = {"/operation/", "/deployment/", "/obs/node/", NULL};
@@ -138,6 +139,8 @@ static bool operation_is_over(const struct follower *follower, const struct foll
 	const struct wire_operation *record = one->record;
 	int64_t waited_ms = jaco_time_now_ms() - one->since_ms;
 
+	if (record->unrecorded && !record->problem && waited_ms < RECORD_MS)
+		return false;
 	if (record->phase == JACO_PHASE_WATCH)
 		return waited_ms >= follower->watch_ms;
 	if (record->phase == JACO_PHASE_FAILED)
@@ -291,6 +294,20 @@ void operation_say_previous(struct cli *cli, const struct wire_operation *operat
 			out_say(cli, "if %s was replaced, its previous data is kept in %s on %s",
 				one->from, kept, operation->node);
 	}
+}
+
+void operation_say_loss(struct cli *cli, const struct wire_operation *operation)
+{
+	if (operation->unrecorded)
+		out_say(cli,
+			"warning: the storage has no record of this restore yet (%s). Until it "
+			"has, the loss of the cluster would undo the restore",
+			operation->problem ? operation->problem : "its node did not respond");
+	if (jaco_operation_has_open_loss(operation))
+		out_say(cli,
+			"jaco status reports the lost changes until you run: jaco loss dismiss "
+			"%s/%s",
+			operation->deployment, operation->part);
 }
 
 void operation_say_detached(struct cli *cli, const struct wire_operation *operation)

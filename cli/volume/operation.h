@@ -44,3 +44,6 @@ int operation_find_pending(struct cli *cli, enum jaco_operation_kind kind, const
  * and dismiss the failed ones.  Errors: PATH_NOT_FOUND - there are none; CONFLICT - too late. */
 int operation_cancel(struct cli *cli, enum jaco_operation_kind kind, const char *ref,
 		     struct jaco_err *err);
+
+/* Say what follows from an operation that may have lost writes; nothing for any other. */
+void operation_say_loss(struct cli *cli, const struct wire_operation *operation);

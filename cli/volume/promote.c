@@ -68,6 +68,10 @@ static int promote_follow(struct cli *cli, struct wire_operation *record, int64_
 	out_say(cli, "%s/%s is now on %s", record->deployment, record->part, record->node);
 	if (promote_is_reversed(cli, record))
 		out_say(cli, "%s becomes its standby", record->from_node);
+	else if (record->rewound)
+		out_say(cli,
+			"%s keeps the previous data. To recover lost changes, see: jaco status %s",
+			record->from_node, record->deployment);
 	else
 		operation_say_previous(cli, record);
 	return 0;

@@ -11,6 +11,7 @@
 #include "libjaco/base/str.h"
 #include "libjaco/rules/gate.h"
 #include "libjaco/rules/needs.h"
+#include "libjaco/rules/older_data.h"
 #include "libjaco/rules/shortage.h"
 #include "libjaco/rules/sites.h"
 #include "libjaco/rules/standby.h"
@@ -306,6 +307,7 @@ static void fill_services(struct world *world, const struct jaco_view *view,
 					    sizeof(*world->deleted));
 	JACO_VIEW_FOREACH(view, "/deployment/", entry) {
 		const struct wire_deployment *deployment = entry->msg;
+		struct jaco_older_data older = jaco_older_data_read(view, deployment, NULL);
 
 		if (deployment->deleting)
 			world->deleted[world->n_deleted++] = deployment->name;
@@ -323,6 +325,8 @@ static void fill_services(struct world *world, const struct jaco_view *view,
 				fill_standby(service, view, deployment);
 			service->lacks_data =
 				expected_is_missing(view, deployment->name, service->name);
+			service->awaits_job = older.job != NULL;
+			service->prepared_ms = record_ms(older.passed);
 			take_sleep(world, view, service, entry, &deployment->services.v[i]);
 		}
 		if (!deployment->deleting)

@@ -14,6 +14,9 @@
 
 #define JACO_CRON_MAX 128 /* characters of a schedule */
 
+/* The schedule of a job that runs at no time, but whenever its service gets older data. */
+#define JACO_CRON_OLDER_DATA "@older-data"
+
 struct jaco_cron { /* bit masks with one bit per value */
 	uint64_t minutes;
 	uint32_t hours, days;                         /* days of the month start at bit 1 */

@@ -28,6 +28,11 @@ bool jaco_operation_is_pending(const struct wire_operation *operation)
 	return !operation->switched && operation->phase != JACO_PHASE_FAILED;
 }
 
+bool jaco_operation_has_open_loss(const struct wire_operation *operation)
+{
+	return operation->rewound && !operation->settled;
+}
+
 const struct jaco_operation_type *jaco_operation_type(const struct wire_operation *operation)
 {
 	static const struct jaco_operation_type types[JACO_OPERATION_END] = {

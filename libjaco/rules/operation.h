@@ -34,6 +34,9 @@ const char *jaco_operation_name_volume(const struct wire_operation *operation, c
 /* Has it neither switched nor failed?  Other operations on its data wait for that. */
 bool jaco_operation_is_pending(const struct wire_operation *operation);
 
+/* May it have lost writes, and has nobody dismissed that? */
+bool jaco_operation_has_open_loss(const struct wire_operation *operation);
+
 /* Does it restore host directories instead of volumes?  A move may have both. */
 bool jaco_operation_is_directory(const struct wire_operation *operation);
 

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "libjaco/base/str.h"
+#include "libjaco/model/cron.h"
 #include "libjaco/model/manifest/data/mounts.h"
 #include "libjaco/model/manifest/data/pieces.h"
 #include "libjaco/model/manifest/data/protect.h"
@@ -326,6 +327,8 @@ static struct wire_job *to_job(const struct jaco_manifest *manifest,
 				 .needs = to_needs(manifest, service, arena),
 				 .roams = records_drill_roams(manifest, service),
 				 .backup = service->backup && !service->backup->is_drill};
+	if (jaco_str_eq(job->schedule, JACO_CRON_OLDER_DATA))
+		out->prepares = service->copy_of;
 	return out;
 }
 

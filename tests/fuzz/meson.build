@@ -45,6 +45,7 @@ fuzz_deps = {
     'challenge': [dep_runtimed],
     'index': [dep_runtimed],
     'snapshots': [dep_runtimed],
+    'restored': [dep_cli],
     'when': [dep_cli],
 }
 

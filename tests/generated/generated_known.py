@@ -21,8 +21,3 @@ def find(life, violation):
     service = life.project and life.project.find(violation.facts.get("service"))
     return next((name for name, (rules, fits) in KNOWN.items()
                  if violation.rule in rules and fits(life, service, facts)), None)
-
-
-@known("unreported")
-def loss_raises_no_alarm(life, service, facts):
-    return True

@@ -35,7 +35,7 @@ def read_loss_s(plan):
 
 
 def tells_of_loss(condition):
-    return bool(re.search(r"\blost\b", condition["effect"] + " " + condition.get("cause", "")))
+    return condition.get("code") == "writes_lost"
 
 
 class Revision:
@@ -234,7 +234,8 @@ class Life:
     def is_true_alarm(self, condition):
         if condition.get("code") in ("standby_missing", "standby_unfit"):
             return self.project.has_local_needs
-        return bool(self.ledger.losses) and tells_of_loss(condition)
+        has_old_copy = any("open" in command["words"] for command in condition.get("commands", ()))
+        return tells_of_loss(condition) and (bool(self.ledger.losses) or not has_old_copy)  # else JACO cannot tell
 
     def check_well(self):
         self.ledger.check_state(self.project)

@@ -95,6 +95,7 @@ def test_application_survives_the_loss_of_each_server(application, name):
         assert not application.lose(node), application.cluster.jaco("status")[1]
         application.cluster.power(node, True)
         application.wait(LOSS_S)
+        application.jaco("loss", "dismiss", "gen")
         application.jaco("status", "--exit-code")
         assert all(row.get("standby") in NODES for row in application.rows().values()), application.rows()
 

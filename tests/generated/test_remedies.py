@@ -118,6 +118,8 @@ def test_remove_frees_the_data_from_before_a_takeover(life):
     apply(life, replace(DB, standby="failover"))
     life.cluster.power(lose(life, "db"), True)
     life.settle(SETTLE_S, life.check_well)
+    assert not list_advice(life, "volume remove")
+    follow(life, "loss dismiss")
     follow(life, "volume remove")
 
 

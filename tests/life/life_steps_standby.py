@@ -4,7 +4,8 @@ import datetime
 import time
 
 import life_shop
-from life_judge import must_hold
+from lab import conditions
+from life_judge import UPLOADS_LOSS_S, must_hold
 from life_step import ALONE, is_running, step
 from life_steps_app import deploy, replicas
 from life_steps_data import SERVICE, await_operations, can_move, remove_uploads
@@ -87,3 +88,20 @@ def lose_uploads_with_standby(act):
             ready_standbys(act.company)[service]["copied"]).timestamp() > stopped, 120, always=True)
     remove_uploads(act, "jaco promote " + service, await_copy)
     act.attempt("jaco promote %s --yes --timeout 120s" % service)
+
+
+@step(ALONE, applies=lambda company: is_running(company) and has_standby("uploads")(company), weight=0.5,
+      has_command=False)
+def recover_lost_uploads(act):
+    """A forced takeover drops the last uploads, and always keeps the old copy."""
+    company, service, start = act.company, SERVICE["uploads"], time.monotonic()
+    is_promoted = act.attempt("jaco promote %s --force --yes --timeout 120s" % service)
+    company.ledgers["uploads"].allow_loss(start - UPLOADS_LOSS_S, time.monotonic())
+    if not is_promoted:
+        await_operations(act)
+        return
+    act.attempt("jaco loss export %s --output - >/dev/null" % service)
+    act.attempt("jaco loss open %s --as lost" % service)
+    act.attempt("jaco delete lost --volumes --yes --wait")
+    if act.attempt("jaco loss dismiss " + service):
+        act.expect("the end of the alarm", lambda: not conditions.find(company.get("status shop"), "writes_lost"))

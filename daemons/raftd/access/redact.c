@@ -279,6 +279,9 @@ void redact_operation(void *record, struct jaco_arena *arena)
 
 	hide_words(&operation->message);
 	hide_words(&operation->result);
+	hide_words(&operation->problem);
+	if (operation->difference)
+		operation->difference->names.n = 0;
 }
 
 void redact_obs_hooks(void *record, struct jaco_arena *arena)

@@ -45,8 +45,10 @@ void inherit_overrides(const struct apply *apply, struct wire_deployment *deploy
 		if (moved && service->image && jaco_str_ends(service->image, moved->digest))
 			service->followed = moved->digest;
 		inherit_note_pulled(apply, service);
-		if (service->job && old->job)
+		if (service->job && old->job) {
 			service->job->asked = old->job->asked;
+			service->job->required = service->job->prepares ? old->job->required : 0;
+		}
 		if (old->scaled && before && before->replicas == service->replicas &&
 		    deploy_may_scale(deployment, service, old->replicas, NULL) >= 0) {
 			JACO_SET(service, service, replicas, old->replicas);

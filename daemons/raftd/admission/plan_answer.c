@@ -11,6 +11,7 @@
 #include "libjaco/base/limits.h"
 #include "libjaco/base/str.h"
 #include "libjaco/rules/liveness.h"
+#include "libjaco/model/cron.h"
 #include "libjaco/wire/finding.h"
 #include "libjaco/wire/records.h"
 
@@ -105,6 +106,10 @@ static const char *effect_of(const struct plan *plan, const struct jaco_change_i
 {
 	const struct jaco_service *service = jaco_manifest_service(plan->manifest, item->name);
 
+	if (item->kind == JACO_CHANGE_JOB && service &&
+	    jaco_str_eq(service->job->schedule, JACO_CRON_OLDER_DATA))
+		return jaco_arena_printf(plan->arena, "runs before %s serves older data",
+					 service->copy_of);
 	if (item->kind == JACO_CHANGE_JOB)
 		return service ? jaco_arena_printf(plan->arena, "runs at %s, %s",
 						   service->job->schedule, service->job->timezone)

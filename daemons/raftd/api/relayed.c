@@ -4,12 +4,15 @@
 #include "daemons/raftd/api/relayed.h"
 
 #include "daemons/raftd/access/exec.h"
+#include "daemons/raftd/access/node_path.h"
 #include "daemons/raftd/access/rights.h"
 #include "daemons/raftd/data/expected.h"
 #include "daemons/raftd/forward/relay.h"
 #include "daemons/raftd/request/api.h"
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/keys.h"
+#include "libjaco/model/ids.h"
+#include "libjaco/rules/operation.h"
 
 static void relayed_on_audited(struct raftd *raftd, struct jaco_call *call, uint64_t revision,
 			       void *ctx)
@@ -68,6 +71,44 @@ static int relayed_audit_volume(struct raftd *raftd, struct jaco_call *call, con
 				     NULL};
 
 	return relayed_audit(raftd, call, JACO_AUDIT_EXEC, pairs, err);
+}
+
+/* The record names the data, so the rules for volumes and paths are applied here. */
+static int relayed_check_former(const struct api_facts *facts, const struct jaco_call *call,
+				const char *deployment, const char *data, struct jaco_err *err)
+{
+	if (*data == '/')
+		return node_path_is_allowed(call, data) ? 0 : node_path_refuse(call, data, err);
+	if (call->scope && !jaco_str_starts(data, JACO_REPLICA_VOLUME_PREFIX) &&
+	    !jaco_str_starts(data, jaco_arena_printf(call->arena, "jaco_%s_", deployment)))
+		return jaco_err_set(err, JACO_PERMISSION_DENIED,
+				    "the token of %s does not cover volume %s", call->identity,
+				    data);
+	return node_path_check_volume(facts, call, data, err);
+}
+
+static int relayed_audit_former(struct raftd *raftd, struct jaco_call *call, const void *request,
+				struct jaco_err *err)
+{
+	const struct wire_volume_former *req = request;
+	const struct api_facts *facts = api_facts_read(raftd, req->deployment, call->arena, err);
+	const struct wire_operation *takeover;
+
+	if (!facts)
+		return jaco_err_pass(err);
+	takeover = jaco_view_get(facts->view,
+				 jaco_operation_key(req->deployment, req->id, call->arena));
+	if (!takeover)
+		return jaco_err_set(err, JACO_PATH_NOT_FOUND, "there is no such loss");
+	for (size_t i = 0; i < takeover->volumes.n; i++)
+		if (relayed_check_former(facts, call, req->deployment, takeover->volumes.v[i].from,
+					 err) < 0)
+			return jaco_err_pass(err);
+	return relayed_audit(raftd, call, JACO_AUDIT_EXEC,
+			     (const char *const[]){"deployment", req->deployment, "node", req->node,
+						   "read_old_copy", takeover->part,
+						   req->owner ? "as" : NULL, req->owner, NULL},
+			     err);
 }
 
 static int relayed_audit_volume_removal(struct raftd *raftd, struct jaco_call *call,
@@ -152,6 +193,7 @@ static relayed_audit_fn *relayed_find_audit(const struct jaco_method *method)
 	} audits[] = {{&wire_runtimed_backup_open, relayed_audit_backup},
 		      {&wire_runtimed_exec_open, relayed_audit_exec},
 		      {&wire_runtimed_image_put, relayed_audit_image},
+		      {&wire_runtimed_volume_former, relayed_audit_former},
 		      {&wire_runtimed_volume_open, relayed_audit_volume},
 		      {&wire_runtimed_volume_remove, relayed_audit_volume_removal},
 		      {&wire_runtimed_volume_users, relayed_audit_users},

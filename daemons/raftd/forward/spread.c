@@ -75,6 +75,7 @@ static const struct {
 	       {"exec.open", "runtimed", SPREAD_ONE, 0},
 	       {"exec.send", "runtimed", SPREAD_ONE, 0},
 	       {"volume.open", "runtimed", SPREAD_ONE, 0},
+	       {"volume.former", "runtimed", SPREAD_ONE, SPREAD_BULK_WINDOW},
 	       {"volume.send", "runtimed", SPREAD_ONE, SPREAD_BULK_WINDOW},
 	       {"standby.source", "runtimed", SPREAD_ONE, 0},
 	       {"backup.open", "runtimed", SPREAD_ONE, 0},

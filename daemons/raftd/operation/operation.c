@@ -11,6 +11,7 @@
 #include "daemons/raftd/deploy/deploy.h"
 #include "daemons/raftd/operation/operation_draft.h"
 #include "daemons/raftd/operation/promotion.h"
+#include "daemons/raftd/operation/rewind.h"
 #include "daemons/raftd/operation/volume_switch.h"
 #include "daemons/raftd/request/api.h"
 #include "daemons/raftd/request/deployment.h"
@@ -254,9 +255,10 @@ static void operation_rehome(struct draft *txn, const struct api_facts *facts,
 }
 
 static int operation_switch_directories(struct draft *txn, const struct api_facts *facts,
-					const struct wire_deployment *deployment,
+					struct wire_deployment *deployment,
 					struct wire_operation *operation, struct jaco_err *err)
 {
+	const char *key = deploy_key(txn->arena, deployment->name);
 	const char **paths =
 		jaco_arena_alloc_n(txn->arena, operation->volumes.n + 1, sizeof(*paths));
 
@@ -276,6 +278,9 @@ static int operation_switch_directories(struct draft *txn, const struct api_fact
 						      .node = operation->node},
 			    err) < 0)
 		return -(int)err->code;
+	if (rewind_mark(facts, operation) && rewind_request_jobs(deployment, &operation->services))
+		draft_replace(txn, key, api_facts_get_version(facts, key), &wire_deployment_desc,
+			      deployment);
 	if (operation->from_node)
 		return 0;
 	volume_rehome(txn, facts, deployment->name,
@@ -339,6 +344,8 @@ static int operation_switch_volumes(struct draft *txn, const struct api_facts *f
 	if (operation->standby &&
 	    promotion_finish(txn, facts, deployment, manifest, operation, err) < 0)
 		return -(int)err->code;
+	if (rewind_mark(facts, operation))
+		change.rewound = operation->services;
 	return volume_switch(txn, facts, &change, &operation->switched, err);
 }
 
@@ -403,7 +410,8 @@ int raftd_on_operation_switch(struct raftd *raftd, struct jaco_call *call,
 	if (operation.kind == JACO_OPERATION_UPGRADE ||
 	    operation_switch(&txn, facts, call, &operation, &why) < 0) {
 		txn = api_begin(raftd, call);
-		operation.switched = 0;
+		operation.switched = operation.rewound = 0;
+		operation.unrecorded = false;
 		operation_fail(&operation, jaco_arena_strdup(call->arena, why.text));
 	} else {
 		operation.phase = JACO_PHASE_WATCH;

@@ -261,7 +261,7 @@ static void promotion_reverse(struct draft *txn, const struct api_facts *facts,
 
 int promotion_finish(struct draft *txn, const struct api_facts *facts,
 		     const struct wire_deployment *deployment, const struct jaco_manifest *manifest,
-		     const struct wire_operation *operation, struct jaco_err *err)
+		     struct wire_operation *operation, struct jaco_err *err)
 {
 	const char *key = jaco_standby_key(operation->deployment, operation->standby, txn->arena);
 	const struct wire_service *owner = deploy_service(deployment, operation->part);
@@ -277,6 +277,8 @@ int promotion_finish(struct draft *txn, const struct api_facts *facts,
 	draft_compare(txn, key, revision);
 	draft_delete(txn, key);
 	promotion_reverse(txn, facts, &standby, manifest, operation);
+	operation->removes = operation->abandons && !operation->lossless && standby.reversible &&
+			     promotion_owns_original(facts, &standby, manifest);
 	return 0;
 }
 

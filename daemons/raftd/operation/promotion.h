@@ -22,7 +22,7 @@ int promotion_claim(struct draft *txn, const struct api_facts *facts,
  * Errors: CONFLICT - the service's data has changed. */
 int promotion_finish(struct draft *txn, const struct api_facts *facts,
 		     const struct wire_deployment *deployment, const struct jaco_manifest *manifest,
-		     const struct wire_operation *operation, struct jaco_err *err);
+		     struct wire_operation *operation, struct jaco_err *err);
 
 /* A question for the user if a standby has the data that @restore is to bring back; else NULL. */
 const char *promotion_describe_instead(const struct api_facts *facts,

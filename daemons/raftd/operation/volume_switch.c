@@ -11,6 +11,7 @@
 #include "daemons/raftd/admission/revision.h"
 #include "daemons/raftd/admission/secret.h"
 #include "daemons/raftd/data/volume.h"
+#include "daemons/raftd/operation/rewind.h"
 #include "daemons/raftd/request/deployment.h"
 #include "libjaco/base/str.h"
 #include "libjaco/wire/records.h"
@@ -195,6 +196,7 @@ int volume_switch(struct draft *txn, const struct api_facts *facts,
 		return -(int)err->code;
 	if (change->volumes.n + change->directories.n > 0) {
 		switch_update_services(&sw);
+		(void)rewind_request_jobs(&sw.deployment, &change->rewound);
 		switch_write(&sw, feature_gate_is_open(facts, JACO_FEATURE_VOLUMES));
 		switch_audit(&sw);
 	}
@@ -210,8 +212,10 @@ int volume_switch(struct draft *txn, const struct api_facts *facts,
 /* @now, with the containers and the overrides of @before. */
 static void switch_keep_containers(struct wire_service *now, const struct wire_service *before)
 {
-	if (now->job && before->job)
+	if (now->job && before->job) {
 		now->job->asked = before->job->asked;
+		now->job->required = before->job->required;
+	}
 	if (!now->job || !(now->job->backup || jaco_str_starts(now->name, JACO_DRILL_JOB)))
 		now->spec_hash = before->spec_hash;
 	now->replicas = before->replicas;

@@ -12,6 +12,7 @@ struct volume_switch {
 	struct wire_strs directories; /* paths that were moved to @node */
 	const char *node;             /* has them, and their services move there; NULL: they stay */
 	bool leaves_rest;             /* they go there without the rest of their data */
+	struct wire_strs rewound;     /* the services that get older data */
 	const char *who;              /* identity, for the history and the audit log */
 	const char *why;              /* message of the new revision, such as "backup restore" */
 };

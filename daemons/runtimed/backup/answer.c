@@ -27,6 +27,14 @@ static void answer_find(const struct asked *asked, struct jaco_buf *out)
 				found->is_files ? "files" : "dump");
 }
 
+static void answer_time(const struct asked *asked, struct jaco_buf *out)
+{
+	const struct snapshot *found = snapshots_find(&asked->all, asked->word);
+
+	if (found)
+		jaco_buf_printf(out, "%" PRId64 "\n", found->time_ms);
+}
+
 static void answer_old(const struct asked *asked, struct jaco_buf *out)
 {
 	jaco_buf_printf(out, "%u %d\n", snapshots_find_shrink(&asked->all),
@@ -89,6 +97,7 @@ static const struct {
 	{"find", 0, answer_find},         {"old", 0, answer_old},
 	{"log-last", 0, answer_log_last}, {"log-spans", 0, answer_log_spans},
 	{"log-plan", 2, answer_log_plan}, {"log-old", 1, answer_log_old},
+	{"time", 0, answer_time},
 };
 
 static bool answer_read_numbers(char **rest, size_t n, struct asked *asked)

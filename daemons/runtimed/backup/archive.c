@@ -463,6 +463,20 @@ static bool archive_is_handed_over(const struct archive *archive)
 	return false;
 }
 
+/* Is the database stopped because a restore replaces its data? */
+static bool archive_is_replaced(const struct slot *slot)
+{
+	JACO_VIEW_FOREACH_RECORD(slot->rt->view, "/operation/", wire_operation, record)
+		if (record->source == JACO_SOURCE_DUMP &&
+		    jaco_str_eq(record->deployment, slot->deployment) &&
+		    jaco_str_eq(record->part, slot->service_name) &&
+		    (jaco_operation_is_directory(record)
+			     ? jaco_operation_holds(record, slot->rt->daemon->host)
+			     : slot->revision < record->switched))
+			return true;
+	return false;
+}
+
 void archive_before_stop(struct slot *slot, void (*then)(struct slot *slot))
 {
 	struct archive *archive = archive_find(slot);
@@ -478,6 +492,7 @@ void archive_before_stop(struct slot *slot, void (*then)(struct slot *slot))
 		then(slot);
 		return;
 	}
+	is_last |= archive_is_replaced(slot);
 	jaco_life_hold(&slot->life);
 	archive->stop.slot = slot;
 	archive->stop.then = then;

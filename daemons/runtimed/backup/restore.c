@@ -75,8 +75,10 @@ static void restic_on_line(struct restic *restic)
 	struct fill *fill = restic->fill;
 	bool is_found = id && !fill->snapshot[0];
 
-	if (is_found)
+	if (is_found) {
 		(void)jaco_str_copy(fill->snapshot, sizeof(fill->snapshot), id);
+		fill->copied = restic_number(line, "time");
+	}
 	fill->total = JACO_MAX(fill->total, restic_number(line, "total_bytes"));
 	fill->bytes = JACO_MAX(fill->bytes, restic_number(line, "bytes_restored"));
 	json_decref(line);

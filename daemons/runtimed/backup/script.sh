@@ -14,6 +14,8 @@
 #   state            print the latest dump, where no runtimed answers: for `jaco restore`
 #   create           create the repository, unless it exists
 #   confirm          remove old backups again, although the data shrank
+#   restored WHEN:AT:ID  record that a restore switched at WHEN to the log's state of AT, or for 0 to backup ID
+#   restores         print these records as JSON
 #   log-*            see log.sh, which is /jaco/log
 #
 # DEPLOYMENT:images instead of the part lists or reads the images of the deployment that no registry has.
@@ -307,9 +309,9 @@ alone() {
 	return 11
 }
 
-# A snapshot with the tag $1 records when something was done.
+# A snapshot with the tag $1, and the tag $2 if that is given, records when something was done.
 mark() {
-	echo | restic backup "$wait" --quiet --host jaco --tag "$1" --stdin --stdin-filename "${1##*.}"
+	echo | restic backup "$wait" --quiet --host jaco --tag "$1${2:+,$2}" --stdin --stdin-filename "${1##*.}"
 }
 
 # Remove the backups that the options do not keep, except for the most recent ones.
@@ -388,9 +390,9 @@ restore() {
 	return 1
 }
 
-# announce ID BYTES
+# announce ID BYTES [TIME]
 announce() {
-	printf '{"backup":"%.8s","total_bytes":%s}\n' "$1" "$2"
+	printf '{"backup":"%.8s","total_bytes":%s,"time":%s}\n' "$1" "$2" "${3:-0}"
 }
 
 pipe_dump() {
@@ -574,10 +576,15 @@ act() {
 		;;
 	drill) drill "$@" ;;
 	confirm) mark "$part.confirmed" ;;
+	restored)
+		wait=--retry-lock=20s limit="timeout 30" # a command is waiting, and runtimed tries again
+		mark "$part.restored" "restored=$1"
+		;;
+	restores) tagged .restored restic snapshots --no-lock --json ;;
 	create) create ;;
 	fetch)
 		open_backup "$1"
-		announce "$id" "$bytes"
+		announce "$id" "$bytes" "$(ask time "$all_names" "$id")"
 		if [ -p /jaco/dump ]; then pipe_dump; else fetch_files "${2:-}" "${3:-}"; fi
 		;;
 	log-open | log-spans | log-fetch) "log_${action#log-}" "$@" ;;

@@ -522,6 +522,19 @@ static bool plan_is_up(const struct plan_facts *f)
 		f->container == ENGINE_RESTARTING);
 }
 
+static void plan_await_job(const struct plan_facts *f, struct plan_decision *d)
+{
+	if (plan_is_up(f))
+		plan_set(d, PLAN_STOP, JACO_REPLICA_DEGRADED);
+	else
+		plan_wait(d,
+			  f->container == ENGINE_CREATED ? JACO_REPLICA_PENDING
+							 : JACO_REPLICA_DEGRADED,
+			  0, f->awaited_job);
+	replica_reason_set(&d->reason, jaco_code_name(JACO_DEPENDS_ON_UNMET),
+			   "has older data, and waits for job %s", f->awaited_job);
+}
+
 /* True if the container has completed and will not be restarted. */
 static bool plan_is_completed(const struct plan_facts *f)
 {
@@ -607,6 +620,10 @@ static void plan_run(const struct replica *r, const struct plan_facts *f, int64_
 	}
 	if (f->has_container && f->is_data_copied && !f->is_spec_different) {
 		plan_volume_copy(f, d);
+		return;
+	}
+	if (f->has_container && f->awaited_job && !f->is_spec_different && !f->is_held) {
+		plan_await_job(f, d);
 		return;
 	}
 	if (!f->has_container) {

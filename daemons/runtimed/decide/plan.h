@@ -48,6 +48,7 @@ struct plan_facts {
 	bool is_data_in_use;     /* by one that is about to end, fence/data.h */
 	bool is_data_taken;      /* over, and a container that is not ours runs on it */
 	bool is_data_copied;     /* somebody copies it, and nobody may write meanwhile */
+	const char *awaited_job; /* it got older data, and may not run until this job succeeds */
 	bool needs_data;         /* that it has used, and that has not been found yet */
 	bool needs_view;         /* for that: a saved one is not enough */
 	const char *missing_data; /* what the last look did not find */

@@ -448,6 +448,7 @@ static struct wire_obs_operation operation_describe(struct operation *operation)
 		.bytes = fill->bytes,
 		.total = fill->total,
 		.snapshot = operation_text(fill->snapshot),
+		.copied = fill->copied,
 		.waits_for = operation_text(fill->waits_for),
 		.result = operation_text(fill->result),
 		.error = has_failed ? operation_text(operation->error.text) : NULL};

@@ -21,6 +21,7 @@
 #include "daemons/runtimed/image/follow.h"
 #include "daemons/runtimed/image/prune.h"
 #include "daemons/runtimed/image/pull.h"
+#include "daemons/runtimed/loss/loss.h"
 #include "daemons/runtimed/oneoff/once.h"
 #include "daemons/runtimed/operation/move_send.h"
 #include "daemons/runtimed/operation/operation.h"
@@ -56,6 +57,8 @@
 #include "libjaco/base/skew.h"
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/keys.h"
+#include "libjaco/model/cron.h"
+#include "libjaco/rules/older_data.h"
 #include "libjaco/wire/records.h"
 
 #define DRAIN_DEFAULT_MS 10000
@@ -432,6 +435,23 @@ static bool reconcile_must_wait(struct slot *slot, const struct plan_facts *f, c
 	       world_unmet(view, manifest, slot->revision, slot->service, true, unmet, bytes);
 }
 
+/* A job with the schedule @older-data runs in the place of its service, so it needs the same. */
+static void reconcile_add_older_data_facts(const struct slot *slot, struct plan_facts *f,
+					   char *unmet, size_t bytes)
+{
+	const struct jaco_manifest *manifest = slot->spec->manifest;
+	const struct jaco_service *own = slot->service;
+	const struct wire_deployment *record =
+		jaco_keys_find_deployment(slot->rt->view, slot->deployment);
+
+	if (!own->job)
+		f->awaited_job = jaco_older_data_read(slot->rt->view, record, own->name).job;
+	else if (jaco_str_eq(own->job->schedule, JACO_CRON_OLDER_DATA) &&
+		 world_unmet(slot->rt->view, manifest, slot->revision,
+			     jaco_manifest_service(manifest, own->copy_of), false, unmet, bytes))
+		f->unmet = unmet;
+}
+
 static void gather(struct slot *slot, const struct gate_state *gate, int64_t now, char *unmet,
 		   size_t unmet_bytes, struct plan_facts *f)
 {
@@ -506,6 +526,8 @@ static void gather(struct slot *slot, const struct gate_state *gate, int64_t now
 		add_turn(slot, now, f);
 	if (slot->intent == PLAN_RUN && reconcile_must_wait(slot, f, unmet, unmet_bytes))
 		f->unmet = unmet;
+	if (slot->intent == PLAN_RUN && !slot->is_once)
+		reconcile_add_older_data_facts(slot, f, unmet, unmet_bytes);
 }
 
 static void use_networks(struct slot *slot)
@@ -711,6 +733,7 @@ void reconcile(struct runtimed *rt)
 	feed_sweep(rt, false);
 	questions_sweep(rt, false);
 	operation_sweep(rt);
+	loss_sweep(rt);
 	move_send_sweep(rt);
 	standby_sweep(rt);
 	logs_follow_slots(rt);

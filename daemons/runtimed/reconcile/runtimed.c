@@ -49,12 +49,14 @@
 const struct jaco_service_row runtimed_methods[] = {
 #include "libjaco/wire/def/runtimed.def"
 	{NULL, NULL}};
+#include "daemons/runtimed/loss/former_call.h"
+#include "daemons/runtimed/loss/loss.h"
 #include "libjaco/wire/pass_end.h"
 
 const char *const runtimed_topics[] = {
-	"/cluster/meta", "/node/",   "/deployment/", "/revision/",    "/replica/",
-	"/volume/",      "/subnet/", "/obs/node/",   "/obs/replica/", "/operation/",
-	"/expected/",    "/standby/", NULL,
+	"/cluster/meta", "/node/",     "/deployment/",  "/revision/",  "/replica/",  "/volume/",
+	"/subnet/",      "/obs/node/", "/obs/replica/", "/operation/", "/expected/", "/standby/",
+	"/cron/",        NULL,
 };
 
 /* The view may already be that of another cluster, before it has announced the change. */
@@ -71,6 +73,8 @@ static void end_sessions(struct runtimed *rt, const struct jaco_err *why)
 	feed_sweep(rt, true);
 	questions_sweep(rt, true);
 	operation_fini(rt);
+	loss_stop_all(rt);
+	former_call_stop_all(rt, why);
 	archive_fini(rt);
 	standby_stop_all(rt);
 	pg_cleanup_stop_all(rt);

@@ -422,6 +422,7 @@ static void backup_run(struct exec_session *session)
 		req->create     ? "create"
 		: req->confirm  ? "confirm"
 		: req->spans    ? "log-spans"
+		: req->restores ? "restores"
 		: req->volume   ? "restore"
 		: req->snapshot ? "read"
 				: "list",

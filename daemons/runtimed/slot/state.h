@@ -117,6 +117,8 @@ struct runtimed {
 	struct usage_sampler *usage;
 	int64_t load_ms;    /* monotonic: the last sample of telemetry/load.c; 0: none */
 	double load_busy_s; /* of the node, at that time */
+	LIST_HEAD(, loss) losses;
+	LIST_HEAD(, former_call) former_calls;
 	struct sizes *sizes; /* NULL: volumes are not being measured */
 	TAILQ_HEAD(, log_stream) streams;
 	struct log_export *log_export; /* NULL: log lines are not sent */

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "daemons/runtimed/standby/copy.h"
 
+#include "daemons/runtimed/loss/former_call.h"
 #include "daemons/runtimed/operation/move_send.h"
 #include "daemons/runtimed/standby/copy_follow.h"
 #include "daemons/runtimed/standby/copy_serve.h"
@@ -36,6 +37,8 @@ int runtimed_on_volume_send(struct runtimed *rt, struct jaco_call *call,
 {
 	struct standby *standby = standby_find(rt, req->deployment, req->id);
 
+	if (req->digests)
+		return former_call_send_digests(rt, call, req, err);
 	if (!req->standby)
 		return move_send_open(rt, call, req, err);
 	if (!standby || standby->record->retired || standby->record->kind != JACO_STANDBY_COPY ||

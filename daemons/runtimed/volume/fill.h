@@ -15,6 +15,7 @@ struct fill {
 	uint64_t bytes, total; /* total 0: unknown */
 	bool is_checking;
 	char snapshot[65];
+	uint64_t copied; /* the time of @snapshot */
 	char waits_for[JACO_TEXT_MAX + 1];
 	char result[JACO_TEXT_MAX + 1];
 

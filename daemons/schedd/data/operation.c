@@ -179,6 +179,7 @@ static void step_on_finished(struct step *step)
 	    !step_is_due(step, one->since_ms, OPERATION_BACKUP_MS))
 		return;
 	one->bytes = one->work.bytes;
+	one->copied = one->work.copied;
 	one->result = one->work.result;
 	step_enter(step, is_filled && one->has_hold ? JACO_PHASE_HOLD : JACO_PHASE_SWITCH,
 		   "its node has the data");
@@ -433,7 +434,8 @@ static bool step_is_old(const struct step *step)
 		return step_is_due(step, step->one->since_ms, ORPHAN_MS);
 	for (size_t i = 0; i < step->world->n_operations; i++)
 		n += step_is_later(step, &step->all[i]) && operation_has_ended(&step->all[i]);
-	return n >= (step_has_kept_data(step) ? 5 * OPERATION_KEPT : OPERATION_KEPT);
+	return n >= (step->one->has_open_loss || step_has_kept_data(step) ? 5 * OPERATION_KEPT
+									  : OPERATION_KEPT);
 }
 
 /* The record stays until its node has removed the new volumes, however long that is away. */

@@ -54,6 +54,8 @@ static int64_t job_next_after(struct jobs *jobs, int64_t after_ms)
 	int64_t next_ms;
 
 	jobs->cron.problem = "";
+	if (jaco_str_eq(jobs->job->schedule, JACO_CRON_OLDER_DATA))
+		return 0;
 	if (zone != JACO_ZONE_KNOWN) {
 		jobs->cron.problem = jaco_arena_printf(
 			jobs->pass->plan->arena,
@@ -188,6 +190,9 @@ static void job_end_run(struct jobs *jobs, size_t i, enum jaco_run_state state, 
 		run->message = plan_text(jobs->pass->plan, message);
 		if (state == JACO_RUN_SUCCEEDED)
 			jobs->cron.succeeded_ms = run->ended_ms;
+		if (state == JACO_RUN_SUCCEEDED &&
+		    jaco_str_eq(jobs->job->schedule, JACO_CRON_OLDER_DATA))
+			jobs->cron.passed = jobs->cron.asked;
 		job_schedule_retry(jobs, run);
 		jobs->has_changed = true;
 	}
@@ -542,6 +547,8 @@ static void job_suspend(struct plan *plan, const struct world_cron *cron)
 
 	if (!cron->clock[0])
 		return;
+	if (jaco_str_starts(cron->clock, JACO_CRON_OLDER_DATA)) /* its service still waits */
+		stopped.asked = cron->passed;
 	stopped.clock = "";
 	stopped.next_ms = stopped.retry_ms = 0;
 	plan_op(plan, PLAN_PUT_CRON, "deployment stopped")->cron = stopped;

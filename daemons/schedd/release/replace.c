@@ -53,11 +53,13 @@
 
 enum gate { GATE_WAITING, GATE_PASSED, GATE_FAILED };
 
-/* The wait for a certificate does not count. */
+/* The wait for a certificate, or for a job with @older-data, does not count. */
 static enum gate gate_deadline(const struct plan_pass *pass, int64_t from_ms, int64_t limit_ms)
 {
 	if (!jaco_skew_is_future(pass->service->certified_ms, pass->world->now_ms))
 		from_ms = JACO_MAX(from_ms, pass->service->certified_ms);
+	if (!jaco_skew_is_future(pass->service->prepared_ms, pass->world->now_ms))
+		from_ms = JACO_MAX(from_ms, pass->service->prepared_ms);
 	return plan_is_due(pass->plan, pass->world, from_ms + limit_ms) ? GATE_FAILED
 									: GATE_WAITING;
 }
@@ -97,6 +99,8 @@ static enum gate gate_of(const struct plan_pass *pass, const struct world_replic
 	if (!observed)
 		return gate_deadline(pass, replica->since_ms,
 				     failure_is_starting(pass, replica) ? timeout_ms : patience_ms);
+	if (pass->service->awaits_job && strcmp(observed->code, "depends_on_unmet") == 0)
+		return GATE_WAITING;
 	if (observed->state == JACO_REPLICA_DEGRADED && observed->failures &&
 	    observed->restarts >= CRASH_RESTARTS)
 		return gate_deadline(pass, replica->since_ms, patience_ms);

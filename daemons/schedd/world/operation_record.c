@@ -22,6 +22,7 @@ static void operation_record_add_work(struct world_operation *out, const struct 
 						.is_finished = work->finished,
 						.bytes = work->bytes,
 						.snapshot = work->snapshot,
+						.copied = work->copied,
 						.result = work->result,
 						.error = work->error};
 }
@@ -85,6 +86,8 @@ static struct world_operation operation_record_read(const struct jaco_view *view
 		.message = record->message,
 		.is_cleaned = record->cleaned,
 		.is_dismissed = record->dismissed,
+		.has_open_loss = jaco_operation_has_open_loss(record),
+		.copied = record->copied,
 		.mod = entry->revision};
 
 	for (size_t i = 0; i < record->volumes.n; i++) {
@@ -122,6 +125,7 @@ struct wire_operation operation_record_update(const struct wire_operation *store
 	out.attempt = operation->attempt;
 	out.bytes = operation->bytes;
 	out.snapshot = operation->snapshot;
+	out.copied = operation->copied;
 	out.result = operation->result;
 	out.message = operation->message;
 	out.cleaned = operation->is_cleaned;

@@ -101,6 +101,8 @@ struct world_service {
 	bool is_deleted; /* with its deployment */
 	int64_t applied_ms; /* last apply of its deployment */
 	int64_t certified_ms; /* its deployment's certificates arrived no later; 0: it has none */
+	bool awaits_job;      /* a service of its deployment does, see rules/older_data.h */
+	int64_t prepared_ms;  /* when that wait last ended */
 	bool is_stopped; /* with its deployment, or alone while it is asleep */
 	bool is_asleep;  /* for want of requests */
 	int64_t sleep_ms;    /* without requests before that; 0: never */
@@ -289,7 +291,7 @@ struct world_cron {
 	const char *clock; /* "30 3 * * * Europe/Berlin": next_ms follows from it */
 	int64_t next_ms;   /* 0: never */
 	int64_t retry_ms;  /* 0: not */
-	uint64_t asked;
+	uint64_t asked, passed;
 	const char *problem;
 	struct world_run *runs; /* oldest first, at most WORLD_RUNS_MAX */
 	size_t n_runs;
@@ -373,6 +375,7 @@ struct world_work {
 	bool is_finished;
 	uint64_t bytes;
 	const char *snapshot, *result, *error; /* NULL: none */
+	uint64_t copied;                       /* the time of @snapshot */
 };
 
 /* A restore, a move or a promotion; operation.h.  Texts are NULL where the record has none. */
@@ -396,7 +399,8 @@ struct world_operation {
 	unsigned attempt;
 	uint64_t bytes, switched;
 	const char *snapshot, *result, *message;
-	bool is_cleaned, is_dismissed;
+	uint64_t copied;
+	bool is_cleaned, is_dismissed, has_open_loss;
 	bool abandons, is_lossless; /* of a promotion, as in its record */
 	bool is_synchronous;        /* its standby */
 	bool is_exchanged;          /* its directories are in place, or it has none */

@@ -365,7 +365,7 @@ bool jaco_gate_is_free_type(const char *type, const char *options);
 
 /* jobs: of jaco.yaml: a service that runs at its times, and not between them. */
 struct jaco_job {
-	const char *schedule; /* jaco_cron_parse() takes it */
+	const char *schedule; /* jaco_cron_parse() takes it; or JACO_CRON_OLDER_DATA */
 	const char *timezone; /* "UTC" unless written */
 	enum jaco_overlap overlap;
 	bool skips_missed;

@@ -3,7 +3,6 @@
  * conditions_standby.c - detects standbys that are missing or behind, or should take over. */
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"
-#include "libjaco/daemon/holder.h"
 #include "libjaco/daemon/keys.h"
 #include "libjaco/rules/gate.h"
 #include "libjaco/rules/liveness.h"
@@ -14,8 +13,8 @@
 #include "libjaco/status/report/standby.h"
 #include "libjaco/wire/records.h"
 
-#define KEPT_MS  86400000 /* of a note whose end no node reports, such as on a kept directory */
 #define PROMOTION_MS 10000 /* after its time, until a takeover that has not begun needs a person */
+#define KEPT_MS  86400000 /* of a note whose end no node reports */
 #define SETUP_MS 60000 /* until a standby that does not get started is a fault */
 
 struct standby_check {
@@ -264,39 +263,6 @@ bool jaco_conditions_takeover_add(struct jaco_conditions *list,
 	return check.service && standby_add_takeover(&check);
 }
 
-/* Is @data, which @promotion has left on its old node, still there and unused? */
-static bool standby_is_kept(const struct standby_check *check,
-			    const struct wire_operation *promotion, const char *data)
-{
-	const struct jaco_view *view = check->list->view;
-	const struct wire_obs_volumes *seen =
-		jaco_view_getf(view, "/obs/node/%s/volumes", promotion->from_node);
-
-	if (data[0] == '/')
-		return !promotion->lossless && !standby_is_older(promotion->started, KEPT_MS);
-	if (seen && JACO_FIND(seen->volumes.v, seen->volumes.n, .name, data))
-		return jaco_holder_find(view, data).kind == JACO_HOLDER_NONE;
-	return false;
-}
-
-static void standby_add_kept(const struct standby_check *check,
-			     const struct wire_operation *promotion, const char *data)
-{
-	struct jaco_arena *arena = check->list->arena;
-	struct jaco_conditions_item *item = standby_add(
-		check, JACO_CONDITIONS_STANDBY_DATA_KEPT, promotion->from_node,
-		jaco_arena_printf(
-			arena, "it is in %s%s%s", data,
-			data[0] == '/' ? ", or in a directory *.before-* next to that" : "",
-			promotion->lossless ? "" : ", and may have changes that were lost"));
-
-	if (data[0] != '/')
-		item->remedy = jaco_conditions_item_remedy(
-			check->list,
-			"once you no longer need it, run `jaco volume remove {name} --node {node}`",
-			JACO_VALUES("name", data, "node", promotion->from_node));
-}
-
 /* What takeovers leave behind. */
 static void standby_add_previous(const struct standby_check *check)
 {
@@ -312,12 +278,6 @@ static void standby_add_previous(const struct standby_check *check)
 			continue;
 		if (one->logical_slots && !standby_is_older(one->started, KEPT_MS))
 			without_slots = one->node;
-		if (!one->abandons || !jaco_keys_find_node(view, one->from_node) ||
-		    jaco_liveness_is_lost(view, one->from_node))
-			continue;
-		for (size_t i = 0; i < one->volumes.n; i++)
-			if (standby_is_kept(check, one, one->volumes.v[i].from))
-				standby_add_kept(check, one, one->volumes.v[i].from);
 	}
 	if (check->seen.primary.logical_slots)
 		(void)standby_add(check, JACO_CONDITIONS_STANDBY_LACKS_SLOTS,

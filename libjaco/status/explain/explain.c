@@ -85,6 +85,15 @@ static void explain_add_overloaded(const struct query *q)
 	}
 }
 
+static void explain_add_loss(struct chain *chain, const struct wire_deployment *record)
+{
+	struct jaco_conditions list = chain_conditions(chain);
+
+	jaco_conditions_loss_add(&list, record);
+	if (list.n && list.v[0].id == JACO_CONDITIONS_WRITES_LOST)
+		chain_condition(chain, &list.v[0]);
+}
+
 static bool explain_as_deployment(const struct query *q, struct jaco_err *err)
 {
 	const char *slash = strchr(q->name, '/');
@@ -108,6 +117,8 @@ static bool explain_as_deployment(const struct query *q, struct jaco_err *err)
 	if (!chain_requests(&chain, name, service, NULL) && !chain_silent(&chain, record, service))
 		(void)(!service || record->deleting ? chain_deployment(&chain, record)
 						    : chain_service(&chain, name, service));
+	if (!service && chain.n == 0)
+		explain_add_loss(&chain, record);
 	ready = explain_count_ready(q, record, service);
 	*q->out = chain_finish(
 		&chain, jaco_arena_printf(q->arena, "deployment %s", q->name),

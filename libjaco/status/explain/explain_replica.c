@@ -52,15 +52,40 @@ static const char *chain_follow_rollout(struct chain *chain, const struct wire_r
 	return NULL;
 }
 
+/* The job has the schedule @older-data.  Its failure is a condition of its own. */
+static void chain_await_job(struct chain *chain, const struct wire_replica_row *row,
+			    const char *job)
+{
+	const struct wire_cron *cron =
+		jaco_view_getf(chain->view, "/cron/%s/%s", row->deployment, job);
+	const struct wire_job_run *run =
+		cron && cron->runs.n ? &cron->runs.v[cron->runs.n - 1] : NULL;
+	const char *name = jaco_arena_printf(chain->arena, "%s/%s", row->deployment, job);
+
+	if (!run || run->state == JACO_RUN_SUCCEEDED ||
+	    (run->state != JACO_RUN_FAILED && !run->retry))
+		chain_pass(chain, "depends_on_unmet");
+	else
+		chain_remedy(
+			chain, "depends_on_unmet",
+			"fix the error that `jaco job history %s` shows, then run `jaco run %s`",
+			name, name);
+}
+
 /* Returns the dependency that @row waits for, if that service has a problem of its own. */
 static const char *chain_follow_dependency(struct chain *chain, const struct wire_replica_row *row)
 {
 	const char *wait = row->waits_for ? row->waits_for : "";
 	size_t n = strcspn(wait, " ");
 	const char *name = jaco_arena_strndup(chain->arena, wait, n);
+	const struct wire_service *other = chain_find_service(chain->view, row->deployment, name);
 
-	if (!chain_find_service(chain->view, row->deployment, name))
+	if (!other)
 		return NULL;
+	if (other->job) {
+		chain_await_job(chain, row, name);
+		return NULL;
+	}
 	if (chain_is_short(chain, row->deployment, name))
 		return name;
 	if (strstr(wait, "service_completed_successfully")) {

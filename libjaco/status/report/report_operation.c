@@ -72,6 +72,8 @@ const char *jaco_report_operation_step(const struct jaco_view *view,
 			!(operation->switched ? operation->exchanges
 					      : jaco_operation_exchanges(operation));
 
+	if (operation->unrecorded && operation->phase == JACO_PHASE_DONE)
+		return "recording the restore in the storage";
 	if (is_files && (operation->switched || operation->phase == JACO_PHASE_SWITCH))
 		return jaco_arena_printf(arena, "%s has the files", operation->node);
 	if (operation->switched)

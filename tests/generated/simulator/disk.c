@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "daemons/runtimed/image/disk.h"
+#include "daemons/runtimed/loss/comparison.h"
 #include "daemons/runtimed/operation/directories.h"
 #include "daemons/runtimed/operation/fill_node.h"
 #include "daemons/runtimed/operation/operation.h"
@@ -14,6 +15,7 @@
 #include "daemons/runtimed/volume/peek.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
+#include "libjaco/rules/former.h"
 #include "libjaco/rules/operation.h"
 #include "libjaco/rules/standby.h"
 #include "tests/generated/simulator/simulator.h"
@@ -173,6 +175,25 @@ struct copier *directories_begin(struct runtimed *rt, const struct wire_operatio
 		}
 	}
 	return NULL; /* there is nothing to wait for */
+}
+
+/* A copy differs if it has a write from after the standby's last pass. */
+void comparison_begin(struct comparison *comparison, struct runtimed *rt,
+		      const struct wire_operation *takeover, const char *node,
+		      const struct copier_ops *ops, void *ctx)
+{
+	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
+	unsigned n = 0;
+
+	for (size_t i = 0; i < takeover->volumes.n; i++) {
+		const json_t *old =
+			disk_find(node_of(rt), jaco_former_find(rt->view, takeover, i, &arena));
+		double until_s = json_real_value(json_object_get(old, "until"));
+
+		n += (sim_now_s() - until_s) * 1000 <=
+		     (double)(jaco_time_wall_ms() - (int64_t)takeover->copied) + 1;
+	}
+	ops->on_line(ctx, jaco_arena_printf(&arena, "compared 0 %u 0", n));
 }
 
 /* Nothing is measured. */

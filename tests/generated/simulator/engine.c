@@ -91,6 +91,9 @@ static void container_on_create(struct request *request)
 			  json_object_get(body, "Healthcheck") != NULL, "env", "mounts", "devices");
 	sim_set(container, "version", image_model_version(image));
 	container_read_request(request->node, container, body);
+	if (json_array_size(json_object_get(body, "Cmd")) == 1) /* a job names its own role */
+		json_object_set(json_object_get(container, "env"), "ROLE",
+				json_array_get(json_object_get(body, "Cmd"), 0));
 	json_object_set_new(request->node->containers, id, container);
 	request->call.done.id(request->call.ctx, id, NULL);
 }

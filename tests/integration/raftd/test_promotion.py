@@ -238,6 +238,9 @@ def test_only_a_token_that_may_change_the_deployment_promotes_it_and_reads_its_p
     operation = shop.promote(own)
     assert not operation.get("abandons")
     fails("permission_denied", "does not cover", other.call, "operation.cancel", deployment="mine", id=operation["id"])
+    for rpc in other, reader:
+        fails("permission_denied", "", rpc.call, "loss.dismiss", deployment="mine", id=operation["id"])
+    fails("path_not_found", "no such loss", own.call, "loss.dismiss", deployment="mine", id=operation["id"])
 
 
 def test_apply_warns_on_two_servers_and_a_rollback_that_it_removes_a_standby(two):

@@ -56,6 +56,7 @@ REQUESTS = {
     "secret_set": {"deployment": "mine", "name": "key", "value": b"x"},
     "standby_ask": {"node": "n1", "deployment": "mine", "id": 1, "started": 1},
     "token_issue": {"identity": "heir"},
+    "volume_former": {"node": "n1", "deployment": "mine", "id": 1},
     "volume_open": dict(AT, deployment="mine", volume="jaco_mine_data"),
     "volume_remove": {"node": "n1", "deployment": "mine", "volume": "jaco_mine_data"},
     "volume_send": {"node": "n1", "deployment": "mine", "id": 1, "attempt": 1},
@@ -109,11 +110,12 @@ FILES = Values([COMPOSE, mounting("'d:/d'", "{d: {external: true, name: jaco_min
 NAMES = {
     **{message + ".deployment": DEPLOYMENTS for message in (
         "backup_open deploy_report deployment_ref load_query logs_query operation_ref operation_submit part_ref "
-        "rollback scale secret_set status_query volume_query volume_remove").split()},
+        "rollback scale secret_set status_query volume_former volume_query volume_remove").split()},
     "delete.deployment": DEPLOYMENTS._replace(own=["pr-1"]),
     "volume_open.deployment": Values(["mine"], ["pr-1", *DEPLOYMENTS.foreign]),
     "apply.secrets_of": DEPLOYMENTS,
     "backup_open.owner": DEPLOYMENTS,
+    "volume_former.owner": DEPLOYMENTS,
     "operation_submit.backup_of": DEPLOYMENTS,
     "watch.routes_of": anything("mine", "theirs"),
     **dict.fromkeys(["lease_request.deployment", "metrics_filter.routes_of", "metrics_query.routes_of",

@@ -31,7 +31,7 @@ JT_CASE(clone_mounts_an_imported_anonymous_volume_once)
 		const struct jaco_service *clone;
 
 		JT_OK(clone_write_compose(&cli, read_service(&cli, text),
-					  &(struct wire_bin){text, strlen(text)}, &out, &err),
+					  &(struct wire_bin){text, strlen(text)}, NULL, &out, &err),
 		      &err);
 		clone = read_service(&cli, jaco_buf_str(&out));
 		JT_EQ(clone->n_mounts, 1);

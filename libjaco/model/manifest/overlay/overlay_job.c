@@ -3,6 +3,7 @@
  * overlay_job.c - reads jobs: of jaco.yaml. */
 #include <string.h>
 
+#include "libjaco/base/str.h"
 #include "libjaco/base/zone.h"
 #include "libjaco/model/cron.h"
 #include "libjaco/model/manifest/compose/compose.h"
@@ -45,6 +46,16 @@ void jaco_overlay_fill_schedule(struct jaco_read *read, const struct jaco_yaml_n
 		jaco_read_error(read, node->pos,
 				"write \"30 3 * * *\" for half past three every night, or @daily",
 				"%s", err.text);
+}
+
+static void job_fill_schedule(struct jaco_read *read, const struct jaco_yaml_node *node, void *out)
+{
+	if (node->kind != JACO_YAML_SCALAR || !jaco_str_eq(node->text, JACO_CRON_OLDER_DATA)) {
+		jaco_overlay_fill_schedule(read, node, out);
+		return;
+	}
+	((struct overlay_job *)out)->job.schedule = JACO_CRON_OLDER_DATA;
+	jaco_read_since(read, JACO_FEATURE_LOSSES, "schedule: " JACO_CRON_OLDER_DATA);
 }
 
 /* A string runs in a shell, as in crontab(5).  A list is executed directly. */
@@ -121,7 +132,7 @@ static const struct jaco_key_row jaco_overlay_job_rows[] = {
 	{"name", JACO_HONOURED, job_fill_name},
 	{"overlap", JACO_HONOURED, job_fill_overlap},
 	{"retries", JACO_HONOURED, jaco_overlay_fill_retries},
-	{"schedule", JACO_HONOURED, jaco_overlay_fill_schedule},
+	{"schedule", JACO_HONOURED, job_fill_schedule},
 	{"service", JACO_HONOURED, job_fill_service},
 	{"timeout", JACO_HONOURED, job_fill_timeout},
 	{"timezone", JACO_HONOURED, jaco_overlay_fill_timezone},
@@ -129,6 +140,18 @@ static const struct jaco_key_row jaco_overlay_job_rows[] = {
 	 .since = JACO_FEATURE_JOB_USER},
 	{NULL},
 };
+
+/* Its service is down until it succeeds, and a database may still be recovering. */
+static void job_check_older_data(struct jaco_read *read, const struct jaco_yaml_node *item,
+				 struct overlay_job *job)
+{
+	if (!job->service || !job->command.is_set)
+		jaco_read_error(read, item->pos, "add service: and command:",
+				"a job with " JACO_CRON_OLDER_DATA
+				" needs a service and a command");
+	if (!jaco_yaml_get(item, "retries"))
+		job->job.retries = RETRIES_MAX;
+}
 
 static void job_read_entry(struct jaco_read *read, const struct jaco_yaml_node *item,
 			   struct overlay *overlay)
@@ -142,6 +165,8 @@ static void job_read_entry(struct jaco_read *read, const struct jaco_yaml_node *
 	if (!job->job.schedule)
 		jaco_read_error(read, item->pos, "add schedule: \"@daily\"",
 				"a job needs a schedule");
+	if (jaco_str_eq(job->job.schedule, JACO_CRON_OLDER_DATA))
+		job_check_older_data(read, item, job);
 	job->job.pos = job->pos;
 	overlay->n_jobs += job->name && job->job.schedule;
 }

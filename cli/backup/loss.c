@@ -1,0 +1,247 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * loss.c - jaco loss export, open and dismiss: recovers what a takeover has left on the old node,
+ * and ends the alarm about lost writes. */
+#include <fcntl.h>
+#include <inttypes.h>
+#include <unistd.h>
+
+#include "cli/backup/clone.h"
+#include "cli/command/deployment_view.h"
+#include "cli/commands.h"
+#include "cli/follow/revision.h"
+#include "cli/follow/wait.h"
+#include "cli/stream/stream.h"
+#include "cli/terminal/out.h"
+#include "libjaco/base/str.h"
+#include "libjaco/daemon/keys.h"
+#include "libjaco/io/sock.h"
+#include "libjaco/rules/operation.h"
+
+struct losses {
+	struct wire_operation **v;
+	size_t n;
+};
+
+/* The operations with a loss that the argument and --id name, also the dismissed ones. */
+static int loss_list(struct cli *cli, struct losses *out, struct jaco_err *err)
+{
+	static const char *const prefixes[] = {"/deployment/", "/operation/", NULL};
+	const char *name, *part, *text = cli_opt(cli, "id");
+	jaco_auto(jaco_view) struct jaco_view view = {.n = 0};
+	const struct wire_deployment *deployment;
+	const struct jaco_view_entry *entry;
+	uint64_t id = 0;
+
+	if (text && !jaco_str_to_u64(text, UINT64_MAX, &id))
+		return jaco_err_set(err, JACO_VALIDATION_FAILED,
+				    "--id needs the number that jaco status prints");
+	if (cli_split_ref(cli, cli_arg(cli, 0), &name, &part, err) < 0 ||
+	    deployment_view_load(cli, &view, prefixes, name, err) < 0)
+		return jaco_err_pass(err);
+	deployment = jaco_keys_find_deployment(&view, name);
+	if (!deployment)
+		return jaco_err_set(err, JACO_DEPLOYMENT_NOT_FOUND, "there is no deployment %s",
+				    name);
+	JACO_VIEW_FOREACH(&view, prefixes[1], entry) {
+		const struct wire_operation *one = entry->msg;
+
+		if (one->rewound && jaco_str_eq(one->deployment, name) &&
+		    one->created == deployment->created && (!text || one->id == id) &&
+		    (!part || jaco_str_eq(one->part, part)))
+			*JACO_ARENA_APPEND(&cli->arena, out->v, out->n) =
+				jaco_view_copy(entry, &cli->arena);
+	}
+	if (out->n == 0 && (part || text))
+		return jaco_err_set(err, JACO_PATH_NOT_FOUND,
+				    "%s has no %sloss. See: jaco status %s", cli_arg(cli, 0),
+				    text ? "such " : "", name);
+	return 0;
+}
+
+int loss_dismiss(struct cli *cli, struct jaco_err *err)
+{
+	struct losses all = {.n = 0};
+	size_t n = 0;
+
+	if (loss_list(cli, &all, err) < 0)
+		return jaco_err_pass(err);
+	for (size_t i = 0; i < all.n; i++) {
+		struct wire_operation_ref req = {.deployment = all.v[i]->deployment,
+						 .id = all.v[i]->id};
+
+		if (!jaco_operation_has_open_loss(all.v[i]))
+			continue;
+		if (cli_call(cli, &wire_raftd_loss_dismiss, &req, NULL, err) < 0)
+			return jaco_err_pass(err);
+		out_say(cli, "%s/%s: loss %" PRIu64 " is no longer reported", req.deployment,
+			all.v[i]->part, req.id);
+		n++;
+	}
+	if (n == 0)
+		out_say(cli, "%s has no loss to dismiss", cli_arg(cli, 0));
+	return 0;
+}
+
+/* The latest one that is named; NULL on error. */
+static const struct wire_operation *loss_find_takeover(struct cli *cli, struct jaco_err *err)
+{
+	const struct wire_operation *last = NULL;
+	struct losses all = {.n = 0};
+
+	if (loss_list(cli, &all, err) < 0)
+		return NULL;
+	for (size_t i = 0; i < all.n; i++)
+		if (all.v[i]->abandons && (!last || all.v[i]->id > last->id))
+			last = all.v[i];
+	if (!last)
+		jaco_err_set(err, JACO_PATH_NOT_FOUND, "no takeover of %s has left an old copy",
+			     cli_arg(cli, 0));
+	return last;
+}
+
+static struct wire_volume_former loss_name_copy(const struct wire_operation *takeover)
+{
+	return (struct wire_volume_former){.node = takeover->from_node,
+					   .deployment = takeover->deployment,
+					   .id = takeover->id};
+}
+
+/* --- export --- */
+
+static int loss_write(void *ctx, const void *data, size_t n, struct jaco_err *err)
+{
+	return jaco_fd_write(*(int *)ctx, data, n, -1) < 0
+		       ? jaco_err_errno(err, "cannot write the archive")
+		       : 0;
+}
+
+static int loss_copy_archive(struct cli *cli, const struct wire_operation *takeover, int fd,
+			     struct jaco_err *err)
+{
+	struct wire_volume_former req = loss_name_copy(takeover);
+	struct channel channel;
+	struct tar_pass pass = {stream_read_channel, &channel, loss_write, &fd};
+	struct tar_reader reader = {.read = tar_pass, .ctx = &pass};
+	int rc = channel_open_former(&channel, cli, &req, err);
+
+	while (rc >= 0 && (rc = tar_next(&reader, err)) > 0) {
+		jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
+
+		out_say(cli, "%s", text_log_line(&arena, reader.entry.path, false));
+	}
+	channel_close(&channel);
+	return rc < 0 ? rc : tar_finish(loss_write, &fd, err);
+}
+
+int loss_export(struct cli *cli, struct jaco_err *err)
+{
+	const char *path = cli_opt_of(cli, "output", true);
+	const struct wire_operation *takeover;
+	int fd, rc;
+
+	if (!path)
+		return jaco_err_set(err, JACO_VALIDATION_FAILED, "add --output FILE.tar");
+	takeover = loss_find_takeover(cli, err);
+	if (!takeover)
+		return jaco_err_pass(err);
+	if (jaco_str_eq(path, "-"))
+		return loss_copy_archive(cli, takeover, STDOUT_FILENO, err);
+	fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+	if (fd < 0)
+		return jaco_err_errno(err, "%s", path);
+	rc = loss_copy_archive(cli, takeover, fd, err);
+	if (close(fd) < 0 && rc >= 0)
+		rc = jaco_err_errno(err, "%s", path);
+	if (rc < 0)
+		(void)unlink(path);
+	else
+		out_say(cli,
+			"wrote %s. missing/ has the files that only %s has. changed/ has its "
+			"versions of others, which may be older than those in use",
+			path, takeover->from_node);
+	return rc;
+}
+
+/* --- open --- */
+
+struct loss_opening {
+	struct cli *cli;
+	const struct wire_operation *takeover;
+	const char *name;
+	size_t n_filled;
+};
+
+static int loss_fill(void *ctx, const struct jaco_mount *mount, const char *volume,
+		     struct jaco_err *err)
+{
+	struct loss_opening *opening = ctx;
+	const struct wire_operation *takeover = opening->takeover;
+	struct wire_volume_former req = loss_name_copy(takeover);
+	struct channel channel;
+	int rc;
+
+	for (; req.index < takeover->volumes.n; req.index++) {
+		const struct wire_operation_volume *one = &takeover->volumes.v[req.index];
+
+		if (jaco_str_eq(mount->source, *one->from == '/' ? one->from : one->name))
+			break;
+	}
+	if (req.index == takeover->volumes.n) {
+		out_say(opening->cli, "%s is no volume of the old copy, so it starts empty",
+			mount->target);
+		return 0;
+	}
+	out_say(opening->cli, "copying %s on %s", mount->target, req.node);
+	req.owner = opening->name;
+	req.name = volume;
+	rc = channel_open_former(&channel, opening->cli, &req, err);
+	channel_close(&channel);
+	opening->n_filled += rc >= 0;
+	return rc;
+}
+
+static int loss_create_clone(struct loss_opening *opening, struct jaco_err *err)
+{
+	const struct wire_operation *takeover = opening->takeover;
+	struct clone_filler filler = {takeover->from_node, loss_fill, opening};
+	const struct jaco_manifest *manifest;
+	const struct jaco_service *service;
+	struct cli *cli = opening->cli;
+	struct wire_revision revision;
+
+	if (revision_find(cli, opening->name, true, NULL, NULL) > 0)
+		return jaco_err_set(err, JACO_CONFLICT,
+				    "deployment %s already exists. Choose another name",
+				    opening->name);
+	if (clone_check(cli, opening->name, err) < 0 ||
+	    revision_read_current(cli, takeover->deployment, true, &revision, &manifest, err) < 0)
+		return jaco_err_pass(err);
+	service = jaco_manifest_service(manifest, takeover->part);
+	if (!service)
+		return jaco_err_set(err, JACO_UNKNOWN_SERVICE, "%s no longer has a service %s",
+				    takeover->deployment, takeover->part);
+	if (clone_create(cli, service, &revision, opening->name, &filler, err) >= 0)
+		return 0;
+	if (opening->n_filled)
+		out_say(cli, "To delete what was copied, run: jaco delete %s --volumes",
+			opening->name);
+	return jaco_err_pass(err);
+}
+
+int loss_open(struct cli *cli, struct jaco_err *err)
+{
+	struct loss_opening opening = {.cli = cli, .name = cli_opt(cli, "as")};
+
+	if (!opening.name)
+		return jaco_err_set(err, JACO_VALIDATION_FAILED,
+				    "name the new deployment with --as NAME");
+	opening.takeover = loss_find_takeover(cli, err);
+	if (!opening.takeover || loss_create_clone(&opening, err) < 0)
+		return jaco_err_pass(err);
+	out_say(cli,
+		"To open it, run: jaco exec -t %s/%s -- sh\n"
+		"To delete it, run: jaco delete %s --volumes",
+		opening.name, opening.takeover->part, opening.name);
+	return wait_converged(cli, opening.name, NULL, CLI_WAIT_MS, err);
+}

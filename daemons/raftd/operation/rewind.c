@@ -1,0 +1,100 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "daemons/raftd/operation/rewind.h"
+
+#include <inttypes.h>
+
+#include "daemons/raftd/admission/feature_gate.h"
+#include "daemons/raftd/request/api.h"
+#include "daemons/raftd/request/deployment.h"
+#include "libjaco/rules/former.h"
+#include "libjaco/rules/operation.h"
+
+/* A deployment that gets the backup of another one is a copy, such as staging. */
+bool rewind_mark(const struct api_facts *facts, struct wire_operation *operation)
+{
+	bool is_restore = operation->kind == JACO_OPERATION_RESTORE && !operation->backup_of;
+
+	if (!is_restore && (!operation->abandons || operation->lossless))
+		return false;
+	operation->rewound = facts->now_ms;
+	operation->unrecorded = is_restore && feature_gate_is_open(facts, JACO_FEATURE_LOSSES);
+	return true;
+}
+
+static bool rewind_reaches(const struct wire_service *service, const struct wire_strs *services)
+{
+	for (size_t i = 0; service && i < service->depends_on.n; i++)
+		if (wire_strs_has(services, service->depends_on.v[i].service))
+			return true;
+	return service && wire_strs_has(services, service->name);
+}
+
+bool rewind_request_jobs(struct wire_deployment *deployment, const struct wire_strs *services)
+{
+	bool has_any = false;
+
+	for (size_t i = 0; i < deployment->services.n; i++) {
+		struct wire_job *job = deployment->services.v[i].job;
+
+		if (!job || !job->prepares ||
+		    !rewind_reaches(deploy_service(deployment, job->prepares), services))
+			continue;
+		job->required = ++job->asked;
+		has_any = true;
+	}
+	return has_any;
+}
+
+/* Read the record, and make @txn fail if that changes first. */
+static int rewind_read(struct raftd *raftd, struct draft *txn, const char *key,
+		       struct wire_operation *out, struct jaco_err *err)
+{
+	uint64_t revision;
+	int rc = store_get(&raftd->node.store, key, &wire_operation_desc, txn->arena, out,
+			   &revision, err);
+
+	if (rc < 0)
+		return rc;
+	if (rc == 0 || !out->rewound)
+		return jaco_err_set(err, JACO_PATH_NOT_FOUND, "there is no such loss");
+	out->has = 0; /* what is cleared is left out */
+	draft_compare(txn, key, revision);
+	return 0;
+}
+
+int raftd_on_loss_dismiss(struct raftd *raftd, struct jaco_call *call,
+			  const struct wire_operation_ref *req, struct jaco_err *err)
+{
+	const char *key = jaco_operation_key(req->deployment, req->id, call->arena);
+	struct draft txn = api_begin(raftd, call);
+	struct wire_operation operation;
+
+	if (rewind_read(raftd, &txn, key, &operation, err) < 0)
+		return jaco_err_pass(err);
+	operation.settled = true;
+	draft_put(&txn, key, &wire_operation_desc, &operation);
+	draft_audit(&txn, JACO_AUDIT_OPERATION, call->identity,
+		    (const char *const[]){"deployment", req->deployment, "id",
+					  jaco_arena_printf(call->arena, "%" PRIu64, req->id),
+					  "loss", operation.part, "step", "dismiss", NULL});
+	return api_commit(&txn, call, req, api_reply_changed, NULL, err);
+}
+
+int raftd_on_loss_report(struct raftd *raftd, struct jaco_call *call,
+			 const struct wire_loss_report *req, struct jaco_err *err)
+{
+	const char *key = jaco_operation_key(req->deployment, req->id, call->arena);
+	struct draft txn = api_begin(raftd, call);
+	struct wire_operation operation;
+
+	if (rewind_read(raftd, &txn, key, &operation, err) < 0)
+		return jaco_err_pass(err);
+	if (req->difference)
+		operation.difference = req->difference;
+	operation.settled |= jaco_former_is_equal(&operation);
+	operation.removes &= !req->removed;
+	operation.unrecorded &= !req->recorded;
+	operation.problem = req->problem;
+	draft_put(&txn, key, &wire_operation_desc, &operation);
+	return api_commit(&txn, call, req, api_reply_changed, NULL, err);
+}

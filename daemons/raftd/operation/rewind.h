@@ -1,0 +1,14 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * rewind.h - records that a switch gives services older data, and serves loss.dismiss and
+ * loss.report. */
+#pragma once
+
+#include "daemons/raftd/request/api_facts.h"
+
+/* Call this when the services get the data of @operation.  False: it loses no writes. */
+bool rewind_mark(const struct api_facts *facts, struct wire_operation *operation);
+
+/* Request a run of each job with the schedule @older-data whose service is among @services, or
+ * depends on one of them.  False: there is none. */
+bool rewind_request_jobs(struct wire_deployment *deployment, const struct wire_strs *services);

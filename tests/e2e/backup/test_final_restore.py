@@ -1,0 +1,128 @@
+# SPDX-License-Identifier: Apache-2.0
+"""A restore survives the loss of its data, and can be taken back.  The tests share one database, and run in order."""
+import os
+import subprocess
+
+import pytest
+
+from conditions import advised
+from lab import wait_for, write_manifest
+from lab_backup import backups
+from lab_cluster import Cluster
+from lab_log import LOGIN, Shop, format_time, now
+from test_backup_storage import leave_lock
+from test_expected_data import COMPOSE, OVERLAY, inside, remove_volume, wait_until_expected
+from test_point_in_time import snapshots
+
+pytestmark = pytest.mark.newer_engine
+
+
+@pytest.fixture(scope="module")
+def shop():
+    if os.geteuid() != 0:
+        pytest.skip("needs root: network namespaces and an engine")
+    with Cluster(count=1) as cluster:
+        shop = Shop(cluster)
+        shop.apply(backup="point_in_time: 7d, drill: off")
+        shop.wait_saved(1)
+        yield shop
+
+
+def restore_missing(host, name):
+    host.do("start", name)
+    wait_for("the alarm", lambda: host.condition("data_missing", name))
+    host.do("backup", "restore", "--missing", name, "--yes", "--wait")
+
+
+def test_undo_has_every_row_that_the_replaced_database_acknowledged(shop):
+    shop.write()
+    early, before = shop.tokens(), now()
+    container, = shop.by.containers(jaco__replica_id="shop-db-0")
+    client = subprocess.Popen(
+        ["docker", "-H", "unix://" + shop.by.socket, "exec", "-i", container["Id"], *LOGIN, "psql", "-qAt"],
+        stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
+    client.stdin.write("insert into rows(filler) values ('late') returning token \\watch 0.05\n")
+    client.stdin.flush()
+    assert "no record of one" in shop.by.jaco("backup", "restore", "shop/db", "--undo", "--yes").stderr
+    said = shop.by.do("backup", "restore", "shop/db", "--at", format_time(before), "--yes", "--wait")
+    late = set(client.communicate()[0].split())
+    assert shop.tokens() == early and "jaco backup restore shop/db --undo" in said
+    shop.by.do("backup", "restore", "shop/db", "--undo", "--yes", "--wait")
+    assert late and early | late <= shop.tokens()
+
+
+def test_dropped_table_stays_restored_without_the_next_base_backup(shop):
+    shop.wait_saved(1)
+    expected, before, bases = shop.tokens(), now(), snapshots(shop, "shop/db:base")
+    shop.sql("drop table rows")
+    shop.by.do("backup", "restore", "shop/db", "--at", format_time(before), "--yes", "--no-wait")
+    assert len(snapshots(shop, "shop/db.restored")) == 3
+    assert shop.tokens() == expected
+    remove_volume(shop.by, "shop")
+    for base in snapshots(shop, "shop/db:base")[len(bases):]:
+        os.remove(shop.storage + "/snapshots/" + base["id"])
+    restore_missing(shop.by, "shop")
+    assert shop.tokens() == expected
+
+
+def apply_files(host, name, data):
+    compose = ("services: {db: {image: 'jaco/test:1', entrypoint: [], command: [kit, pause], volumes: ['%s:/data']}}\n"
+               "volumes: {data: {}}\n" % data)
+    job = 'jobs: [{name: fix, schedule: "@older-data", service: db, command: "cat /data/rows >/data/seen"}]\n'
+    host.apply(write_manifest(host, name, compose, OVERLAY % (name, data) + job))
+
+
+def save(host, name, text):
+    inside(host, name, "echo %s >/data/rows" % text)
+    host.do("backup", "run", name)
+
+
+def test_earlier_backup_of_a_volume_stays_restored_until_the_next_backup(shop):
+    host = shop.by
+    apply_files(host, "files", "data")
+    save(host, "files", "good")
+    good, = backups(host, "files")
+    save(host, "files", "evil")
+    host.do("backup", "restore", "files/data", "--id", good["id"], "--yes", "--wait")
+    alarm = host.condition("writes_lost", "files")
+    assert alarm["is_fault"] and good["time"][11:19] in alarm["cause"]
+    host.do(*advised(alarm, "jaco loss dismiss")[1:])
+    assert not host.condition("writes_lost", "files")
+    for expected in "good", "next":
+        wait_until_expected(host, "files", "jaco_files_data.")
+        remove_volume(host, "files")
+        restore_missing(host, "files")
+        assert inside(host, "files", "cat /data/rows /data/seen").split() == [expected] * 2
+        save(host, "files", "next")
+
+
+def test_job_runs_after_the_restore_of_a_directory(shop):
+    apply_files(shop.by, "pages", "./pages")
+    save(shop.by, "pages", "good")
+    inside(shop.by, "pages", "echo evil >/data/rows")
+    shop.by.do("backup", "restore", "pages", "--yes", "--wait")
+    assert inside(shop.by, "pages", "cat /data/seen") == "good\n" and shop.by.condition("writes_lost", "pages")
+
+
+def remove_locks(shop):
+    for name in os.listdir(shop.storage + "/locks"):
+        os.unlink(shop.storage + "/locks/" + name)
+
+
+def test_shared_lock_neither_delays_nor_clutters_a_backup_with_stop(shop):
+    shop.by.do("stop", "shop", "--wait")
+    shop.by.apply(write_manifest(shop.by, "still", COMPOSE % "data", OVERLAY % ("still", "{name: data, stop: true}")))
+    leave_lock(shop.by, shop.recovery, 0, exclusive=False)
+    said = shop.by.do("backup", "run", "still")
+    remove_locks(shop)
+    assert "lock" not in said
+
+
+def test_restore_from_storage_with_an_exclusive_lock_warns_and_is_recorded_later(shop):
+    leave_lock(shop.by, shop.recovery, 0)
+    said = shop.by.do("backup", "restore", "still", "--yes")
+    assert "no record of this restore" in said and "unlock" not in said
+    assert shop.by.condition("restore_unrecorded", "still")
+    remove_locks(shop)
+    wait_for("the record", lambda: not shop.by.condition("restore_unrecorded", "still"))
+    assert snapshots(shop, "still/data.restored")
