@@ -69,6 +69,11 @@ class Cluster:
     def get(self, line):
         return wait_for("an answer to " + line, lambda: [json.loads(self.shell("jaco -o json " + line))])[0]
 
+    def dismiss_losses(self):
+        rows = self.get("status").get("conditions", ())
+        for name in {row["deployment"] for row in rows if row.get("code") == "writes_lost"}:
+            self.jaco("loss dismiss " + name)
+
     def wait_until_well(self):
         wait_for("a status without faults", lambda: self.shell("jaco status --exit-code"), 300)
 

@@ -118,6 +118,7 @@ def back_up_and_restore(application):
     saved = list(application.entries)
     application.add_entry()
     application.jaco("backup restore --wait --yes " + application.name)
+    application.jaco("loss dismiss " + application.name)
     application.entries = saved
     application.use()
 
@@ -298,6 +299,7 @@ def lose_server(cluster, applications, server):
         cluster.say("%s during the replacement: %d failed reads; no write for %.1f s" % (
             application.name, len(errors), max((b - a for a, b in zip(moments, moments[1:])), default=0)))
     for_each(applications, lambda application: use_after_loss(application, had_queue))
+    cluster.dismiss_losses()
     cluster.wait_until_well()
 
 
@@ -329,6 +331,7 @@ def lose_all_servers(application):
     cluster.jaco("context use " + re.search(r"jaco --context (\S+) status", said)[1])
     cluster.use(servers)
     application.shows(application.versions[1])
+    cluster.dismiss_losses()
     found = application.read()["notes"]
     missing = [moment for entry, moment in zip(application.entries[before:], times) if entry not in found]
     age = lost_at - min(missing, default=lost_at)

@@ -116,6 +116,14 @@ def follow(company, advice, look):
     return "`%s` (exit %d: %s)" % (advice.command, act.status, act.output[-200:])
 
 
+def dismiss_losses(server, report):
+    """The ledgers judge what was lost.  False: @report has no such alarm."""
+    rows = [row for row in report.get("conditions", ()) if row.get("code") == "writes_lost"]
+    for row in rows:
+        server.run("timeout 40 %s; true" % " ".join(conditions.advised(row, "jaco loss dismiss")))
+    return bool(rows)
+
+
 def recover(company):
     """Rules 2 and 3: until requests succeed and status reports no fault."""
     followed, last, end = [], None, time.monotonic() + RECOVERY_S
@@ -127,7 +135,7 @@ def recover(company):
         if now > end or len(followed) > MOST_REMEDIES:
             raise Violation(3 if look.is_alarmed else 5, "%s: %s" % (
                 "not fixed by " + ", ".join(followed) if followed else "no recovery and no usable advice", look))
-        if not look.is_alarmed:
+        if dismiss_losses(company.connected()[0], look.report) or not look.is_alarmed:
             alarmed_since = now
         elif now > alarmed_since + PATIENCE_S or look.is_serving and not look.report.get("alarms") and not followed:
             advice = suggestion(company)

@@ -12,7 +12,7 @@ import time
 import life_shop
 from life_clients import Browsers
 from life_company import FIRST_SERVERS, Company, each
-from life_judge import check_daemons, must_hold
+from life_judge import check_daemons, dismiss_losses, must_hold
 from life_losses_judge import Ack, find_fault, lost_seconds
 from life_step import Violation
 
@@ -104,6 +104,7 @@ class Stores(Company):
     def standbys(self, since=0):
         """{store: its row of status}, once all can take over, with a copy from after @since."""
         code, report = self.connected()[0].ask("status --exit-code")
+        dismiss_losses(self.connected()[0], report)
         rows = {row["service"]: row for row in report.get("standbys", ())}
         # A node that was hit five times in a row keeps its alarm for some minutes.
         only_flaps = ({row.get("code") for row in report.get("conditions", ()) if row["is_fault"]} == {"node_flaps"} and

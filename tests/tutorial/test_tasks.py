@@ -269,7 +269,7 @@ def test_deleted_rows_are_restored(admin, example):
 
 @task("RESTORE A BACKUP")
 def test_the_last_dump_is_restored(admin, example):
-    """Until its base backup ends, the log leads only to the state before the restore."""
+    """Later writes can be restored only after its base backup has ended."""
     admin.follow(example)
     assert admin.query("select * from orders") == "book"
     wait_for("a second recovery window",
@@ -341,6 +341,7 @@ def test_the_server_of_the_database_is_replaced(admin, example):
     wait_for("the lost node", lambda: "unreachable" in list_states(admin, "get nodes"))
     assert "shop.example.com" in admin.follow(example, {"n2": victim})[0]      # among the records to change
     assert list_states(admin, "get nodes") == ["ready"] * 3
+    admin.do("jaco loss dismiss shop")      # the uploads may have been on that server too
     admin.wait_until_well()
     check_shop(admin)
 

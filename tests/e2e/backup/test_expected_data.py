@@ -86,6 +86,7 @@ def test_removed_volume_blocks_start_until_restored_or_started_empty(host):
     assert "previous data" not in host.do(*restore[1:], "--yes", "--wait")
     assert volume not in [row["Name"] for row in host.api.call("GET", "/volumes")["Volumes"]]
     assert inside(host, "shop", "cat /data/rows") == "good\n"
+    host.do("loss", "dismiss", "shop")
     lab.wait_for("all to be well", lambda: host.jaco("status", "shop", "--exit-code").returncode == 0)
     assert "no data of shop is missing" in host.jaco("start", "shop", "--empty").stderr
 

@@ -257,6 +257,7 @@ def test_power_cut_of_the_primary_in_a_pass_leaves_the_previous_copy(cluster):
     assert int(rows) >= acknowledged and checks == ["0", "ok"]
     assert all(upload_time(uploads(cluster), n) < cut_ns for n in range(acknowledged))
     assert set(os.listdir(uploads(cluster))) >= {str(n) for n in range(int(rows))}
+    other.do("loss", "dismiss", "shop/db")
     wait_for("the note", lambda: "jaco volume remove jaco_shop_data" in other.jaco("status", "shop").stdout)
 
 
