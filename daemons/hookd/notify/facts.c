@@ -85,11 +85,12 @@ static void facts_add_rollout_done(struct facts *facts, const struct wire_deploy
 			  .is_once = true});
 }
 
-/* The upgrade of a database is a release. */
+/* The upgrade of a database is a release, and a loss of writes has its alarm. */
 static void facts_add_switch(struct facts *facts, const struct wire_operation *operation)
 {
 	if (operation->phase != JACO_PHASE_DONE || !operation->switched ||
-	    operation->kind == JACO_OPERATION_UPGRADE)
+	    operation->kind == JACO_OPERATION_UPGRADE ||
+	    (operation->abandons && operation->rewound))
 		return;
 	facts_add(facts, (struct decide_fact){
 				 .about = jaco_arena_printf(facts->arena, "switch of %s %llu",
