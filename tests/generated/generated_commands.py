@@ -142,7 +142,8 @@ def list_standbys(life):
 def promote(life, dice):
     """Each standby that the files name must be ready, unless only one node can run the services."""
     names = {s.name for s in life.project.active if s.standby and not life.project.has_local_needs}
-    names |= {row["service"] for row in list_standbys(life)}
+    unfit = {row["name"].partition("/")[2] for row in life.list_alarms() if row.get("code") == "standby_unfit"}
+    names |= {row["service"] for row in list_standbys(life)} - unfit
     if names:
         life.must("promote", "%s/%s" % (NAME, dice.choice(sorted(names))), "--yes")
 

@@ -14,7 +14,7 @@
 #include "libjaco/wire/records.h"
 
 #define PROMOTION_MS 10000 /* after its time, until a takeover that has not begun needs a person */
-#define KEPT_MS  86400000 /* of a note whose end no node reports */
+#define KEPT_MS      86400000 /* of a note whose end no node reports */
 #define SETUP_MS 60000 /* until a standby that does not get started is a fault */
 
 struct standby_check {
