@@ -475,6 +475,15 @@ static void fwd_on_link(void *ctx)
 		path_monitor_schedule(&fwd->paths, false);
 }
 
+/* systemd-networkd deletes the routing rules of other programs when it restarts. */
+static void fwd_on_rule(void *ctx)
+{
+	struct fwd *fwd = ctx;
+
+	if (fwd->serves_clients)
+		jaco_timer_arm_if_idle(&fwd->keep, FOREIGN_MS);
+}
+
 static void fwd_on_paths(void *ctx)
 {
 	struct fwd *fwd = ctx;
@@ -531,7 +540,7 @@ int fwd_open(struct fwd *fwd, struct jaco_daemon *daemon, struct jaco_err *err)
 	chains_open(&fwd->chains, dir, jaco_loop_now(&daemon->loop));
 	unmanaged_open(&fwd->unmanaged, dir);
 	jaco_io_start(&daemon->loop, &fwd->watch_io, fwd->watch.fd, JACO_IO_READ, on_news, fwd);
-	return bridges_open(&fwd->bridges, daemon, fwd_on_link, fwd, err);
+	return bridges_open(&fwd->bridges, daemon, fwd_on_link, fwd_on_rule, fwd, err);
 }
 
 void fwd_cleanup(struct fwd *fwd)

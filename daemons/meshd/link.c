@@ -153,7 +153,8 @@ int link_monitor_open(struct jaco_err *err)
 {
 	struct sockaddr_nl addr = {.nl_family = AF_NETLINK,
 				   .nl_groups = RTMGRP_LINK | RTMGRP_IPV4_IFADDR |
-						RTMGRP_IPV4_ROUTE};
+						RTMGRP_IPV4_ROUTE | RTMGRP_IPV4_RULE |
+						1U << (RTNLGRP_IPV6_RULE - 1)};
 	int fd = socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC | SOCK_NONBLOCK, NETLINK_ROUTE);
 
 	if (fd < 0)
@@ -174,6 +175,7 @@ static bool concerns(const struct nlmsghdr *header, unsigned index)
 
 	switch (header->nlmsg_type) {
 	case RTM_DELROUTE:
+	case RTM_DELRULE:
 	case RTM_DELADDR:
 		return true;
 	case RTM_NEWLINK:

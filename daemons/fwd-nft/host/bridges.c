@@ -151,6 +151,8 @@ static int bridges_on_message(const struct nlmsghdr *msg, void *ctx, struct jaco
 		jaco_timer_arm_if_idle(&bridges->timer, DELAY_MS);
 	if (is_link && link->ifi_change == ~0U) /* created; our own changes must not cause a loop */
 		bridges->on_link(bridges->ctx);
+	if (msg->nlmsg_type == RTM_DELRULE)
+		bridges->on_rule(bridges->ctx);
 	return 0;
 }
 
@@ -163,16 +165,22 @@ static void bridges_on_news(struct jaco_io *io, unsigned events, void *ctx)
 		return;
 	jaco_timer_arm_if_idle(&bridges->timer, DELAY_MS);
 	bridges->on_link(bridges->ctx);
+	bridges->on_rule(bridges->ctx);
 }
 
 int bridges_open(struct bridges *bridges, struct jaco_daemon *daemon, void (*on_link)(void *ctx),
-		 void *ctx, struct jaco_err *err)
+		 void (*on_rule)(void *ctx), void *ctx, struct jaco_err *err)
 {
-	*bridges = (struct bridges){
-		.daemon = daemon, .nl = JACO_NETLINK_INIT, .on_link = on_link, .ctx = ctx};
+	*bridges = (struct bridges){.daemon = daemon,
+				    .nl = JACO_NETLINK_INIT,
+				    .on_link = on_link,
+				    .on_rule = on_rule,
+				    .ctx = ctx};
 	jaco_timer_init(&daemon->loop, &bridges->timer, bridges_on_due, bridges);
 	if (jaco_netlink_open(&bridges->nl, NETLINK_ROUTE, err) < 0 ||
 	    jaco_netlink_subscribe(&bridges->nl, RTNLGRP_LINK, err) < 0 ||
+	    jaco_netlink_subscribe(&bridges->nl, RTNLGRP_IPV4_RULE, err) < 0 ||
+	    jaco_netlink_subscribe(&bridges->nl, RTNLGRP_IPV6_RULE, err) < 0 ||
 	    jaco_netlink_subscribe(&bridges->nl, RTNLGRP_IPV4_IFADDR, err) < 0 ||
 	    jaco_netlink_subscribe(&bridges->nl, RTNLGRP_IPV6_IFADDR, err) < 0)
 		return jaco_err_wrap(err, "watching the bridges");

@@ -16,11 +16,12 @@ struct bridges {
 	struct jaco_timer timer;
 	struct jaco_err fault; /* why the last repair failed; it is retried */
 	void (*on_link)(void *ctx);
+	void (*on_rule)(void *ctx);
 	void *ctx;
 };
 
 /* From now on, the kernel's notifications trigger the repairs.  @on_link is called whenever a link
- * may have been created. */
+ * may have been created, and @on_rule whenever a routing rule may have been deleted. */
 int bridges_open(struct bridges *bridges, struct jaco_daemon *daemon, void (*on_link)(void *ctx),
-		 void *ctx, struct jaco_err *err);
+		 void (*on_rule)(void *ctx), void *ctx, struct jaco_err *err);
 void bridges_close(struct bridges *bridges);

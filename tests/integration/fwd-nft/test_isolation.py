@@ -454,6 +454,16 @@ def test_a_table_that_cannot_be_loaded_is_told(lab):
     host.wait_applied(host.store.change({key: None}))
 
 
+def test_deleted_routing_rule_returns_before_the_next_full_pass(lab):
+    host = Host(lab, "n1")
+    host.store.change(dict([lab.subnet("shop", "web", "n1", "10.210.0", "jaco-web"), ("/tcproute/99/tcp", {
+        "port": 99, "protocol": "tcp", "deployment": "shop", "service": "web", "target_port": 99})]))
+    host.start()
+    for _ in range(5):      # the start causes some passes too
+        host.ns.ip("rule", "del", "priority", "7401")
+        wait_for("the rule", lambda: "fwmark 0x4a414343" in host.ns.ip("rule"), EVENT_S)
+
+
 def test_remove_leaves_nothing(lab):
     host = Host(lab, "n1")
     host.ns.do("nft", "table inet admin { chain c { }; }")
