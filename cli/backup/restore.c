@@ -10,6 +10,7 @@
 #include "cli/backup/missing.h"
 #include "cli/backup/restored.h"
 #include "cli/backup/spans.h"
+#include "cli/command/ask.h"
 #include "cli/command/when.h"
 #include "cli/commands.h"
 #include "cli/follow/revision.h"
@@ -249,6 +250,16 @@ static const char *restore_mention_standby(struct cli *cli, const struct restore
 				 restore->part->deployment, restore->service->standby_of);
 }
 
+/* A script needs --yes only for a dump.  Files of the host are restored beside the current ones. */
+static bool restore_must_ask(struct cli *cli, const struct restore *restore)
+{
+	const char *path = restore->backup->path;
+
+	return restore->backup->kind == JACO_BACKUP_DUMP ||
+	       (ask_is_possible(cli) &&
+		(!path || jaco_manifest_directory(restore->manifest, path)));
+}
+
 /* Everything that may refuse or ask comes before the first part is submitted. */
 static int restore_prepare(struct cli *cli, struct restore *restore, struct jaco_err *err)
 {
@@ -263,7 +274,7 @@ static int restore_prepare(struct cli *cli, struct restore *restore, struct jaco
 		return -(int)err->code;
 	restore->was_lost = restore->backup->kind == JACO_BACKUP_DUMP &&
 			    missing_read_part(cli, part).state == JACO_COPY_MISSING;
-	if (restore->backup->kind != JACO_BACKUP_DUMP || cli_opt(cli, "missing"))
+	if (!restore_must_ask(cli, restore) || cli_opt(cli, "missing"))
 		return 0;
 	rc = operation_find_pending(cli, JACO_OPERATION_RESTORE, part->deployment, part->name,
 				    &running, err);

@@ -32,3 +32,8 @@ int ask_secret(const char *what, char *out, size_t n, struct jaco_err *err)
 	fputs("\n", stderr);
 	return rc;
 }
+
+bool ask_is_possible(struct cli *cli)
+{
+	return isatty(STDIN_FILENO) && cli->is_tty && !cli_opt(cli, "yes");
+}

@@ -5,10 +5,13 @@
 
 #include <stddef.h>
 
-#include "libjaco/base/err.h"
+#include "cli/command/cli.h"
 
 /* @what is the prompt on a terminal.  Errors: VALIDATION_FAILED - EOF, or an empty line. */
 int ask_line(const char *what, char *out, size_t n, struct jaco_err *err);
 
 /* Like ask_line(), but without echo. */
 int ask_secret(const char *what, char *out, size_t n, struct jaco_err *err);
+
+/* Does a user answer questions?  False in a script, and with --yes. */
+bool ask_is_possible(struct cli *cli);

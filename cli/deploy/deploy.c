@@ -4,8 +4,8 @@
  *
  * The client reads the files, interpolates and folds; the server gets bytes. */
 #include <stdlib.h>
-#include <unistd.h>
 
+#include "cli/command/ask.h"
 #include "cli/command/deployment_view.h"
 #include "cli/deploy/plan.h"
 #include "cli/deploy/prepare.h"
@@ -23,6 +23,7 @@
 #include "cli/deploy/upgrade.h"
 #include "cli/volume/operation.h"
 #include "cli/volume/protection.h"
+#include "cli/follow/revision.h"
 #include "cli/follow/traffic.h"
 #include "cli/follow/wait.h"
 #include "libjaco/rules/gate.h"
@@ -30,23 +31,32 @@
 
 #define EXIT_CHANGES 10
 
-/* Warn before anything changes, and let a user at a terminal change the database first.  Scripts
- * continue, since JACO cannot tell whether that was done.  The apply itself reports any error. */
-static int deploy_check_databases(struct cli *cli, struct wire_apply req,
-				  const struct jaco_manifest *manifest, struct jaco_err *err)
+/* Warn before anything changes, and let a user at a terminal stop.  Scripts continue.  The apply
+ * itself reports any error. */
+static int deploy_confirm(struct cli *cli, struct wire_apply req,
+			  const struct jaco_manifest *manifest, struct jaco_err *err)
 {
+	struct wire_deployment current;
+	bool may_ask = ask_is_possible(cli);
+	bool may_remove = may_ask && revision_current(cli, manifest->deployment, true, &current);
+	bool needs_plan = may_remove;
+	const char *warning;
 	struct wire_applied got;
-	bool has_any = false;
 	int rc;
 
 	for (size_t i = 0; i < manifest->n_services; i++)
-		has_any |= jaco_initial_applies(&manifest->services[i]);
+		needs_plan |= jaco_initial_applies(&manifest->services[i]);
 	req.dry_run = true;
-	if (!has_any || cli_call(cli, &wire_raftd_deploy_apply, &req, &got, NULL) < 0 ||
-	    warnings_print_databases(cli, &got) == 0 || !isatty(STDIN_FILENO) || !cli->is_tty)
+	if (!needs_plan || cli_call(cli, &wire_raftd_deploy_apply, &req, &got, NULL) < 0)
 		return 0;
-	rc = cli_confirm(cli, "Clients with the new values fail until that is done. Apply now?",
-			 "yes", err);
+	warning = may_remove ? plan_describe_removal(&got, &current, &cli->arena) : NULL;
+	if (warning)
+		plan_print(cli, &got);
+	if (warnings_print_databases(cli, &got) > 0 && !warning)
+		warning = "Clients with the new values fail until that is done.";
+	if (!warning || !may_ask)
+		return 0;
+	rc = cli_confirm(cli, jaco_arena_printf(&cli->arena, "%s Apply now?", warning), "yes", err);
 	if (rc == 0)
 		return jaco_err_set(err, JACO_VALIDATION_FAILED, "not applied");
 	return rc < 0 ? rc : 0;
@@ -201,7 +211,7 @@ static int apply(struct cli *cli, struct deploy_request *request, struct traffic
 	if (rc == 0 && request->files.is_strict)
 		rc = check_strict(cli, req, &resolved, &findings, err);
 	if (rc == 0 && !dry_run)
-		rc = deploy_check_databases(cli, req, resolved.manifest, err);
+		rc = deploy_confirm(cli, req, resolved.manifest, err);
 	if (rc == 0 && !dry_run)
 		rc = adopt_stop_users(cli, &adoption, &req, err);
 	if (findings.n)

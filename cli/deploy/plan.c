@@ -159,3 +159,36 @@ const char *plan_describe_result(const struct wire_applied *got)
 	       : got->resumed ? "is up to date; its stopped rollout continues"
 			      : "is up to date";
 }
+
+const char *plan_describe_removal(const struct wire_applied *got,
+				  const struct wire_deployment *current, struct jaco_arena *arena)
+{
+	struct wire_strs removed = {.n = 0}, with_data = {.n = 0};
+	bool keeps_any = false;
+
+	for (size_t i = 0; i < current->services.n; i++) {
+		const struct wire_service *service = &current->services.v[i];
+		const char *object = jaco_arena_printf(arena, "service %s", service->name);
+		const struct wire_change *change =
+			JACO_FIND(got->changes.v, got->changes.n, .object, object);
+
+		if (service->job)
+			continue;
+		if (!change || change->kind != JACO_DIFF_REMOVED) {
+			keeps_any = true;
+			continue;
+		}
+		wire_strs_add(&removed, service->name, arena);
+		if (service->stateful)
+			wire_strs_add(&with_data, service->name, arena);
+	}
+	if (removed.n && !keeps_any)
+		return jaco_arena_printf(arena,
+					 "This removes all services of %s: %s. Another application "
+					 "needs its own deployment name in jaco.yaml.",
+					 current->name, jaco_neighbours_join(&removed, arena));
+	if (!with_data.n)
+		return NULL;
+	return jaco_arena_printf(arena, "This removes services of %s that have data: %s.",
+				 current->name, jaco_neighbours_join(&with_data, arena));
+}

@@ -21,3 +21,7 @@ const char *plan_describe(const struct wire_applied *got);
 
 /* The words after "revision 7", such as "applied". */
 const char *plan_describe_result(const struct wire_applied *got);
+
+/* A warning if the plan @got removes all services of @current, or one with data; else NULL. */
+const char *plan_describe_removal(const struct wire_applied *got,
+				  const struct wire_deployment *current, struct jaco_arena *arena);
