@@ -12,6 +12,7 @@
 #include "libjaco/daemon/keys.h"
 #include "libjaco/model/ids.h"
 #include "libjaco/rules/liveness.h"
+#include "libjaco/rules/standby.h"
 #include "libjaco/status/conditions/planned.h"
 #include "libjaco/status/report/report.h"
 #include "libjaco/status/report/standby.h"
@@ -75,6 +76,20 @@ static bool handover_keeps_majority(const struct wire_cluster_info *info)
 	return info->members.n == 1 || 2 * n_others > n_voters;
 }
 
+static void handover_print_pauses(const struct jaco_view *view,
+				  const struct wire_deployment *deployment, const char *host)
+{
+	for (size_t i = 0; !deployment->stopped && i < deployment->services.n; i++) {
+		const struct wire_service *service = &deployment->services.v[i];
+		struct jaco_standby_seen seen = jaco_standby_find(view, deployment, service->name);
+
+		if (!service->job && !service->one_shot && seen.takeover.serves_drain &&
+		    jaco_str_eq(seen.record->from_node, host))
+			printf("%s/%s will pause while it switches to its standby on %s\n",
+			       deployment->name, service->name, seen.record->node);
+	}
+}
+
 static int handover_print_cost(struct cli *cli, const struct wire_cluster_info *info,
 			       struct jaco_err *err)
 {
@@ -104,6 +119,8 @@ static int handover_print_cost(struct cli *cli, const struct wire_cluster_info *
 		       info->host);
 	else if (!last)
 		printf("no service will be down while %s reboots\n", info->host);
+	JACO_VIEW_FOREACH_RECORD(&view, "/deployment/", wire_deployment, deployment)
+		handover_print_pauses(&view, deployment, info->host);
 	return 0;
 }
 
@@ -425,27 +442,36 @@ static int handover_announce(struct handover *handover, struct await *await,
 	return jaco_err_pass(err);
 }
 
+/* The refusals of a handover, and of its dry run.  Returns 1 if it has to wait for the standbys. */
+static int handover_check_begin(const struct handover *handover,
+				const struct wire_cluster_info *info, struct jaco_err *err)
+{
+	jaco_auto(jaco_view) struct jaco_view view = {.n = 0};
+
+	if (!info->quorum)
+		return jaco_err_set(err, JACO_UNAVAILABLE,
+				    "%s cannot hand over: the cluster has no majority", info->host);
+	if (handover->is_forced)
+		return 0;
+	if (cli_view_report(handover->cli, &view, err) < 0 ||
+	    handover_check_others(&view, info->host, err) < 0)
+		return jaco_err_pass(err);
+	return !jaco_keys_find_node(&view, info->host)->absent;
+}
+
 static int handover_begin(struct handover *handover, struct wire_cluster_info *info,
 			  struct jaco_err *err)
 {
 	struct cli *cli = handover->cli;
 	jaco_auto(await) struct await await = {.cli = cli};
+	int must_wait;
 
-	if (handover_await_turn(handover, &await, info, err) < 0)
+	if (handover_await_turn(handover, &await, info, err) < 0 ||
+	    (must_wait = handover_check_begin(handover, info, err)) < 0)
 		return jaco_err_pass(err);
-	if (!info->quorum)
-		return jaco_err_set(err, JACO_UNAVAILABLE,
-				    "%s cannot hand over: the cluster has no majority", info->host);
-	if (!handover->is_forced) {
-		jaco_auto(jaco_view) struct jaco_view view = {.n = 0};
-
-		if (cli_view_report(cli, &view, err) < 0 ||
-		    handover_check_others(&view, info->host, err) < 0 ||
-		    (!jaco_keys_find_node(&view, info->host)->absent &&
-		     handover_await_protection(handover, &await, err) < 0) ||
-		    cli_call(cli, &wire_raftd_cluster_status, NULL, info, err) < 0)
-			return jaco_err_pass(err);
-	}
+	if (must_wait && (handover_await_protection(handover, &await, err) < 0 ||
+			  cli_call(cli, &wire_raftd_cluster_status, NULL, info, err) < 0))
+		return jaco_err_pass(err);
 	if (handover_announce(handover, &await, info, err) < 0 ||
 	    domain_await_release(&await, info->host, err) < 0)
 		return jaco_err_pass(err);
@@ -470,6 +496,9 @@ int node_handover(struct cli *cli, struct jaco_err *err)
 	handover.host = info.host;
 	if (!info.initialised || info.removed)
 		return 0;
+	if (cli_opt(cli, "dry-run") && !handover.is_forced && info.members.n > 1 &&
+	    handover_check_begin(&handover, &info, err) < 0)
+		return jaco_err_pass(err);
 	if (cli_opt(cli, "dry-run"))
 		return handover_print_cost(cli, &info, err);
 	if (cli_opt(cli, "end"))
