@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * promote.c - jaco promote: lets the standby of a service take over, and follows that. */
+#include "cli/volume/promote.h"
+
 #include "cli/command/deployment_view.h"
 #include "cli/commands.h"
 #include "cli/follow/wait.h"
@@ -53,8 +55,7 @@ static bool promote_is_reversed(struct cli *cli, const struct wire_operation *pr
 	return false;
 }
 
-static int promote_follow(struct cli *cli, struct wire_operation *record, int64_t ms,
-			  struct jaco_err *err)
+int promote_follow(struct cli *cli, struct wire_operation *record, int64_t ms, struct jaco_err *err)
 {
 	if (operation_follow(cli, record, 1, -1, err) < 0)
 		return -(int)err->code;
