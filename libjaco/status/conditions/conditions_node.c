@@ -11,6 +11,7 @@
 #include "libjaco/rules/liveness.h"
 #include "libjaco/rules/shortage.h"
 #include "libjaco/status/conditions/conditions.h"
+#include "libjaco/status/conditions/conditions_replacement.h"
 #include "libjaco/status/conditions/planned.h"
 
 #define RESTART_MS (5 * 60 * 1000)
@@ -221,5 +222,6 @@ void jaco_conditions_node_add(struct jaco_conditions *list, const char *host)
 	node_check_intent(list, host);
 	jaco_conditions_overload_add(list, host);
 	node_check_hooks(list, host);
+	jaco_conditions_replacement_add(list, jaco_keys_find_node(list->view, host));
 	jaco_conditions_network_add(list, host);
 }
