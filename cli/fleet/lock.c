@@ -13,6 +13,7 @@
  * those of a week fit into the pipe. */
 static const char lock_script[] =
 	"exec 9>>" LOCK_PATH "; flock -w 3 9 || { head -n 1 " LOCK_PATH "; exit; }\n"
+	"%s"
 	"echo \"jaco %s is running, from ${SSH_CONNECTION%%%% *}, since $(date -u '+%%F %%R') "
 	"UTC\" "
 	">" LOCK_PATH "\n"
@@ -27,7 +28,8 @@ int lock_server(const struct cli *cli, const char *host, struct jaco_err *err)
 	int input[2], output;
 	pid_t pid;
 
-	jaco_buf_printf(&script, lock_script, cli->command->words);
+	jaco_buf_printf(&script, lock_script, cli_opt(cli, "dry-run") ? "exit\n" : "",
+			cli->command->words);
 	ssh_wrap_as_root(&command, script.data);
 	if (ssh_build_args(&args, host, command.data, false, err) < 0)
 		return jaco_err_pass(err);

@@ -11,7 +11,7 @@
 #define LOCK_PATH "/run/jaco-servers.lock"
 
 /* Lock @host for the rest of this process, or until it reboots.  A server that cannot be reached
- * is skipped.  Errors: CONFLICT - another command holds the lock. */
+ * is skipped.  A dry run only checks.  Errors: CONFLICT - another command holds the lock. */
 int lock_server(const struct cli *cli, const char *host, struct jaco_err *err);
 
 /* The same for all servers of @fleet. */

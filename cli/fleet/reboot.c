@@ -19,6 +19,7 @@
 
 #define MARK          "/var/lib/jaco/rebooted"
 #define VOLATILE_MARK "/run/jaco-reboot"
+#define SPREAD_MARK   "/var/lib/jaco/max-primaries"
 #define RETRY_MS      1000
 
 /* In the order in which servers have their turn.  Leadership thus moves once. */
@@ -30,6 +31,7 @@ struct reboot {
 	uint64_t timeout_ms;
 	bool only_if_needed;
 	bool is_update;
+	bool is_self_down;       /* this machine is about to reboot */
 	enum reboot_state state; /* of the server at hand */
 };
 
@@ -41,6 +43,15 @@ static const char state_script[] =
 	"if find " MARK " -mmin -1440 -exec cat {} + 2>/dev/null | grep -qx %llx; then\n"
 	"if [ -e " VOLATILE_MARK " ]; then echo 1; else echo 0; fi\n"
 	"elif echo \"$status\" | grep -q '\"is_leader\": true'; then echo 3; else echo 2; fi";
+
+/* Prints the most primaries that one node had when the run began; nothing if there were none, or if
+ * JACO is too old to spread them. */
+static const char spread_script[] =
+	"jaco rebalance --help | grep -q max-primaries || exit 0\n"
+	"find " SPREAD_MARK " -mmin -1440 -size +0 2>/dev/null | grep -q . ||\n"
+	"jaco status -o json | awk -F '\"' '$2 == \"primary\" && ++n[$4] > max {max = n[$4]} "
+	"END {if (max) print max}' >" SPREAD_MARK "\n"
+	"tr -dc 0-9 <" SPREAD_MARK;
 
 /* Run @action of update.sh.  Its word goes to @out_word; with NULL, its output is shown. */
 static int reboot_run_action(struct cli *cli, const char *host, const char *action,
@@ -98,7 +109,7 @@ static int reboot_survey_one(struct cli *cli, const char *host, void *ctx, struc
 	     (!cli_opt(cli, "dry-run") && reboot_run_action(cli, host, "download", NULL, err) < 0)))
 		return jaco_err_pass(err);
 	if (state < 0 || (state != REBOOT_DONE &&
-			  ssh_run(host, "jaco node handover --dry-run", -1, NULL, err) < 0))
+			  ssh_run(host, "jaco node handover --dry-run --force", -1, NULL, err) < 0))
 		return jaco_err_pass(err);
 	fanout_set_result("%d",
 			  state != REBOOT_DONE && ssh_is_this_machine(host) ? REBOOT_SELF : state);
@@ -116,6 +127,13 @@ static int reboot_hand_over(struct cli *cli, const struct reboot *reboot, const 
 		       : ssh_run(host, "jaco node handover", -1, NULL, err);
 }
 
+static int reboot_give_up(const char *host, const char *what, struct jaco_err *err)
+{
+	if (err->code != JACO_UNAVAILABLE) /* after a broken connection, the program still runs */
+		(void)ssh_run(host, "jaco node handover --end --no-wait", -1, NULL, NULL);
+	return jaco_err_wrap(err, "%s", what);
+}
+
 /* Install the new packages.  Returns 1 if @host has handed over for that, else 0. */
 static int reboot_install(struct cli *cli, const struct reboot *reboot, const char *host,
 			  struct jaco_err *err)
@@ -128,21 +146,32 @@ static int reboot_install(struct cli *cli, const struct reboot *reboot, const ch
 	fanout_print(*needs ? "installing" : "is up to date");
 	if (!*needs || reboot_run_action(cli, host, "install", NULL, err) >= 0)
 		return jaco_str_eq(needs, "handover");
-	if (err->code != JACO_UNAVAILABLE) /* after a broken connection, apt still runs */
-		(void)ssh_run(host, "jaco node handover --end --no-wait", -1, NULL, NULL);
-	return jaco_err_wrap(err, "cannot install the packages");
+	return reboot_give_up(host, "cannot install the packages", err);
 }
 
-/* Runs the user's command.  Returns 1 if @host is to reboot, else 0. */
-static int reboot_prepare(struct cli *cli, const struct reboot *reboot, const char *host,
-			  struct jaco_err *err)
+/* The command of --run may restart the engine, so @host hands over first.  Returns 1. */
+static int reboot_run_command(struct cli *cli, const struct reboot *reboot, const char *host,
+			      struct jaco_err *err)
+{
+	const char *has_run =
+		jaco_arena_printf(&cli->arena, "grep -qx %llx " VOLATILE_MARK, reboot->id);
+	const char *mark = jaco_arena_printf(&cli->arena, "echo %llx >" VOLATILE_MARK, reboot->id);
+
+	if (reboot_hand_over(cli, reboot, host, err) < 0)
+		return jaco_err_pass(err);
+	if (reboot->state == REBOOT_BEGUN && ssh_run(host, has_run, -1, NULL, NULL) >= 0)
+		return 1;
+	if (ssh_run(host, reboot->command, -1, NULL, err) < 0)
+		return reboot_give_up(host, "the command of --run failed", err);
+	return ssh_run(host, mark, -1, NULL, err) < 0 ? jaco_err_pass(err) : 1;
+}
+
+/* Returns 1 if @host is to reboot, else 0. */
+static int reboot_is_needed(struct cli *cli, const struct reboot *reboot, const char *host,
+			    struct jaco_err *err)
 {
 	const char *needed = "yes";
 
-	if (reboot->state == REBOOT_BEGUN && !reboot->is_update)
-		return 1;
-	if (reboot->command && ssh_run(host, reboot->command, -1, NULL, err) < 0)
-		return jaco_err_wrap(err, "the command of --run failed");
 	if (reboot->only_if_needed && reboot_run_action(cli, host, "reboot", &needed, err) < 0)
 		return jaco_err_pass(err);
 	if (jaco_str_eq(needed, "yes"))
@@ -158,6 +187,7 @@ static int reboot_shut_down(struct cli *cli, const struct reboot *reboot, const 
 {
 	if (reboot->state == REBOOT_SELF) {
 		fanout_print("this machine reboots in 5 seconds. Afterwards, check: jaco status");
+		fanout_set_result("down");
 		return ssh_run(host,
 			       "systemd-run -q --on-active=5 --timer-property=AccuracySec=1s "
 			       "systemctl reboot",
@@ -170,36 +200,53 @@ static int reboot_shut_down(struct cli *cli, const struct reboot *reboot, const 
 	return reboot_await_state(cli, reboot, host, true, err);
 }
 
+/* End the turn of a server that needs no reboot. */
+static int reboot_stay_up(struct cli *cli, const struct reboot *reboot, const char *host,
+			  bool is_absent, struct jaco_err *err)
+{
+	const char *daemons = "";
+
+	if ((reboot->is_update || reboot->command) &&
+	    reboot_run_action(cli, host, "restart", &daemons, err) < 0)
+		return reboot_give_up(host, "cannot restart a daemon for its new libraries", err);
+	if (*daemons)
+		fanout_print("restarted for new libraries: %s", daemons);
+	/* also without a handover: an earlier run may have made one */
+	return ssh_run(host,
+		       is_absent || *daemons || reboot->state <= REBOOT_BEGUN
+			       ? "rm -f " VOLATILE_MARK "; jaco node handover --end"
+			       : "jaco node handover --end --no-wait",
+		       -1, NULL, err);
+}
+
 static int reboot_one(struct cli *cli, const char *host, void *ctx, struct jaco_err *err)
 {
 	const struct reboot *reboot = ctx;
 	int is_absent = 0, must_reboot;
 
 	if (reboot->state == REBOOT_DONE && !reboot->is_update) {
-		fanout_print("was rebooted by an earlier run, which this one continues");
+		fanout_print("was finished by an earlier run, which this one continues");
 		return ssh_run(host, "jaco node handover --end", -1, NULL, err);
 	}
-	if (reboot->is_update && (is_absent = reboot_install(cli, reboot, host, err)) < 0)
-		return is_absent;
-	must_reboot = reboot_prepare(cli, reboot, host, err);
-	if (must_reboot < 0 || (!must_reboot && !reboot->is_update))
-		return must_reboot;
-	if (must_reboot && ((!is_absent && reboot_hand_over(cli, reboot, host, err) < 0) ||
-			    reboot_shut_down(cli, reboot, host, err) < 0))
+	if (reboot->is_update)
+		is_absent = reboot_install(cli, reboot, host, err);
+	else if (reboot->command)
+		is_absent = reboot_run_command(cli, reboot, host, err);
+	if (is_absent < 0 || (must_reboot = reboot_is_needed(cli, reboot, host, err)) < 0)
 		return jaco_err_pass(err);
-	if (must_reboot && reboot->state == REBOOT_SELF)
-		return 0;
-	/* also without a handover: an earlier run may have made one */
-	return ssh_run(host,
-		       must_reboot || is_absent || reboot->state <= REBOOT_BEGUN
-			       ? "jaco node handover --end"
-			       : "jaco node handover --end --no-wait",
-		       -1, NULL, err);
+	if (!must_reboot)
+		return reboot_stay_up(cli, reboot, host, is_absent, err);
+	if ((!is_absent && reboot_hand_over(cli, reboot, host, err) < 0) ||
+	    reboot_shut_down(cli, reboot, host, err) < 0)
+		return jaco_err_pass(err);
+	return reboot->state == REBOOT_SELF
+		       ? 0
+		       : ssh_run(host, "jaco node handover --end", -1, NULL, err);
 }
 
 static int reboot_unmark_one(struct cli *cli, const char *host, void *ctx, struct jaco_err *err)
 {
-	return ssh_run(host, "rm -f " MARK, -1, NULL, err);
+	return ssh_run(host, "rm -f " MARK " " SPREAD_MARK, -1, NULL, err);
 }
 
 static int reboot_all(struct cli *cli, struct reboot *reboot, struct fanout_host *servers, size_t n,
@@ -223,18 +270,69 @@ static int reboot_all(struct cli *cli, struct reboot *reboot, struct fanout_host
 						    "continue",
 						    reboot->is_update ? "update" : "reboot",
 						    one.host, turn, n);
+			reboot->is_self_down = one.result != NULL;
 			/* a reboot removes the lock */
 			if (turn < n &&
 			    ssh_run(one.host, "[ ! -e " LOCK_PATH " ]", -1, NULL, NULL) >= 0 &&
 			    lock_server(cli, one.host, err) < 0)
 				return jaco_err_pass(err);
 		}
-	return JACO_MIN(fanout_run(cli, servers, n, reboot_unmark_one, NULL, err), 1);
+	return 0;
+}
+
+/* A fanout_fn; @ctx is the script. */
+static int reboot_spread_one(struct cli *cli, const char *host, void *ctx, struct jaco_err *err)
+{
+	if (ssh_run(host, ctx, -1, NULL, err) < 0)
+		fanout_print("cannot spread the primaries: %s. Run: jaco rebalance", err->text);
+	return 0;
+}
+
+/* Leave no node with more than @max primaries.  If this machine reboots, another one does it. */
+static void reboot_spread(struct cli *cli, const struct reboot *reboot, const struct fleet *fleet,
+			  const char *host, const char *max)
+{
+	char *script =
+		jaco_arena_printf(&cli->arena, "%sjaco rebalance --max-primaries %s",
+				  reboot->is_self_down ? "systemd-run -q --collect " : "", max);
+	struct jaco_err ignored = JACO_ERR_INIT;
+	uint64_t number;
+
+	for (size_t i = 0;
+	     reboot->is_self_down && i < fleet->context.n_servers && ssh_is_this_machine(host); i++)
+		host = fleet_host(fleet, i);
+	if (jaco_str_to_u64(max, UINT32_MAX, &number))
+		(void)fanout_run(cli, &(struct fanout_host){.host = host}, 1, reboot_spread_one,
+				 script, &ignored);
+}
+
+/* For a dry run: fail if the first handover would.  One that an earlier run has left ends first. */
+static int reboot_check_handover(struct cli *cli, const struct reboot *reboot,
+				 const struct fanout_host *servers, size_t n, struct jaco_err *err)
+{
+	for (int state = REBOOT_BEGUN; state < REBOOT_END; state++)
+		for (size_t i = 0; i < n; i++) {
+			const char *host = servers[i].host, *needs = "", *needed = "yes";
+
+			if (servers[i].result[0] != '0' + state)
+				continue;
+			if ((reboot->is_update &&
+			     reboot_run_action(cli, host, "needs", &needs, err) < 0) ||
+			    (reboot->only_if_needed &&
+			     reboot_run_action(cli, host, "reboot", &needed, err) < 0))
+				return jaco_err_pass(err);
+			if (state == REBOOT_BEGUN || reboot->command ||
+			    jaco_str_eq(needs, "handover") || jaco_str_eq(needed, "yes"))
+				return ssh_run(host, "jaco node handover --dry-run >/dev/null", -1,
+					       NULL, err);
+		}
+	return 0;
 }
 
 static int reboot_run(struct cli *cli, struct reboot *reboot, struct jaco_err *err)
 {
 	struct fanout_host servers[CONTEXT_SERVERS_MAX] = {{.host = NULL}};
+	jaco_auto(jaco_buf) struct jaco_buf max = JACO_BUF_INIT;
 	struct fleet fleet;
 	int n, n_failed;
 
@@ -243,7 +341,7 @@ static int reboot_run(struct cli *cli, struct reboot *reboot, struct jaco_err *e
 	    fleet_require(cli, &fleet, err) < 0 ||
 	    (n = fleet_choose(cli, &fleet, servers, err)) < 0)
 		return jaco_err_pass(err);
-	if (!cli_opt(cli, "dry-run") && lock_fleet(cli, &fleet, err) < 0)
+	if (lock_fleet(cli, &fleet, err) < 0)
 		return jaco_err_pass(err);
 	for (int i = 0; i < n; i++)
 		servers[i].probe_ms = 0; /* it may be rebooting */
@@ -251,9 +349,15 @@ static int reboot_run(struct cli *cli, struct reboot *reboot, struct jaco_err *e
 	if (n_failed > 0)
 		return jaco_err_set(err, JACO_UNAVAILABLE, "no server was %s",
 				    reboot->is_update ? "updated" : "rebooted");
-	if (n_failed < 0 || cli_opt(cli, "dry-run"))
+	if (n_failed < 0)
 		return n_failed;
-	return reboot_all(cli, reboot, servers, (size_t)n, err);
+	if (cli_opt(cli, "dry-run"))
+		return reboot_check_handover(cli, reboot, servers, (size_t)n, err);
+	if (ssh_run(servers[0].host, spread_script, -1, &max, err) < 0 ||
+	    reboot_all(cli, reboot, servers, (size_t)n, err) < 0)
+		return jaco_err_pass(err);
+	reboot_spread(cli, reboot, &fleet, servers[0].host, jaco_buf_str(&max));
+	return JACO_MIN(fanout_run(cli, servers, (size_t)n, reboot_unmark_one, NULL, err), 1);
 }
 
 int server_reboot(struct cli *cli, struct jaco_err *err)

@@ -1,8 +1,8 @@
 #!/bin/sh
 # SPDX-License-Identifier: Apache-2.0
-# usage: update.sh plan | download | needs | install | reboot
+# usage: update.sh plan | download | needs | install | reboot | restart
 #
-# The part of jaco server update that runs on a server.  "needs" and "reboot" print one word, or nothing.
+# The part of jaco server update that runs on a server.  "needs", "reboot" and "restart" print one line, or nothing.
 set -u
 export DEBIAN_FRONTEND=noninteractive LC_ALL=C
 log=/var/log/jaco-update.log
@@ -47,6 +47,14 @@ outdated_engine() {
 	done
 }
 
+# Prints the daemons that use a library which was replaced.  Its package restarts none of them.
+outdated_daemons() {
+	systemctl list-units --plain --no-legend --state=running 'jaco-*.service' | while read -r unit _; do
+		! grep -qs '\.so[^/]* (deleted)$' "/proc/$(systemctl show --value -p MainPID "$unit")/maps" ||
+			echo "${unit%.service}"
+	done
+}
+
 # Without unattended-upgrades, Debian does not announce a new kernel.
 needs_reboot() {
 	booted=$(TZ=UTC systemctl show --value -p UserspaceTimestamp)
@@ -65,6 +73,7 @@ plan)
 	$get -s upgrade >$log 2>&1 || fail
 	pending | xargs -r echo "will install:" | fold -sw 100
 	awk '!/^ / {is_listed = /kept back/; next} is_listed' $log | xargs -r echo "apt keeps back:" | fold -sw 100
+	outdated_daemons | xargs -r echo "will restart for new libraries:" | fold -sw 100
 	;;
 download)
 	# shellcheck disable=SC2086
@@ -85,6 +94,11 @@ install)
 	;;
 reboot)
 	if needs_reboot; then echo yes; elif has_new_kernel; then echo kernel; fi
+	;;
+restart)
+	daemons=$(outdated_daemons)
+	for daemon in $daemons; do systemctl try-restart "$daemon" || exit; done
+	echo "$daemons" | xargs -r
 	;;
 esac || exit
 [ "$1" = install ] || rm -f $log
