@@ -44,6 +44,8 @@ static bool member_read_node(json_t *row, struct jaco_arena *arena, struct membe
 	*out = (struct member_node){
 		.name = member_copy_string(row, "host", arena),
 		.ssh = ssh && ssh_is_host(ssh) ? ssh : NULL,
+		.peer = peer && ssh_is_host(peer) && strchr(peer, ':') ? peer : NULL,
+		.version = member_copy_string(row, "version", arena),
 		.settings = settings ? settings : "",
 		.labels = jaco_arena_alloc_n(arena, json_object_size(labels) + 1, sizeof(char *)),
 		.is_lost = jaco_str_eq(json_string_value(json_object_get(row, "state")),
@@ -86,6 +88,7 @@ int member_read(const char *text, struct jaco_arena *arena, struct member *out_m
 	json_auto_t *info = json_loads(text, 0, NULL);
 
 	*out_member = (struct member){.host = member_copy_string(info, "host", arena),
+				      .version = member_copy_string(info, "version", arena),
 				      .family = member_address_family(info)};
 	member_read_cluster(info, arena, out_member);
 	if (!*text)

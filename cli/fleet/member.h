@@ -12,6 +12,8 @@ struct member_node {
 	const char *name;
 	const char *ssh;      /* [USER@]HOST[:PORT]; NULL: none is recorded */
 	const char *address;  /* at which the others reach it, without the port; else its name */
+	const char *peer;     /* the same with the port; or NULL */
+	const char *version;  /* or NULL */
 	const char *settings; /* see daemon/settings.h */
 	const char **labels;  /* "K=V" */
 	size_t n_labels;
@@ -23,6 +25,7 @@ struct member {
 	const char *cluster; /* id; NULL: not in a cluster, or removed */
 	const char *former;  /* id of the cluster that has removed it; or NULL */
 	const char *name;    /* the cluster's name */
+	const char *version; /* or NULL */
 	const char *family;  /* "ipv4" or "ipv6", of its cluster_addr; "-": unknown */
 	size_t n_members;    /* in that cluster, including this one */
 	struct member_node *nodes;

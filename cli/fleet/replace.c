@@ -13,6 +13,7 @@
 #include "cli/terminal/out.h"
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/settings.h"
+#include "libjaco/status/conditions/conditions_replacement.h"
 
 #define CONFIG "/etc/jaco/jacod.yaml"
 
@@ -21,6 +22,7 @@ struct replace {
 	const char *host;              /* the new server */
 	const char *mark;              /* the path of that file */
 	const struct member_node *old; /* NULL: an earlier run has removed it */
+	const struct member *cluster;
 };
 
 /* A key that the file already sets stays as it is. */
@@ -30,10 +32,14 @@ static const char configure_script[] =
 	"; done\n"
 	"systemctl try-restart 'jaco-*.service'";
 
+static const char connect_script[] =
+	"! command -v bash >/dev/null || timeout 10 bash -c ': <\"/dev/tcp/$0/$1\"' \"$(echo '%s' "
+	"| tr -d '[]')\" '%s' 2>/dev/null";
+
 static void replace_add_variables(struct jaco_buf *text, const struct member_node *old,
 				  const char *was)
 {
-	jaco_buf_add_str(text, "was=");
+	jaco_buf_printf(text, "pending=" JACO_REPLACEMENT_LABEL "%s was=", old->name);
 	ssh_add_quoted(text, was);
 	jaco_buf_add_str(text, "\nset --");
 	for (size_t i = 0; i < old->n_labels; i++) {
@@ -76,14 +82,78 @@ static void replace_inherit(const struct replace *replace, const char *old_host,
 		strstr(old->settings, "cluster_addr:") && jaco_str_eq(before, old->address);
 }
 
-/* The new server is ready to join through @via. */
+/* Fail if the new server reaches the cluster port of no member. */
+static int replace_check_port(const struct replace *replace, struct jaco_err *err)
+{
+	struct jaco_arena *arena = &replace->cli->arena;
+	const char *closed = NULL;
+
+	for (size_t i = 0; i < replace->cluster->n_nodes; i++) {
+		const struct member_node *node = &replace->cluster->nodes[i];
+
+		if (node->is_lost || !node->peer)
+			continue;
+		if (ssh_run(replace->host,
+			    jaco_arena_printf(arena, connect_script, node->address,
+					      strrchr(node->peer, ':') + 1),
+			    -1, NULL, NULL) >= 0)
+			return 0;
+		closed = node->peer;
+	}
+	return closed ? jaco_err_set(err, JACO_UNAVAILABLE,
+				     "%s cannot reach the cluster at %s. Open that TCP port for it "
+				     "in the firewalls",
+				     replace->host, closed)
+		      : 0;
+}
+
+/* What a join would refuse.  prepare.c has checked the system, its clock and its addresses. */
+static int replace_check_new(const struct replace *replace, struct jaco_err *err)
+{
+	struct member new = {.host = NULL};
+	const struct member_node *same;
+	bool is_oldest;
+
+	if (member_query(replace->host, &replace->cli->arena, &new, err) < 0)
+		return jaco_err_pass(err);
+	same = member_find_node(replace->cluster, new.host);
+	if (same && !jaco_str_eq(same->name, replace->old->name))
+		return jaco_err_set(
+			err, JACO_CONFLICT,
+			"%s has the name of the member %s. Set node_name in its " CONFIG,
+			replace->host, same->name);
+	is_oldest = new.version != NULL;
+	for (size_t i = 0; is_oldest && i < replace->cluster->n_nodes; i++) {
+		const char *version = replace->cluster->nodes[i].version;
+
+		is_oldest = version && strverscmp(new.version, version) < 0;
+	}
+	if (is_oldest)
+		return jaco_err_set(
+			err, JACO_CONFLICT,
+			"%s runs an older JACO than all members. Name their version with --package",
+			replace->host);
+	return replace_check_port(replace, err);
+}
+
+/* The new server is ready to join through @via.  A label shows the replacement in jaco status. */
 static int replace_remove_old(const char *via, void *ctx, struct jaco_err *err)
 {
 	const struct replace *replace = ctx;
+	struct cli *cli = replace->cli;
 
 	if (!replace->old)
 		return 0;
-	out_say(replace->cli, "removing %s from the cluster", replace->old->name);
+	if (replace_check_new(replace, err) < 0 ||
+	    ssh_run(via,
+		    jaco_arena_printf(&cli->arena,
+				      "jaco node label -q -- %s '" JACO_REPLACEMENT_LABEL
+				      "%s=%s %s'",
+				      replace->cluster->host, replace->old->name, cli_arg(cli, 0),
+				      replace->host),
+		    -1, NULL, err) < 0)
+		return jaco_err_wrap(err, "%s was not removed", replace->old->name);
+	out_say(cli, "removing %s from the cluster", replace->old->name);
 	return server_remove_lost(via, replace->old->name, true, err);
 }
 
@@ -128,6 +198,7 @@ static int replace_find_old(struct replace *replace, const struct fleet *fleet,
 	if (new.cluster)
 		return replace_refuse(replace->host, "is already a member of a cluster", err);
 	replace->old = old;
+	replace->cluster = &fleet->cluster;
 	return (int)at;
 }
 
@@ -149,7 +220,7 @@ static int replace_finish(const struct replace *replace, struct jaco_err *err)
 int server_replace(struct cli *cli, struct jaco_err *err)
 {
 	struct replace replace = {.cli = cli, .host = cli_arg(cli, 1)};
-	struct server_origin origin = {.check = replace_remove_old, .ctx = &replace};
+	struct server_origin origin = {.make_room = replace_remove_old, .ctx = &replace};
 	struct fleet fleet;
 	int at, yes;
 

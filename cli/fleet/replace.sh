@@ -3,16 +3,19 @@
 # usage: replace.sh FILE NODE
 #
 # The end of jaco server replace, on the new server NODE.  FILE sets the labels of the old node as the arguments, and
-# $was to its addresses, unless they are also the new ones.
+# $was to its addresses, unless they are also the new ones.  $pending is the label that marks this replacement.
 set -fu
 export JACO_CONTEXT=local
-file=$1 node=$2 was=''
+file=$1 node=$2 was='' pending=''
 # shellcheck source=/dev/null
 . "$file"
 
 for label; do jaco node label -q -- "$node" "$label" || exit; done
 [ $# = 0 ] || echo "$node has the labels $*"
 jaco node handover --end || exit
+for member in ${pending:+$(jaco get nodes -o name)}; do
+	! jaco get node "$member" -o json | grep -qF "\"$pending\"" || jaco node label -q -- "$member" "$pending-" || exit
+done
 
 echo
 zone=$(jaco cluster domain -o json 2>/dev/null | sed -n 's/^  "name": "\(.*\)",*$/\1/p')

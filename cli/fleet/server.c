@@ -355,6 +355,8 @@ static int server_form_cluster(struct cli *cli, struct fleet *fleet, struct fano
 	n_unfit = server_unify_family(cli, members, n, n_all, err);
 	if (n_unfit < 0)
 		return n_unfit;
+	if (origin->make_room && (n_unfit || origin->make_room(seed, origin->ctx, err) < 0))
+		return n_unfit ? n_unfit : jaco_err_pass(err);
 	for (size_t i = 0; i < n && !seed; i++) {
 		if (members[i].has_failed)
 			continue;

@@ -11,6 +11,8 @@ struct server_origin {
 		*create; /* on the first server, if none is in a cluster; NULL: that is an error */
 	/* may the others join the cluster of @host?  NULL: yes */
 	int (*check)(const char *host, void *ctx, struct jaco_err *err);
+	/* all new servers are ready to join through @host; may be NULL */
+	int (*make_room)(const char *host, void *ctx, struct jaco_err *err);
 	void *ctx;
 	const char *configure; /* as in struct prepare */
 	bool is_public;
