@@ -77,13 +77,22 @@ static bool handover_keeps_majority(const struct wire_cluster_info *info)
 }
 
 static void handover_print_pauses(const struct jaco_view *view,
-				  const struct wire_deployment *deployment, const char *host)
+				  const struct wire_deployment *deployment, const char *host,
+				  struct jaco_arena *arena)
 {
-	for (size_t i = 0; !deployment->stopped && i < deployment->services.n; i++) {
+	for (size_t i = 0; i < deployment->services.n; i++) {
 		const struct wire_service *service = &deployment->services.v[i];
 		struct jaco_standby_seen seen = jaco_standby_find(view, deployment, service->name);
+		size_t n;
+		const struct wire_replica_row *rows =
+			jaco_report_replicas(view, deployment->name, service->name, arena, &n);
+		bool runs = false;
 
-		if (!service->job && !service->one_shot && seen.takeover.serves_drain &&
+		for (size_t k = 0; k < n; k++)
+			runs |= rows[k].state == JACO_REPLICA_RUNNING ||
+				rows[k].state == JACO_REPLICA_STARTING ||
+				rows[k].state == JACO_REPLICA_DEGRADED;
+		if (runs && !service->job && seen.takeover.serves_drain &&
 		    jaco_str_eq(seen.record->from_node, host))
 			printf("%s/%s will pause while it switches to its standby on %s\n",
 			       deployment->name, service->name, seen.record->node);
@@ -120,7 +129,7 @@ static int handover_print_cost(struct cli *cli, const struct wire_cluster_info *
 	else if (!last)
 		printf("no service will be down while %s reboots\n", info->host);
 	JACO_VIEW_FOREACH_RECORD(&view, "/deployment/", wire_deployment, deployment)
-		handover_print_pauses(&view, deployment, info->host);
+		handover_print_pauses(&view, deployment, info->host, &cli->arena);
 	return 0;
 }
 
