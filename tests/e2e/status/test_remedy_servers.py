@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """As test_remedy_replicas.py, on packaged servers, for advice that needs systemd or ssh.  Tests build on each other."""
 import contextlib
+import itertools
 import json
 import os
 import re
@@ -170,12 +171,47 @@ def test_second_reboot_is_refused_until_the_first_one_is_killed(fleet):
     first = begin(*fleet.laptop.enter(JACO, "server", "reboot", "--on", "m2", "--run", "echo busy; sleep 600"),
                   stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, text=True)
     assert any(line.endswith("busy\n") for line in first.stdout)
-    for command in (["reboot", "--on", "m1", "--if-needed"], ["update"]):
+    assert look(fleet, "cordoned", key="handover of m2")
+    for command in (["reboot", "--on", "m1", "--if-needed"], ["update"], ["reboot", "--dry-run"]):
         status, said = fleet.laptop.jaco("server", *command)
         assert status != 0 and "jaco server reboot is running, from 10.97.0.100" in said, said
     first.kill()
     first.wait()
     wait_for("the release", lambda: "needs no reboot" in fleet.laptop.must("server", "reboot", "--if-needed"))
+    wait_for("m2", lambda: fleet.nodes()["m2"] == "ready")
+
+
+def test_update_restarts_the_daemons_that_use_a_replaced_library(fleet):
+    second = fleet.machines[1]
+    renew = "for f in /usr/lib/*/libssl.so.3; do cp $f $f.new; mv $f.new $f; done"
+    second.run("rm -rf /etc/apt/sources.list.d/*; : >/etc/apt/sources.list; " + renew)
+    assert "jaco-proxyd" in fleet.laptop.must("server", "update", "--on", "m2", "--dry-run")
+    assert "restarted for new libraries" in fleet.laptop.must("server", "update", "--on", "m2")
+    assert "deleted" not in second.run("grep libssl /proc/$(systemctl show -P MainPID jaco-proxyd)/maps")
+    assert "new libraries" not in fleet.laptop.must("server", "update", "--on", "m2")
+
+
+def test_primaries_are_spread_again_after_each_server_has_handed_over(fleet):
+    def primaries():
+        rows = json.loads(fleet.laptop.must("status", "-o", "json"))["standbys"]
+        return sorted(row["primary"] for row in rows if row["state"] == "current")
+    compose = json.dumps({"services": {name: {"image": "jaco/test:1", "volumes": [name + ":/data"]} for name in "ab"},
+                          "volumes": {"a": {}, "b": {}}})
+    overlay = "deployment: pair\nservices: [{name: a, standby: true}, {name: b, standby: true}]\n"
+    fleet.laptop.must("apply", fleet.write("pair", compose, overlay), "--wait")
+    wait_for("the standbys", lambda: primaries() == ["m1", "m2"])
+    said = fleet.laptop.must("server", "reboot", "--run", "true", "--if-needed")
+    assert said.count("will pause") == 2 and said.count("is now on") == 1, said
+    wait_for("the same spread", lambda: primaries() == ["m1", "m2"])
+    fleet.laptop.must("delete", "pair", "--volumes", "--yes", "--wait")
+
+
+def test_shutdown_stops_a_vpn_after_the_handover(fleet):
+    first = fleet.machines[0]
+    first.run("cd /run/systemd/system; printf '[Service]\\nExecStart=true\\n' | "
+              "tee wg-quick@.service tailscaled.service; systemctl daemon-reload")
+    for unit in ("wg-quick@wg0", "tailscaled"):
+        assert "jaco.handover.service" in first.run("systemctl show -p Before " + unit)
 
 
 def advice_for_lost_node(fleet, start):
@@ -213,7 +249,16 @@ def test_lost_server_is_replaced(fleet):
     assert status != 0 and "already a member" in said, said
     hint = wait_for("the hint", lambda: re.findall("run: (ssh-keygen .*)", fleet.laptop.jaco(*command)[1]))
     sh("sh", "-c", hint[0])
-    said = fleet.laptop.must(*command)
+    new.run("ip rule add ipproto tcp dport 7001 prohibit")
+    status, said = fleet.laptop.jaco(*command)
+    assert status != 0 and "cannot reach the cluster" in said and "m2" in fleet.nodes(), said
+    new.run("ip rule del ipproto tcp dport 7001 prohibit")
+    killed = begin(*fleet.laptop.enter(JACO, *command), stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, text=True)
+    said = "".join(itertools.takewhile(lambda line: "has joined" not in line, killed.stdout))
+    killed.kill()
+    killed.wait()
+    rest = advised(expect(fleet, "replace_unfinished"), "jaco server replace")[1:]
+    said += fleet.laptop.must(*rest, "--package", fleet.where)
     assert "\notlp_endpoint:\n" in said and "secret@" not in said and "DNS records" not in said, said
     assert "jaco start books/" in said, said
     assert new.run("grep '^revision_history\\|^otlp' " + CONFIG) == 'revision_history: "7"\n'

@@ -457,6 +457,37 @@ def test_a_server_that_hangs_does_not_hold_up_the_next_one(fleet):
     assert [(row["node"], row.get("daemons")) for row in rows][0] == ("n1", "unreachable")
 
 
+@pytest.mark.parametrize("name, version, address, why", [
+    ("n2", "1.9", "192.0.2.3:7001", "name of the member n2"), ("n1", "1.8", "192.0.2.3:7001", "older JACO"),
+    ("n1", "1.9", "[2001:db8::3]:7001", "no IPv4 address")])
+def test_replacement_that_could_not_join_removes_nothing(fleet, name, version, address, why):
+    fleet.use("prod", "a", "b")
+    fleet.machines = {
+        "b": cluster("n2", {"ssh": "a", "state": "unreachable", "version": "1.9"}, {"ssh": "b", "version": "1.9"},
+                     peer_addr="192.0.2.2:7001"),
+        "c": {**machine(), **member(name, initialised=False, version=version, peer_addr=address)}}
+    done = fleet.jaco("server", "replace", "--yes", "n1", "c")
+    assert done.returncode != 0 and why in done.stdout + done.stderr, done
+    assert not fleet.asked("node remove") and fleet.contexts() == {"prod": ["ssh://a", "ssh://b"]}
+
+
+def test_dry_run_of_a_reboot_fails_if_its_handover_would(fleet):
+    fleet.use("prod", "a")
+    fleet.machines = {"a": {"is-system-running": {"out": "2\n"}, "--force": {}, **member("n1"),
+                            "node handover": {"status": 1, "err": "n2 is unreachable\n"}}}
+    done = fleet.jaco("server", "reboot", "--dry-run")
+    assert done.returncode != 0 and "n2 is unreachable" in done.stderr, done
+    assert fleet.jaco("server", "reboot", "--dry-run", "--if-needed").returncode == 0
+
+
+def test_another_server_spreads_the_primaries_if_this_machine_reboots(fleet):
+    fleet.use("prod", "127.0.1.1", "b")
+    script = {"is-system-running": {"out": "2\n"}, "rebalance --help": {"out": "3"}}
+    fleet.machines = {"127.0.1.1": {**script, **member("n1")}, "b": member("n2")}
+    assert fleet.jaco("server", "reboot", "--on", "127.0.1.1").returncode == 0
+    assert fleet.asked("--collect jaco rebalance --max-primaries 3") == ["b"]
+
+
 def test_replacement_without_a_majority_changes_nothing(fleet):
     fleet.use("prod", "a", "b")
     fleet.machines = {"b": cluster("n2", {"ssh": "a", "state": "unreachable"}, {"ssh": "b"}, quorum=False), "c": {}}
