@@ -92,19 +92,21 @@ static bool decide_may_cause(const struct decide_alert *root, const struct decid
 }
 
 /* A fault that spreads to another subject is news unless the notification has named it.  A process
- * that has just started sees both alerts begin after the notification. */
+ * that has just started sees both alerts begin after the notification, so since_ms decides. */
 bool decide_covers(const struct decide *decide, const struct decide_alert *root,
 		   const struct decide_alert *one)
 {
-	int64_t until_ms = JACO_MAX(root->sent_ms, root->first_ms);
+	int64_t until_ms = JACO_MAX(root->sent_ms, root->first_ms), grace_ms = 0;
 
 	if (!decide_is_unreported(one) || !decide_may_cause(root, one))
 		return false;
 	if (!root->sent_ms || root->is_over)
 		return root->is_queued && root->is_active;
-	if (decide_shares(root, one, DECIDE_GROUPS - 1))
-		until_ms += TOGETHER * decide->settle_ms;
-	return one->first_ms <= until_ms;
+	if (decide_shares(root, one, DECIDE_GROUPS - 1) && !one->kin.is_grave)
+		grace_ms = TOGETHER * decide->settle_ms;
+	return one->first_ms <= until_ms + grace_ms &&
+	       (root->has_returned ||
+		JACO_MIN(one->since_ms, one->first_ms) <= root->sent_ms + grace_ms);
 }
 
 static void decide_mark_covered(struct decide *decide, const struct decide_alert *root)
@@ -130,6 +132,7 @@ static bool decide_awaits_root(const struct decide *decide, const struct decide_
 static void decide_set_kin(struct decide_alert *alert, const struct decide_kin *kin, bool is_new)
 {
 	alert->kin.depth = kin->depth;
+	alert->kin.is_grave = kin->is_grave;
 	for (size_t i = 0; i < DECIDE_GROUPS; i++)
 		if (is_new || kin->groups[i])
 			alert->kin.groups[i] = kin->groups[i];

@@ -25,6 +25,7 @@
 struct decide_kin {
 	uint64_t groups[DECIDE_GROUPS]; /* its subjects, and last its kind */
 	unsigned depth;
+	bool is_grave;
 };
 
 /* A current condition, or a one-time event (is_once). */

@@ -141,7 +141,7 @@ static struct decide_kin facts_get_kin(const struct jaco_conditions *list,
 				       const struct jaco_conditions_item *one)
 {
 	struct jaco_kinship kinship = jaco_kinship_of(list, one);
-	struct decide_kin kin = {.depth = kinship.depth};
+	struct decide_kin kin = {.depth = kinship.depth, .is_grave = kinship.is_grave};
 
 	_Static_assert(DECIDE_GROUPS == JACO_KINSHIP_GROUPS, "the same groups");
 	memcpy(kin.groups, kinship.groups, sizeof(kin.groups));

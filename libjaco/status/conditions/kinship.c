@@ -84,7 +84,8 @@ struct jaco_kinship jaco_kinship_of(const struct jaco_conditions *list,
 	return (struct jaco_kinship){
 		{kinship_hash("node", one->deployment ? kinship_find_node(list, one) : one->host),
 		 kinship_hash("deployment", one->deployment), kinship_hash("kind", row.kind)},
-		row.depth};
+		row.depth,
+		row.depth == DATA};
 }
 
 bool jaco_kinship_is_twin(const struct jaco_conditions_item *a,

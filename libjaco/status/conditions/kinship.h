@@ -13,6 +13,7 @@
 struct jaco_kinship {
 	uint64_t groups[JACO_KINSHIP_GROUPS]; /* hashes; 0: none */
 	unsigned depth; /* 0: nearest to the root cause; a symptom is deeper than its cause */
+	bool is_grave;  /* a message from before it began does not stand for it */
 };
 
 /* @one is an item of @list. */

@@ -233,7 +233,9 @@ static const char *play(struct story *story, const char *active, int seconds)
 		{"a", "node", "n2 is away", .kin = {{2}, 0}},
 		{"b", "alarm", "shop is down", .kin = {{2, 7}, 1}},
 		{"c", "alarm", "shop keeps failing", .kin = {{2, 7}, 1}},
-		{"d", "alarm", "blog is down", .kin = {{0, 8}, 1}}};
+		{"d", "alarm", "blog is down", .kin = {{0, 8}, 1}},
+		{"e", "alarm", "the data of shop is missing", .kin = {{2, 7}, 1, true}},
+		{"f", "alarm", "shop has long been down", .since_ms = 1, .kin = {{2, 7}, 1}}};
 	static char told[32];
 	struct decide_fact facts[JACO_ARRAY_SIZE(all)];
 	size_t n = 0, at = 0;
@@ -282,7 +284,29 @@ JT_CASE(alert_is_news_if_it_is_unrelated_or_later_or_outlasts_its_root)
 	decide_fini(&story.decide);
 }
 
-JT_MAIN(JT_RUN(one_fault_is_one_notification_of_its_root_and_one_of_its_end),
+JT_CASE(grave_alert_is_news_right_after_the_notification_of_its_root)
+{
+	struct story story = begin();
+
+	JT_STR(play(&story, "a", 60), "+a");
+	JT_STR(play(&story, "ae", 600), "+e");
+	decide_fini(&story.decide);
+}
+
+JT_CASE(new_process_does_not_cover_a_new_alert_with_an_old_notification)
+{
+	struct story story = begin();
+	struct decide_alert sent = {.about = "a", .event = "node", .sent_ms = story.now};
+
+	story.now += 3600000;
+	decide_mark_sent(&story.decide, &sent, story.now);
+	JT_STR(play(&story, "afb", 600), "+b");
+	decide_fini(&story.decide);
+}
+
+JT_MAIN(JT_RUN(grave_alert_is_news_right_after_the_notification_of_its_root),
+	JT_RUN(new_process_does_not_cover_a_new_alert_with_an_old_notification),
+	JT_RUN(one_fault_is_one_notification_of_its_root_and_one_of_its_end),
 	JT_RUN(alert_is_news_if_it_is_unrelated_or_later_or_outlasts_its_root),
 	JT_RUN(second_outage_is_sent_although_the_first_was_not_resolved_yet),
 	JT_RUN(fact_without_a_time_began_when_it_was_first_seen),
