@@ -306,8 +306,8 @@ static void protection_add_volumes(struct jaco_arena *arena, struct jaco_yaml_no
 			jaco_yaml_append_text(arena, mounts, one->name, compose->pos,
 					      one->anonymous_at);
 		if (one->is_kept)
-			jaco_yaml_append_text(arena, names, one->name, compose->pos,
-					      one->engine_name);
+			jaco_yaml_append_text(arena, names, jaco_manifest_volume_key(one, arena),
+					      compose->pos, one->engine_name);
 	}
 	jaco_yaml_set(arena, compose, JACO_ANONYMOUS_KEY, compose->pos, mounts);
 	jaco_yaml_set(arena, compose, "x-jaco-volumes", compose->pos, names);

@@ -137,7 +137,8 @@ int cover_revise(const struct api_facts *facts, const struct wire_deployment *de
 	files.anonymous = cover_read_list(&stored, JACO_ANONYMOUS_KEY);
 	for (size_t i = 0; i < manifest->n_volumes; i++)
 		if (manifest->volumes[i].is_kept)
-			wire_dict_add(&files.volumes, manifest->volumes[i].name,
+			wire_dict_add(&files.volumes,
+				      jaco_manifest_volume_key(&manifest->volumes[i], facts->arena),
 				      manifest->volumes[i].engine_name, facts->arena);
 	cover_add_new(facts, deployment, manifest, &files);
 	JACO_SORT(files.anonymous.v, files.anonymous.n, key);

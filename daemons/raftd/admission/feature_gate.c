@@ -55,6 +55,14 @@ static bool gate_uses_files(const struct jaco_manifest *manifest)
 	return false;
 }
 
+static bool gate_replaces_undeclared(const struct jaco_manifest *manifest)
+{
+	for (size_t i = 0; i < manifest->n_volumes; i++)
+		if (manifest->volumes[i].is_undeclared && manifest->volumes[i].is_kept)
+			return true;
+	return false;
+}
+
 /* The features that are not tied to a key (jaco_key_row.since) or to a request. */
 static const struct {
 	enum jaco_feature feature;
@@ -66,6 +74,7 @@ static const struct {
 	{JACO_FEATURE_HOLD, gate_uses_hold},
 	{JACO_FEATURE_DIRECTORIES, gate_uses_directories},
 	{JACO_FEATURE_PATHS, gate_uses_files},
+	{JACO_FEATURE_UNDECLARED, gate_replaces_undeclared},
 };
 
 static const char *const descriptions[JACO_FEATURE_END] = {

@@ -115,13 +115,14 @@ static void upgrade_use_volume(struct apply *apply, const char *name, const char
 	struct wire_pair *chosen =
 		jaco_arena_alloc_n(arena, apply->files.volumes.n + 1, sizeof(*chosen));
 	struct wire_pair pair = {name, engine_name};
+	const char *key = jaco_manifest_volume_key(volume, arena);
 	size_t n = 0;
 
 	for (size_t i = 0; i < apply->files.volumes.n; i++)
-		if (!jaco_str_eq(apply->files.volumes.v[i].key, name))
+		if (!jaco_str_eq(apply->files.volumes.v[i].key, key))
 			chosen[n++] = apply->files.volumes.v[i];
 	if (!jaco_str_eq(engine_name, volume->is_kept ? volume->said_name : volume->engine_name))
-		chosen[n++] = pair;
+		chosen[n++] = (struct wire_pair){key, engine_name};
 	apply->files.volumes = (struct wire_dict){.v = chosen, .n = n};
 	apply->req->volumes =
 		(struct wire_dict){.v = jaco_arena_memdup(arena, &pair, sizeof(pair)), .n = 1};

@@ -173,6 +173,18 @@ static const char *volume_find_recorded(const struct api_facts *facts, const cha
 		       : NULL;
 }
 
+/* Has an older version recorded a switch of the volume @name, and kept using the data before it? */
+static bool volume_is_record_stale(const struct api_facts *facts, const struct jaco_manifest *old,
+				   const char *name)
+{
+	const struct jaco_volume *used = old ? jaco_manifest_volume(old, name) : NULL;
+	const char *recorded = used && used->is_undeclared && !used->is_kept
+				       ? volume_find_recorded(facts, old->deployment, used)
+				       : NULL;
+
+	return recorded && !jaco_str_eq(recorded, used->engine_name);
+}
+
 static bool volume_is_mount_requested(const struct wire_apply *req,
 				      const struct wire_kept_volume *kept)
 {
@@ -225,6 +237,8 @@ void volume_choose(const struct api_facts *facts, const struct jaco_manifest *ma
 		const char *name = wire_dict_get(&req->volumes, volume->name);
 		const char *recorded = volume_find_recorded(facts, manifest->deployment, volume);
 
+		if (volume_is_record_stale(facts, old, volume->name))
+			recorded = NULL;
 		if (!name && recorded && !jaco_str_eq(recorded, volume->engine_name) &&
 		    volume_is_asked_back(old, volume))
 			name = volume->engine_name;
@@ -233,7 +247,8 @@ void volume_choose(const struct api_facts *facts, const struct jaco_manifest *ma
 		else
 			name = recorded;
 		if (name && !jaco_str_eq(name, volume->engine_name))
-			chosen[out->n++] = (struct wire_pair){volume->name, name};
+			chosen[out->n++] = (struct wire_pair){
+				jaco_manifest_volume_key(volume, facts->arena), name};
 	}
 	req->volumes = (struct wire_dict){.v = asked, .n = n_asked};
 }
@@ -283,6 +298,21 @@ static void volume_follow_switch(struct draft *txn, const struct api_facts *fact
 	}
 }
 
+/* Once the volume is declared or unused, nothing would show that its record is stale. */
+static void volume_delete_stale(struct draft *txn, const struct api_facts *facts,
+				const struct volume_change *change)
+{
+	for (size_t i = 0; change->old && i < change->old->n_volumes; i++) {
+		const char *name = change->old->volumes[i].name;
+		const struct jaco_volume *now = jaco_manifest_volume(change->manifest, name);
+
+		if (volume_is_record_stale(facts, change->old, name) && !(now && now->is_kept) &&
+		    !wire_dict_get(&change->volumes, name))
+			draft_delete(txn, jaco_arena_printf(txn->arena, KEY,
+							    change->old->deployment, name));
+	}
+}
+
 /* The way back to the default name is recorded too: schedd needs the revision of every switch. */
 int volume_put(struct draft *txn, const struct api_facts *facts, const struct wire_deployment *now,
 	       const struct volume_change *change, struct jaco_err *err)
@@ -295,6 +325,7 @@ int volume_put(struct draft *txn, const struct api_facts *facts, const struct wi
 		.node = change->node,
 		.leaves_rest = change->leaves_rest};
 
+	volume_delete_stale(txn, facts, change);
 	for (size_t i = 0; i < change->volumes.n; i++) {
 		const struct wire_pair *pair = &change->volumes.v[i];
 		const struct jaco_volume *volume = jaco_manifest_volume(manifest, pair->key);

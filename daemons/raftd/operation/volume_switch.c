@@ -55,7 +55,8 @@ static int switch_choose(struct switching *sw, struct jaco_err *err)
 
 		name = name ? name : volume->engine_name;
 		if (!jaco_str_eq(name, volume->is_kept ? volume->said_name : volume->engine_name))
-			pairs[n++] = (struct wire_pair){volume->name, name};
+			pairs[n++] =
+				(struct wire_pair){jaco_manifest_volume_key(volume, arena), name};
 	}
 	sw->revision.compose = volume_strip_list(sw->revision.compose, arena);
 	sw->revision.volumes = (struct wire_dict){.v = pairs, .n = n};

@@ -140,6 +140,7 @@ struct jaco_volume {
 	bool is_external;
 	bool has_name; /* name: is written, even if it is the default */
 	bool is_kept; /* engine_name is another one, of data that was taken over */
+	bool is_undeclared;    /* only a mount names it */
 	const char *said_name; /* while it is kept: what engine_name would be without that */
 	const char *anonymous_at; /* "<service>:<path>" of JACO_ANONYMOUS_KEY; or NULL */
 	struct jaco_pairs driver_opts;
@@ -392,6 +393,9 @@ const struct jaco_network *jaco_manifest_network(const struct jaco_manifest *man
 						 const char *name);
 const struct jaco_volume *jaco_manifest_volume(const struct jaco_manifest *manifest,
 					       const char *name);
+
+/* The key of @volume in the list of engine names that a revision has. */
+const char *jaco_manifest_volume_key(const struct jaco_volume *volume, struct jaco_arena *arena);
 
 /* @name may also be its path, or its source. */
 const struct jaco_directory *jaco_manifest_directory(const struct jaco_manifest *manifest,

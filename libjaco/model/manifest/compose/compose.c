@@ -349,9 +349,18 @@ static void fill_volumes(struct jaco_read *read, const struct jaco_yaml_node *no
 	JACO_SORT(doc->volumes, doc->n_volumes, name);
 }
 
+/* Older versions listed an undeclared volume by its name and then ignored the entry, so what that
+ * names is stale. */
+const char *jaco_manifest_volume_key(const struct jaco_volume *volume, struct jaco_arena *arena)
+{
+	return volume->is_undeclared ? jaco_arena_printf(arena, "+%s", volume->name) : volume->name;
+}
+
 void jaco_compose_keep_name(const struct compose_doc *doc, struct jaco_volume *volume)
 {
-	const char *name = jaco_pairs_get(&doc->kept_names, volume->name);
+	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
+	const char *name =
+		jaco_pairs_get(&doc->kept_names, jaco_manifest_volume_key(volume, &arena));
 
 	if (!name)
 		return;

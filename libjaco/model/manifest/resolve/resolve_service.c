@@ -313,6 +313,7 @@ struct jaco_volume *jaco_resolve_declare_volume(struct resolve *resolve,
 		.engine_name = resolve->overlay->preview.of
 				       ? jaco_preview_volume(resolve->read, mount->source)
 				       : jaco_arena_strdup(resolve->read->arena, name),
+		.is_undeclared = true,
 		.pos = mount->pos,
 	};
 	jaco_compose_keep_name(doc, &doc->volumes[at]);
