@@ -11,6 +11,7 @@
 #define OVER_FACTOR 4                     /* times settle_ms; doubles with each recurrence */
 #define DOUBLINGS   5
 #define TOGETHER    2 /* times settle_ms after a notification; an alert that begins later is news */
+#define UNNAMED     10 /* times settle_ms; so is a symptom that it did not name, and that lasts */
 
 struct decide_alert *decide_find(struct decide *decide, const char *about)
 {
@@ -102,7 +103,9 @@ bool decide_covers(const struct decide *decide, const struct decide_alert *root,
 		return false;
 	if (!root->sent_ms || root->is_over)
 		return root->is_queued && root->is_active;
-	if (decide_shares(root, one, DECIDE_GROUPS - 1) && !one->kin.is_grave)
+	if (decide_shares(root, one, DECIDE_GROUPS - 1) && !one->kin.is_grave &&
+	    (root->kin.depth == one->kin.depth ||
+	     one->last_ms - one->first_ms < UNNAMED * decide->settle_ms))
 		grace_ms = TOGETHER * decide->settle_ms;
 	return one->first_ms <= until_ms + grace_ms &&
 	       (root->has_returned ||

@@ -114,12 +114,14 @@ static void standby_add_offer(const struct standby_check *check, enum jaco_condi
 		cause = jaco_arena_printf(arena, "%s; first make room on the full disk of %s",
 					  cause, node);
 	item = standby_add(check, id, seen->record->from_node, cause);
-	if (left_ms > -PROMOTION_MS)
-		item->remedy = (struct jaco_remedy){
-			.text = jaco_arena_printf(
-				arena,
-				"no action is needed: it takes over in %s, unless %s recovers",
-				jaco_standby_format_span(JACO_MAX(left_ms, 1), arena), item->host)};
+	if (left_ms <= -PROMOTION_MS)
+		return;
+	/* hooks must report it anew if it comes to need a person */
+	item->key = jaco_arena_printf(arena, "automatic %s", item->key);
+	item->remedy = (struct jaco_remedy){
+		.text = jaco_arena_printf(
+			arena, "no action is needed: it takes over in %s, unless %s recovers",
+			jaco_standby_format_span(JACO_MAX(left_ms, 1), arena), item->host)};
 }
 
 static bool standby_add_takeover(const struct standby_check *check)

@@ -268,8 +268,9 @@ JT_CASE(one_fault_is_one_notification_of_its_root_and_one_of_its_end)
 
 	JT_STR(play(&story, "b", 7), "");
 	JT_STR(play(&story, "ba", 60), "+a");
-	JT_STR(play(&story, "bac", 3600), "");
-	JT_STR(play(&story, "bc", 60), "");
+	JT_STR(play(&story, "bac", 100), "");
+	JT_STR(play(&story, "ba", 3600), "");
+	JT_STR(play(&story, "b", 60), "");
 	JT_STR(play(&story, "", 600), "-a");
 	decide_fini(&story.decide);
 }
@@ -304,7 +305,18 @@ JT_CASE(new_process_does_not_cover_a_new_alert_with_an_old_notification)
 	decide_fini(&story.decide);
 }
 
-JT_MAIN(JT_RUN(grave_alert_is_news_right_after_the_notification_of_its_root),
+JT_CASE(symptom_that_the_notification_did_not_name_is_reported_if_it_lasts)
+{
+	struct story story = begin();
+
+	JT_STR(play(&story, "a", 40), "+a");
+	JT_STR(play(&story, "ab", 290), "");
+	JT_STR(play(&story, "ab", 20), "+b");
+	decide_fini(&story.decide);
+}
+
+JT_MAIN(JT_RUN(symptom_that_the_notification_did_not_name_is_reported_if_it_lasts),
+	JT_RUN(grave_alert_is_news_right_after_the_notification_of_its_root),
 	JT_RUN(new_process_does_not_cover_a_new_alert_with_an_old_notification),
 	JT_RUN(one_fault_is_one_notification_of_its_root_and_one_of_its_end),
 	JT_RUN(alert_is_news_if_it_is_unrelated_or_later_or_outlasts_its_root),
