@@ -158,7 +158,8 @@ int loss_export(struct cli *cli, struct jaco_err *err)
 	else
 		out_say(cli,
 			"wrote %s. missing/ has the files that only %s has. changed/ has its "
-			"versions of others, which may be older than those in use",
+			"versions of others, which may be older than those in use. "
+			"Unpack it as root, to keep the owners",
 			path, takeover->from_node);
 	return rc;
 }

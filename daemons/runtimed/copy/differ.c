@@ -10,6 +10,7 @@
 #include "daemons/runtimed/copy/visit.h"
 #include "libjaco/base/arena.h"
 #include "libjaco/base/le.h"
+#include "libjaco/base/mem.h"
 #include "libjaco/base/random.h"
 #include "libjaco/base/str.h"
 #include "libjaco/base/strmap.h"
@@ -24,7 +25,16 @@ struct digest {
 	bool is_old; /* it was written before the switch */
 };
 
+/* A directory above the file at hand. */
+struct differ_parent {
+	struct stat st;
+	size_t path_bytes;
+	bool is_put[2]; /* into the archive, by is_changed */
+};
+
 struct differ {
+	struct differ_parent *parents;
+	size_t n_parents, cap_parents;
 	uint64_t key[2], switched_ms;
 	struct jaco_arena arena;
 	struct jaco_strmap digests;
@@ -38,6 +48,7 @@ static void differ_cleanup(struct differ *differ)
 	jaco_strmap_fini(&differ->digests);
 	jaco_arena_fini(&differ->arena);
 	jaco_buf_fini(&differ->out);
+	jaco_free(differ->parents);
 }
 
 static int differ_write(const void *data, size_t n, struct jaco_err *err)
@@ -193,6 +204,28 @@ static int differ_put(const char *top, const struct visit *file, struct jaco_err
 	return differ_put_zeros(size - written + -size % JACO_TAR_BLOCK, err);
 }
 
+/* Without its directories, tar would invent their owners, and copying them back would change those
+ * of the data in use. */
+static int differ_export_file(struct differ *differ, bool is_changed, const struct visit *file,
+			      struct jaco_err *err)
+{
+	const char *top = is_changed ? "changed" : "missing";
+	char path[VISIT_PATH_MAX + 1];
+
+	for (size_t i = 0; i < differ->n_parents; i++) {
+		struct differ_parent *parent = &differ->parents[i];
+
+		if (parent->is_put[is_changed])
+			continue;
+		parent->is_put[is_changed] = true;
+		(void)jaco_str_format(path, sizeof(path), "%.*s", (int)parent->path_bytes,
+				      file->path);
+		if (differ_put(top, &(struct visit){path, -1, parent->st, ""}, err) < 0)
+			return jaco_err_pass(err);
+	}
+	return S_ISDIR(file->st.st_mode) ? 0 : differ_put(top, file, err);
+}
+
 /* --- the former copy --- */
 
 static int differ_on_record(void *ctx, const struct record *record, const void *raw, size_t n,
@@ -235,16 +268,23 @@ static int differ_on_former(void *ctx, const struct visit *file, struct jaco_err
 	const struct digest *current = jaco_strmap_find(&differ->digests, file->path);
 	uint64_t hash = 0;
 
+	if (file->is_left)
+		differ->n_parents--;
+	else if (S_ISDIR(file->st.st_mode))
+		*JACO_APPEND(differ->parents, differ->n_parents, differ->cap_parents) =
+			(struct differ_parent){file->st, strlen(file->path)};
 	if (differ_skips(file))
 		return 0;
 	if (!current)
-		return differ->exports ? differ_put("missing", file, err)
+		return differ->exports ? differ_export_file(differ, false, file, err)
 				       : differ_count_missing(differ, file, err);
 	differ->deleted -= current->is_old;
 	if (differ_hash(differ, file, &hash, err) < 0)
 		return jaco_err_pass(err);
 	differ->changed += hash != current->hash;
-	return differ->exports && hash != current->hash ? differ_put("changed", file, err) : 0;
+	return differ->exports && hash != current->hash
+		       ? differ_export_file(differ, true, file, err)
+		       : 0;
 }
 
 static int differ_run(struct differ *differ, int base, char **args, size_t n, struct jaco_err *err)

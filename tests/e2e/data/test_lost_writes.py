@@ -21,7 +21,8 @@ def apply(host, name, mounts, **more):
     overlay = {"deployment": name, "acme": "off", **more,
                "services": [{"name": "web", "standby": True, "rollout": {"monitor": "0s"}}]}
     host.apply(write_manifest(host, name, json.dumps(compose), json.dumps(overlay)))
-    inside(host, name, "echo old | busybox tee /uploads/early /uploads/edited /pages/early")
+    inside(host, name, "echo old | busybox tee /uploads/early /uploads/edited /pages/early; "
+                       "busybox chown 70 /uploads")
 
 
 def inside(host, name, script):
@@ -41,6 +42,7 @@ def lose_writes(c):
     for host in c.n1, c.n2:
         host.pause("runtimed")
     assert c.n3.exec(container, "sh", "-c", "echo new | busybox tee /uploads/late /uploads/edited /pages/late")[0] == 0
+    assert c.n3.exec(container, "busybox", "chown", "71", "/uploads/late")[0] == 0
     c.n3.power_cut()
     for host in c.n1, c.n2:
         host.kill("runtimed")
@@ -99,8 +101,9 @@ def test_export_brings_the_lost_files_back(cluster):
     assert {str(path.relative_to(host.dir)) for top in ("missing", "changed")
             for path in pathlib.Path(host.dir, top).glob("*/*")} == {
         "missing/uploads/late", "missing/pages/late", "changed/uploads/edited"}
-    host.do("cp", host.dir + "/missing/uploads/.", "shop/web:/uploads")
-    assert inside(host, "shop", "cat /uploads/late") == "new\n"
+    sh("sh", "-c", 'tar -C "$0" -c . | "$@"', host.dir + "/missing/uploads",
+       *host.enter(JACO, "--root", host.root, "cp", "-", "shop/web:/uploads"))
+    assert inside(host, "shop", "cd /uploads; cat late; busybox stat -c %u . late").split() == ["new", "70", "71"]
 
 
 def test_removal_is_advised_only_after_the_dismissal(cluster):

@@ -56,10 +56,15 @@ def test_archive_has_only_the_differences(old, new, tmp_path):
     name, edited = "n" * 200, "\0" * 70000 + "edited" + "\0" * 70000
     (old / "sub" / name).write_text("lost")
     os.chown(old / "sub" / name, 3000000, 5)
+    for top in old, new:
+        os.chown(top, 70, 70)
+        os.chown(top / "sub", 71, 71)
     (old / "far").symlink_to("sub/" + name)
     (old / "sub/file").write_text(edited)
     listed = subprocess.run(["tar", "-xv"], cwd=tmp_path, input=run("export", old, given=run("digests", new)),
                             check=True, stdout=subprocess.PIPE).stdout.decode().split()
+    listed = [path for path in listed if not (tmp_path / path).is_dir()]
+    assert [(tmp_path / "missing/files" / path).stat().st_uid for path in (".", "sub")] == [70, 71]
     assert listed == ["missing/files/far", "changed/files/sub/file", "missing/files/sub/" + name]
     assert [(tmp_path / path).read_text() for path in listed] == ["lost", edited, "lost"]
     assert (tmp_path / listed[2]).stat().st_uid == 3000000
