@@ -7,7 +7,7 @@ import pytest
 
 from generated_commands import list_standbys
 from generated_failures import cut_power, isolate, restore_power
-from generated_project import Service
+from generated_project import Project, Service
 from test_generated_fixed import DB, apply, life  # noqa: F401 - the fixture
 
 SITE = Service("web", port="route", is_slow=True)
@@ -105,3 +105,11 @@ def test_alarm_advises_a_promotion_only_if_none_follows_by_itself(life, standby,
     assert {len(one.get("commands", ())) for one in life.list_alarms()
             if one["code"] == "standby_needed"} == {n_commands}
     restore_power(life, row["primary"])
+
+
+def test_plan_of_protect_prints_the_written_limit(life):
+    assert life.apply(Project((DB,), is_protected=True))
+    with open(life.cluster.directory + "/jaco.yaml", "a") as f:
+        f.write("services: [{name: db, max_loss: 2m}]\n")
+    status, output, errors = life.cluster.jaco("apply", "--wait")
+    assert status == 0 and "(limit 2m)" in output and "max_loss:" not in errors

@@ -358,9 +358,12 @@ struct jaco_yaml_node *jaco_derive_strip(struct jaco_arena *arena,
 
 	(void)jaco_yaml_remove(plain, "protect");
 	(void)jaco_yaml_remove(plain, "backup");
-	for (size_t i = 0; services && i < services->n; i++)
-		if (jaco_yaml_get(services->entries[i].value, "standby"))
-			(void)jaco_yaml_remove(services->entries[i].value, "standby");
+	for (size_t i = 0; services && i < services->n; i++) {
+		if (services->entries[i].value->kind != JACO_YAML_MAP)
+			continue;
+		(void)jaco_yaml_remove(services->entries[i].value, "standby");
+		(void)jaco_yaml_remove(services->entries[i].value, "max_loss");
+	}
 	return plain;
 }
 
