@@ -55,6 +55,7 @@ static bool loss_includes(const struct loss *loss, const struct wire_piece *piec
 					       loss_get_start(one) >= loss->operation->rewound))
 			continue;
 		if (JACO_FIND(one->volumes.v, one->volumes.n, .from, piece->place) ||
+		    JACO_FIND(one->volumes.v, one->volumes.n, .to, piece->place) ||
 		    (piece->name && JACO_FIND(one->volumes.v, one->volumes.n, .name, piece->name)))
 			return true;
 	}
