@@ -3,6 +3,7 @@
  * conditions_spread.c - detects a service whose replicas all run on one node.  Only schedd can
  * apply the rules of placement, so this is limited to services that any node can run. */
 #include "libjaco/base/str.h"
+#include "libjaco/daemon/keys.h"
 #include "libjaco/rules/liveness.h"
 #include "libjaco/rules/shortage.h"
 #include "libjaco/status/conditions/conditions.h"
@@ -21,8 +22,8 @@ static const struct wire_node *spread_find_only_node(const struct jaco_condition
 						     const char *deployment,
 						     const struct wire_service *service)
 {
-	const char *prefix =
-		jaco_arena_printf(list->arena, "/replica/%s/%s/", deployment, service->name);
+	const char *prefix = jaco_keys_replica(
+		list->arena, jaco_arena_printf(list->arena, "%s/%s/", deployment, service->name));
 	const char *host = NULL;
 	size_t n = 0;
 
@@ -39,7 +40,7 @@ static const struct wire_node *spread_find_only_node(const struct jaco_condition
 		host = gen->host;
 		n++;
 	}
-	return n == service->replicas ? jaco_view_getf(list->view, "/node/%s", host) : NULL;
+	return n == service->replicas ? jaco_keys_find_node(list->view, host) : NULL;
 }
 
 static bool spread_has_other_node(const struct jaco_view *view, const struct wire_node *only)
