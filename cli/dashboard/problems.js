@@ -26,6 +26,9 @@ function buttonOf(one, isInside) {
     if (program !== "jaco") continue;
     const logs = words.length === 2 && words[0] === "logs" && words[1].split("/").pop();
     if (logs && one.deployment) return link("Logs", logs === one.deployment ? "/logs" : "/logs/" + logs);
+    // not while the remedy first offers to recover the writes
+    if (words[0] === "loss" && words[1] === "dismiss" && one.commands.length === 1 && mayChange())
+      return button("Dismiss", () => suggest(words, "Dismiss"), { "aria-label": "Dismiss: " + one.effect });
     for (const [start, label, may, dialog, option] of BUTTONS) {
       const target = words[start.split(" ").length] || "";
       const isName = target === target.toLowerCase() && !target.startsWith("-"); // not for the user to choose

@@ -127,6 +127,8 @@ def test_volume_is_listed_with_its_size_backed_up_and_restored(cluster, page, ad
     assert run("cat /data/note") == "saved\n"
     go(page, address, "shop/events", "files restored from a backup on n2")
     go(page, address, "", "not backed up")
+    click(page, "Dismiss: " + cluster.n1.condition("writes_lost")["effect"])
+    finish(page, "Dismiss")
     wait_for("both rows", lambda: re.fullmatch(
         r"(?s)blog.*not backed up.*shop.*backed up \d+ \w+ ago\s+no standby\s*", text_of(page, "tbody")))
     assert "jaco-backup" not in text_of(page, "tbody")
