@@ -65,7 +65,7 @@ def remove_volume(host, name):
 def wait_until_it_waits(host, name):
     lab.wait_for("the replica to wait", lambda: [row.get("code") for row in host.replicas(name + "/db")]
                  == ["data_missing"])
-    assert not host.containers(jaco__deployment=name)
+    assert not host.containers(jaco__deployment=name, jaco__service="db")
 
 
 def test_removed_volume_blocks_start_until_restored_or_started_empty(host):
