@@ -226,6 +226,7 @@ static int start(struct alone *a, struct jaco_err *err)
 int alone_run(struct jaco_loop *loop, const char *path, struct jaco_err *err)
 {
 	struct alone *a = jaco_alloc(sizeof(*a));
+	sigset_t all;
 	int rc;
 
 	a->path = path;
@@ -244,6 +245,9 @@ int alone_run(struct jaco_loop *loop, const char *path, struct jaco_err *err)
 	proxy_close(&a->proxy);
 	jaco_timer_fini(&a->drain);
 	jaco_timer_fini(&a->look);
+	/* without its handler, a late signal would replace the exit status */
+	(void)sigfillset(&all);
+	(void)sigprocmask(SIG_BLOCK, &all, NULL);
 	jaco_signal_stop(&a->hup);
 	jaco_signal_stop(&a->term);
 	jaco_signal_stop(&a->interrupt);
