@@ -62,7 +62,7 @@ def test_two_of_three_are_lost_and_one_goes_on(cluster):
     lost, unreachable = condition(one, "quorum_lost"), condition(one, "node_unreachable", node="n2")
     assert alarm == "ALARM: %(effect)s: %(cause)s; %(remedy)s" % lost
     assert commands(lost) == ["jaco cluster recover"] and "n1" in lost["remedy"]
-    assert "ALARM: %(effect)s: %(cause)s; %(remedy)s" % unreachable in others
+    assert "ALARM: %(effect)s: %(cause)s; %(remedy)s; likewise for n3" % unreachable in others
     assert "node remove" not in " ".join(others)
     assert "add --yes" in jaco(one, "cluster", "recover", code=65)
     assert "n1 is the only member now, cluster epoch 2" in jaco(one, "cluster", "recover", "--yes")
