@@ -116,7 +116,7 @@ def test_filter_between_containers_is_reported(node, firewall, expected):
     assert not node.reaches(NEIGHBOUR)
     code, values = node.test()
     assert code.startswith(expected) and values["whom"] == "each other"
-    node.host.wait(lambda: node.reported() == code, "the report")
+    node.host.store.wait(lambda: node.reported() == code, 90, "the report")     # a missing packet needs ten tests
 
 
 def test_table_that_admits_the_outside_fails_both_tests(node):
