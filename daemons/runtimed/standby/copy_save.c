@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "daemons/runtimed/slot/slot.h"
-#include "daemons/runtimed/standby/writers.h"
+#include "daemons/runtimed/volume/writers.h"
 #include "libjaco/base/str.h"
 #include "libjaco/model/recipe/recipe.h"
 

@@ -12,7 +12,7 @@
 #include "daemons/runtimed/slot/slot.h"
 #include "daemons/runtimed/standby/copy_save.h"
 #include "daemons/runtimed/standby/copy_watch.h"
-#include "daemons/runtimed/standby/writers.h"
+#include "daemons/runtimed/volume/writers.h"
 #include "libjaco/base/fault.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "daemons/runtimed/standby/writers.h"
+#include "daemons/runtimed/volume/writers.h"
 
 #include <string.h>
 
