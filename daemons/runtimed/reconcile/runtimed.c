@@ -145,6 +145,7 @@ int runtimed_open(struct runtimed *rt, struct jaco_daemon *daemon, struct jaco_e
 	TAILQ_INIT(&rt->filled);
 	TAILQ_INIT(&rt->volume_users);
 	TAILQ_INIT(&rt->copiers);
+	TAILQ_INIT(&rt->freezers);
 	TAILQ_INIT(&rt->unpacks);
 	TAILQ_INIT(&rt->seeds);
 	TAILQ_INIT(&rt->move_sends);

@@ -127,6 +127,7 @@ struct runtimed {
 	struct transfer_list filled; /* completed transfers, whose volumes must be kept */
 	struct volume_users_list volume_users;
 	TAILQ_HEAD(, copier) copiers;
+	TAILQ_HEAD(, freezer) freezers;
 	TAILQ_HEAD(, unpack) unpacks;
 	TAILQ_HEAD(, seed) seeds;
 	TAILQ_HEAD(, move_send) move_sends;

@@ -10,9 +10,11 @@
 
 static bool copy_save_is_due(const struct copy_save *save, const struct slot *slot)
 {
+	const struct wire_standby *record = save->standby->record;
+
 	return slot->service && !slot->service->job && !slot->is_once && slot->has_container &&
 	       slot->c.state == ENGINE_RUNNING && strcmp(slot->c.id, save->container) > 0 &&
-	       writers_includes(save->standby->record, slot);
+	       writers_includes(slot, record->deployment, record->volumes.v, record->volumes.n);
 }
 
 /* Containers take their turns by id, since slots come and go meanwhile. */

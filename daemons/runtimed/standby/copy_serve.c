@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * copy_serve.c - gives letters to the sender (copy/passes.h), and acts on the notes in its output.
- * The freezer is another container: only it needs the node's processes, and it reads no volume. */
+ * copy_serve.c - gives letters to the sender (copy/passes.h), and acts on its notes. */
 #include "daemons/runtimed/standby/copy_serve.h"
 
 #include <string.h>
@@ -12,13 +11,13 @@
 #include "daemons/runtimed/slot/slot.h"
 #include "daemons/runtimed/standby/copy_save.h"
 #include "daemons/runtimed/standby/copy_watch.h"
-#include "daemons/runtimed/volume/writers.h"
+#include "daemons/runtimed/volume/freezer.h"
 #include "libjaco/base/fault.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/keys.h"
 
-#define TRIES_MAX 3 /* snapshots, or checks of the origin, in one pass */
+#define CHECKS_MAX 3 /* of the origin, in one pass */
 
 enum serve_stage {
 	SERVE_IDLE,
@@ -26,11 +25,7 @@ enum serve_stage {
 	SERVE_CHECKING, /* whether the sender still has the volumes that the writers have */
 	SERVE_WAITING,  /* for the writers to stop, in a promotion */
 	SERVE_SAVING,
-	SERVE_WARM,
-	SERVE_FREEZING,
-	SERVE_SNAPSHOT,
-	SERVE_THAWING,
-	SERVE_ENDING,
+	SERVE_COPYING,
 };
 
 struct copy_serve {
@@ -43,24 +38,18 @@ struct copy_serve {
 	struct relay_out out;  /* the call of the pass, and the sender */
 	struct jaco_buf input; /* an incomplete record of the sender */
 	char origin[RECORD_IDENTITY_BYTES];
-	char slow[32]; /* a file system on which all files are read in the freeze, or "" */
 	struct engine_call *engine;
 	size_t n_found; /* volumes */
 	struct relay_in *description;
-	struct copier *checker, *freezer;
-	bool has_freezer_started;
+	struct copier *checker;
+	struct freezer freezer;
 	uint64_t seen_runs; /* of the writers, at the last look */
 	bool is_doubted;    /* one has started since the origin was read */
 
 	/* the pass */
 	uint64_t promotion;
 	struct copy_save save;
-	unsigned n_tries, n_checks;
-	uint64_t runs; /* of the writers, when the snapshot began */
-	bool is_frozen;
-	int64_t frozen_since_ms;
-	struct jaco_err flaw; /* why the snapshot is useless; JACO_OK: none so far */
-	bool may_retry;       /* another snapshot may not have that flaw */
+	unsigned n_checks;
 };
 
 static void serve_on_over(struct jaco_life *life)
@@ -81,7 +70,7 @@ static void serve_fail(void *ctx, const struct jaco_err *err)
 	copy_save_stop(&serve->save);
 	relay_in_end(serve->description);
 	copier_end(serve->checker);
-	copier_end(serve->freezer);
+	freezer_fini(&serve->freezer);
 	copier_end(serve->out.copier);
 	copy_watch_on_end(serve->standby);
 	serve->standby->state = NULL;
@@ -124,145 +113,47 @@ static struct copier *serve_begin_reader(struct copy_serve *serve, const char *t
 	return copier_begin(serve->standby->rt, &spec, ops, serve);
 }
 
-static void serve_command(struct copy_serve *serve, enum serve_stage stage, char letter)
+static void serve_command(void *ctx, char letter)
 {
-	serve->stage = stage;
+	struct copy_serve *serve = ctx;
+
+	if (letter == 'f') {
+		CHAOS(standby_frozen);
+		relay_out_resume(&serve->out); /* the note must not wait for the network */
+	}
+	if (serve->out.frozen_ms != serve->freezer.frozen_ms)
+		jaco_log_debug("writers resumed",
+			       KV_STR(deployment, serve->standby->record->deployment),
+			       KV_INT(ms, serve->freezer.frozen_ms));
+	serve->out.frozen_ms = serve->freezer.frozen_ms;
+	serve->stage = SERVE_COPYING;
 	copier_write(serve->out.copier, &letter, 1);
 }
 
-static uint64_t serve_watch_writers(struct copy_serve *serve)
+static struct writers serve_find_writers(void *ctx)
 {
-	jaco_auto(writers) struct writers writers = writers_find(serve->standby);
+	const struct standby *standby = ((struct copy_serve *)ctx)->standby;
+	const struct wire_standby *record = standby->record;
+
+	return writers_find(standby->rt, record->deployment, record->volumes.v, record->volumes.n);
+}
+
+/* Returns is_doubted. */
+static bool serve_watch_writers(void *ctx)
+{
+	struct copy_serve *serve = ctx;
+	jaco_auto(writers) struct writers writers = serve_find_writers(serve);
 
 	serve->is_doubted |= writers.runs != 0 && writers.runs != serve->seen_runs;
 	serve->seen_runs = writers.runs;
-	return writers.runs;
-}
-
-/* --- the snapshot --- */
-
-static void serve_blame_writers(struct copy_serve *serve)
-{
-	jaco_err_set(&serve->flaw, JACO_TIMEOUT,
-		     "containers that write to the data started or stopped in each attempt");
-	serve->may_retry = true;
-}
-
-static void serve_judge(struct copy_serve *serve)
-{
-	if (serve->flaw.code == JACO_OK &&
-	    (serve_watch_writers(serve) != serve->runs || serve->is_doubted))
-		serve_blame_writers(serve);
-	if (serve->flaw.code == JACO_OK) {
-		serve_command(serve, SERVE_ENDING, 'c');
-	} else if (serve->may_retry && ++serve->n_tries < TRIES_MAX) {
-		serve->flaw = JACO_ERR_INIT;
-		serve_command(serve, SERVE_WARM, 'w');
-	} else {
-		serve_command(serve, SERVE_ENDING, 'n');
-	}
-}
-
-static void serve_on_freezer_line(void *ctx, char *line)
-{
-	struct copy_serve *serve = ctx;
-
-	if (jaco_str_eq(line, "frozen")) {
-		CHAOS(standby_frozen);
-		relay_out_resume(&serve->out); /* the note must not wait for the network */
-		serve_command(serve, SERVE_SNAPSHOT, 'f');
-		return;
-	}
-	serve->is_frozen = false;
-	serve->out.frozen_ms += runtimed_now(serve->standby->rt) - serve->frozen_since_ms;
-	jaco_log_debug("writers resumed", KV_STR(deployment, serve->standby->record->deployment),
-		       KV_INT(ms, serve->out.frozen_ms));
-	if (jaco_str_starts(line, "failed ")) {
-		jaco_err_set(&serve->flaw, JACO_INTERNAL, "cannot freeze the writers: %s",
-			     line + strlen("failed "));
-		serve->may_retry = true;
-	} else if (!jaco_str_eq(line, "thawed") && serve->slow[0]) {
-		jaco_err_set(
-			&serve->flaw, JACO_TIMEOUT,
-			"on %s, all data must be read within a freeze of one second, and it is "
-			"too much. Move it to ext4, XFS or Btrfs",
-			serve->slow);
-		serve->may_retry = false;
-	} else if (!jaco_str_eq(line, "thawed") && serve->standby->unwatched[0]) {
-		jaco_err_set(&serve->flaw, JACO_TIMEOUT,
-			     "the changes could not be read within a freeze of one second, "
-			     "which must visit every file (%s)",
-			     serve->standby->unwatched);
-		serve->may_retry = false;
-	} else if (!jaco_str_eq(line, "thawed")) {
-		jaco_err_set(&serve->flaw, JACO_TIMEOUT,
-			     "the changes could not be read within a freeze of one second");
-		serve->may_retry = false;
-	}
-	if (serve->stage != SERVE_SNAPSHOT)
-		serve_judge(serve);
-}
-
-/* The changes of the meantime are sent first. */
-static void serve_on_freezer_start(void *ctx)
-{
-	struct copy_serve *serve = ctx;
-
-	serve->has_freezer_started = true;
-	serve_command(serve, SERVE_WARM, 'w');
-}
-
-static void serve_begin_snapshot(struct copy_serve *serve)
-{
-	static const struct copier_ops ops = {.on_start = serve_on_freezer_start,
-					      .on_line = serve_on_freezer_line,
-					      .on_failure = serve_fail};
-	jaco_auto(writers) struct writers writers = writers_find(serve->standby);
-
-	serve->runs = writers.runs;
-	serve->stage = SERVE_FREEZING;
-	if (writers.ids.n == 0) {
-		serve_command(serve, SERVE_SNAPSHOT, 'l');
-	} else if (!serve->has_freezer_started) {
-		serve->freezer = copier_begin(
-			serve->standby->rt,
-			&(struct copier_spec){.task = "freeze", .is_freezer = true}, &ops, serve);
-	} else {
-		serve->is_frozen = true;
-		serve->frozen_since_ms = runtimed_now(serve->standby->rt);
-		jaco_buf_add_char(&writers.ids, '\n');
-		copier_write(serve->freezer, writers.ids.data, writers.ids.n);
-	}
-}
-
-static void serve_on_snapshot(struct copy_serve *serve, const struct record *note)
-{
-	const struct wire_standby *record = serve->standby->record;
-
-	if (serve->flaw.code == JACO_OK && note->a == RECORD_NOTE_DISTURBED) {
-		jaco_err_set(&serve->flaw, JACO_TIMEOUT,
-			     "%.200s was changed by a process that JACO does not manage",
-			     (const char *)note->data);
-		copier_name_volume(&serve->flaw, record->volumes.v, record->volumes.n);
-		serve->may_retry = true;
-	} else if (serve->flaw.code == JACO_OK && note->a == RECORD_NOTE_OVERFLOW) {
-		jaco_err_set(&serve->flaw, JACO_LIMIT_EXCEEDED,
-			     "the data changes faster than it can be sent");
-		serve->may_retry = true;
-	}
-	if (!serve->is_frozen) {
-		serve_judge(serve);
-		return;
-	}
-	serve->stage = SERVE_THAWING;
-	copier_write(serve->freezer, "\n", 1);
+	return serve->is_doubted;
 }
 
 /* --- the start of a pass --- */
 
 static void serve_on_saved(void *ctx)
 {
-	serve_command(ctx, SERVE_WARM, 'w');
+	serve_command(ctx, 'w');
 }
 
 /* In a promotion, a server saves as it stops. */
@@ -311,15 +202,16 @@ static void serve_check_origin(struct copy_serve *serve)
 static void serve_conclude(struct copy_serve *serve, bool is_quiet)
 {
 	(void)serve_watch_writers(serve);
-	if (serve->is_doubted && ++serve->n_checks > TRIES_MAX) {
-		serve_blame_writers(serve);
-		serve_command(serve, SERVE_ENDING, 'n');
+	if (serve->is_doubted && ++serve->n_checks > CHECKS_MAX) {
+		freezer_blame_writers(&serve->freezer);
+		serve_command(serve, 'n');
 	} else if (serve->is_doubted) {
 		serve_check_origin(serve);
 	} else if (is_quiet) {
-		serve_command(serve, SERVE_ENDING, 'c');
+		serve_command(serve, 'c');
 	} else {
-		serve_begin_snapshot(serve);
+		serve->stage = SERVE_COPYING;
+		freezer_begin(&serve->freezer);
 	}
 }
 
@@ -350,12 +242,17 @@ static void serve_load_description(struct copy_serve *serve)
 
 static void serve_end_pass(struct copy_serve *serve)
 {
+	const struct wire_standby *record = serve->standby->record;
+	struct jaco_err *flaw = &serve->freezer.flaw;
+
 	serve->stage = SERVE_IDLE;
-	relay_out_finish(&serve->out, serve->flaw.code == JACO_OK ? NULL : &serve->flaw);
+	copier_name_volume(flaw, record->volumes.v, record->volumes.n);
+	relay_out_finish(&serve->out, flaw->code == JACO_OK ? NULL : flaw);
 }
 
 static void serve_on_note(struct copy_serve *serve, const struct record *note)
 {
+	freezer_on_note(&serve->freezer, note);
 	switch ((enum record_note)note->a) {
 	case RECORD_NOTE_ORIGIN:
 		(void)jaco_str_copy(serve->origin, sizeof(serve->origin), note->data);
@@ -368,13 +265,11 @@ static void serve_on_note(struct copy_serve *serve, const struct record *note)
 		break;
 	case RECORD_NOTE_WARM:
 	case RECORD_NOTE_QUIET:
-		(void)jaco_str_copy(serve->slow, sizeof(serve->slow), note->data);
 		serve_conclude(serve, note->a == RECORD_NOTE_QUIET);
 		break;
 	case RECORD_NOTE_STILL:
 	case RECORD_NOTE_DISTURBED:
 	case RECORD_NOTE_OVERFLOW:
-		serve_on_snapshot(serve, note);
 		break;
 	case RECORD_NOTE_UNWATCHED:
 		copy_watch_on_obstacle(serve->standby, note->data);
@@ -449,6 +344,10 @@ static int serve_need_deployment(const struct standby *standby, struct jaco_err 
 
 static struct copy_serve *serve_new(struct standby *standby, uint64_t session)
 {
+	static const struct freezer_ops ops = {.find_writers = serve_find_writers,
+					       .has_doubts = serve_watch_writers,
+					       .command = serve_command,
+					       .on_failure = serve_fail};
 	struct copy_serve *serve = jaco_alloc(sizeof(*serve));
 
 	serve->standby = standby;
@@ -456,6 +355,7 @@ static struct copy_serve *serve_new(struct standby *standby, uint64_t session)
 	serve->stage = SERVE_STARTING;
 	jaco_life_begin(&serve->life, standby->rt->loop, serve_on_over);
 	relay_out_init(&serve->out, &serve->life);
+	freezer_init(&serve->freezer, standby->rt, &serve->life, &ops, serve);
 	standby->state = serve;
 	return serve;
 }
@@ -477,9 +377,9 @@ int copy_serve_open(struct standby *standby, struct jaco_call *call,
 	}
 	serve->out.call = call;
 	serve->promotion = req->promotion;
-	serve->n_tries = serve->n_checks = 0;
+	serve->n_checks = 0;
 	serve->out.frozen_ms = 0;
-	serve->flaw = JACO_ERR_INIT;
+	freezer_reset(&serve->freezer);
 	if (continues)
 		serve_walk(serve);
 	else
@@ -491,12 +391,12 @@ int copy_serve_open(struct standby *standby, struct jaco_call *call,
 static void serve_await_writers(struct copy_serve *serve)
 {
 	const struct standby *standby = serve->standby;
-	jaco_auto(writers) struct writers writers = writers_find(standby);
+	jaco_auto(writers) struct writers writers = serve_find_writers(serve);
 
 	if (writers.paused) { /* the hold leaves it alone */
-		jaco_err_set(&serve->flaw, JACO_VALIDATION_FAILED,
+		jaco_err_set(&serve->freezer.flaw, JACO_VALIDATION_FAILED,
 			     "the container of %s is paused. Unpause it first", writers.paused->id);
-		serve_command(serve, SERVE_ENDING, 'n');
+		serve_command(serve, 'n');
 	} else if (writers.runs == 0 && !operation_has_writers(standby->rt, standby->promotion)) {
 		serve_conclude(serve, false);
 	}

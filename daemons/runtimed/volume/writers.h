@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * writers.h - finds the containers on this node that write to the original of a standby. */
+ * writers.h - finds the containers on this node that write to the originals of some volumes. */
 #pragma once
 
-#include "daemons/runtimed/standby/driver.h"
+#include "daemons/runtimed/slot/state.h"
 
 struct writers {
 	struct jaco_buf ids;       /* of those that may run, separated by spaces */
@@ -11,10 +11,11 @@ struct writers {
 	const struct slot *paused; /* one that is paused, and that @ids lacks */
 };
 
-/* May @slot write to the original of @record? */
-bool writers_includes(const struct wire_standby *record, const struct slot *slot);
+bool writers_includes(const struct slot *slot, const char *deployment,
+		      const struct wire_operation_volume *volumes, size_t n);
 
 /* Services, jobs and one-off containers count alike. */
-struct writers writers_find(const struct standby *standby);
+struct writers writers_find(const struct runtimed *rt, const char *deployment,
+			    const struct wire_operation_volume *volumes, size_t n);
 
 void writers_cleanup(struct writers *writers);
