@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """Decides which job starts next, and estimates the time left.  It reads no clock and starts nothing."""
-from suite_jobs import Job
+from suite_jobs import Job, Kind
 
 MAX_JOBS = 10  # jobs that mostly wait still need memory and ports, and all may wake up at once
 # Of the cores.  A share that was recorded on a busy or a faster machine is too small, and a cluster that lacks CPU time
@@ -8,6 +8,12 @@ MAX_JOBS = 10  # jobs that mostly wait still need memory and ports, and all may 
 MIN_LOAD, MAX_LOAD = 0.4, 0.8
 MAX_RUNNABLE = 2.5  # for each core
 SMOOTHING_S = 8
+# A test that needs so much has packaged servers, whose load comes in bursts that its average share hides.
+HEAVY_CPU_S = 200
+
+
+def is_heavy(job: Job) -> bool:
+    return job.kind == Kind.PYTEST and job.row.cpu_s >= HEAVY_CPU_S
 
 
 class Queue:
@@ -36,6 +42,8 @@ class Queue:
         load = MAX_LOAD if self.runnable < MAX_RUNNABLE * self.cores else MIN_LOAD
         has_room = sum(shares) < load * self.cores and len(shares) < MAX_JOBS
         for job in self.waiting:
+            if is_heavy(job) and sum(map(is_heavy, self.running)) >= self.cores:
+                continue
             if self.succeeded.issuperset(job.needs) and (has_room or job.is_background):
                 self.waiting.remove(job)
                 self.running[job] = now

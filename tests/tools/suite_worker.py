@@ -24,7 +24,7 @@ from collections.abc import Callable
 from suite_jobs import Job, Kind
 from suite_machine import PAUSE_S, CpuClock, CpuGroups, Pauses, in_memory
 
-LIMIT_S = 900       # for a job, or three times its recorded time
+LIMIT_S = 900       # for a job, beyond three times its recorded time
 TEARDOWN_S = 60     # after the limit or an interrupt
 POLL_S = 0.2
 PYTEST = ["-p", "suite_plugin", "-p", "no:cacheprovider", "--rootdir=.", "-q", "-rfEs", "--durations=5",
@@ -103,7 +103,7 @@ class Worker:
     def execute(self, job: Job, options: list[str], poll: Callable[[], None] = lambda: None) -> int:
         """The exit status.  timeout(1) makes a process group, and passes signals on to it."""
         log = self.log_of(job)
-        limit_s = 0 if job.is_background else max(LIMIT_S, 3 * job.row.wall_s)  # 0: none
+        limit_s = 0 if job.is_background else LIMIT_S + 3 * job.row.wall_s  # 0: none
         limit = ["timeout", "--verbose", "-s", "INT", "-k", str(TEARDOWN_S), str(limit_s)]
         with log.open("a") as output:
             process = subprocess.Popen(self.groups.launcher(log.stem, job.weight) + limit + job.command + options,

@@ -241,8 +241,16 @@ def test_longest_jobs_start_until_their_cpu_shares_fill_the_cores():
     assert start_all(queue) == ["100"]
 
 
+def test_only_one_heavy_test_runs_for_each_core():
+    jobs = [make_job(str(seconds), seconds, seconds // 2) for seconds in (700, 600, 500, 100)]
+    queue = Queue(jobs, 2)
+    assert start_all(queue) == ["700", "600", "100"]
+    queue.finish(jobs[1], False)
+    assert start_all(queue) == ["500"]
+
+
 def test_background_job_takes_no_room_and_a_busy_job_outweighs_a_light_one():
-    busy, lint, light = jobs = [make_job("busy", 300, 270), make_job("lint", 200, 400), make_job("light", 100, 10)]
+    busy, lint, light = jobs = [make_job("busy", 300, 270), make_job("lint", 101, 199), make_job("light", 100, 10)]
     lint.is_background = True
     assert start_all(Queue(jobs, 2)) == ["busy", "lint", "light"]
     assert start_all(Queue(jobs, 1)) == ["busy", "lint"]
