@@ -28,9 +28,8 @@ static const char *advise_format_parts(struct jaco_arena *arena,
 		if (way <= JACO_PROTECT_DUMP || jaco_strings_has(&names, name) ||
 		    (way == JACO_PROTECT_FILES && !jaco_pieces_name(mount) && !with_paths))
 			continue;
-		volumes = jaco_arena_printf(arena, "%s%s{name: %s, stop: %s}", volumes,
-					    names.n ? ", " : "", name,
-					    way == JACO_PROTECT_STOPPED ? "true" : "auto");
+		volumes = jaco_arena_printf(arena, "%s%s{name: %s, stop: auto}", volumes,
+					    names.n ? ", " : "", name);
 		jaco_strings_add(arena, &names, name);
 	}
 	return names.n ? jaco_arena_printf(arena, "%s\n  volumes: [%s]", dump, volumes) : dump;

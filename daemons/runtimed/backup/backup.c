@@ -37,6 +37,13 @@ bool backup_has_replay(const struct jaco_backup *backup)
 	return backup->is_drill && backup->log_ms;
 }
 
+const char *backup_get_data(const struct jaco_service *job)
+{
+	return job->backup->path ? job->backup->path
+	       : job->n_mounts   ? job->mounts[0].engine_name
+				 : "";
+}
+
 int backup_make_pipe(const char *dir, const char *name, struct jaco_err *err)
 {
 	char path[FILES_PATH_BYTES];
@@ -95,13 +102,17 @@ static int backup_write_files(const struct slot *slot, const struct wire_backup_
 	for (size_t i = 0; i < storage->env.n; i++)
 		backup_add_variable(&env, &storage->env.v[i]);
 	backup_add_former_names(&env, slot);
+	if (backup->is_database)
+		jaco_buf_printf(&env, "DATABASE=1 STOP=%s\n", backup->is_still ? "auto" : "");
 	if (jaco_fs_mkdirs(above, 0700, err) < 0 || jaco_fs_mkdirs(dir, 0755, err) < 0 ||
 	    backup_write_file(dir, "storage", env.data, env.n, err) < 0 ||
+	    backup_write_file(dir, "files", backup_files_sh, strlen(backup_files_sh), err) < 0 ||
 	    backup_write_file(dir, "log", backup_log_sh, strlen(backup_log_sh), err) < 0 ||
 	    backup_write_file(dir, "run", backup_script_sh, strlen(backup_script_sh), err) < 0)
 		return -(int)err->code;
 	if (backup_write_file(dir, BACKUP_ANSWER, "", 0, err) < 0 ||
 	    backup_make_pipe(dir, BACKUP_ASK, err) < 0 ||
+	    (backup->may_copy && backup_make_pipe(dir, BACKUP_COPY, err) < 0) ||
 	    (backup_has_images(backup) && backup_make_pipe(dir, BACKUP_IMAGES, err) < 0) ||
 	    (backup_has_replay(backup) && backup_make_pipe(dir, BACKUP_REPLAY, err) < 0) ||
 	    (backup_pipe(backup) && backup_make_pipe(dir, backup_pipe(backup), err) < 0))

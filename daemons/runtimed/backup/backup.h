@@ -10,6 +10,7 @@
 
 #define BACKUP_DUMP   "dump"   /* the pipe */
 #define BACKUP_STOP   "stop"   /* pipe for a volume: the writers are stopped while it is open */
+#define BACKUP_COPY   "copy"   /* pipe for a volume: it ends once staging.h has made a copy */
 #define BACKUP_END    "end"    /* file created at the end; empty, or contains the error */
 #define BACKUP_IMAGES "images" /* a pipe with the list of images that no registry has */
 #define BACKUP_REPLAY "replay" /* pipe of a drill for a base backup and its log */
@@ -29,6 +30,9 @@ bool backup_has_images(const struct jaco_backup *backup);
 /* True if the job is a drill that also replays the log. */
 bool backup_has_replay(const struct jaco_backup *backup);
 
+/* The path or the engine's name of what the backup @job of a volume saves. */
+const char *backup_get_data(const struct jaco_service *job);
+
 /* Create a named pipe in the slot directory @dir.  Errors: INTERNAL with sys_errno. */
 int backup_make_pipe(const char *dir, const char *name, struct jaco_err *err);
 
@@ -39,4 +43,5 @@ void backup_prepare(struct slot *slot, void (*then)(struct slot *slot, const str
 /* A copy of the service that also mounts these files, and the repository if it is a directory. */
 const struct jaco_service *backup_mounted(const struct slot *slot, struct jaco_arena *arena);
 
-extern const char backup_script_sh[], backup_log_sh[]; /* script.sh, log.sh */
+/* The scripts, embedded by the build. */
+extern const char backup_script_sh[], backup_files_sh[], backup_log_sh[];

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # The script of a backup job's container: /bin/sh /jaco/run ACTION DEPLOYMENT/PART [ARGUMENT...]
 #
-#   save OPTION...   back up /data, or the output of /jaco/dump; then run `restic forget OPTION...`
+#   save OPTION...   back up /data with files.sh, or the output of /jaco/dump; then run `restic forget OPTION...`
 #   list             print the backups of the part as JSON
 #   read ID|latest   print the data of a backup: the dump, or a tar archive of the volume, or (inside) of its files
 #   restore ID|latest [PATH]  write the files to the new volume at /data, or to the host directory PATH, whose parent
@@ -162,70 +162,6 @@ unlock() {
 	done
 }
 
-remove_incomplete() {
-	[ ! -s /tmp/incomplete ] || restic forget "$wait" --quiet "$(cat /tmp/incomplete)" >&2 || true
-}
-
-# Remove a snapshot that lacks files, unless they were deleted during the backup.
-save_volume() {
-	restic backup "$wait" --quiet --host jaco --group-by tags --tag "$part" "$@" /data 2>/tmp/errors && return
-	status=$?
-	cat /tmp/errors >&2
-	[ -z "$limit" ] || ! grep -q 'signal terminated' /tmp/errors ||
-		echo "copying the changes took longer than 10 minutes" >&2
-	[ $status = 3 ] || return "$status"
-	grep '^error: ' /tmp/errors | grep -qv 'no such file or directory$' || return 0
-	newest >/tmp/incomplete
-	[ "$limit" ] || remove_incomplete # else after the writers have restarted
-	grep '^error: ' /tmp/errors | tail -1 >&2
-	return 1
-}
-
-# Copy the volume while it is in use, under another tag.  Then copy what has changed: runtimed stops the writers
-# when the pipe is opened, writes a line, and starts them when it is closed.
-save_stopped() {
-	before=$(newest)
-	copy=$(restic backup "$wait" --host jaco --tag "$part:copy" ${before:+--parent "$before"} /data |
-		sed -n 's/^snapshot \(.*\) saved$/\1/p')
-	[ -n "$copy" ] || return 1
-	saved=
-	unlock # a running prune would prolong the downtime
-	wait=--retry-lock=1m
-	limit="timeout 10m"
-	exec 3</jaco/stop
-	if read -r _ <&3 && save_volume --parent "$copy"; then saved=1; fi
-	exec 3<&-
-	wait=--retry-lock=30m
-	limit=
-	remove_incomplete
-	until [ -e /jaco/end ]; do sleep 1; done
-	[ "${APPEND_ONLY:-}" ] ||
-		alone forget --host jaco --tag "$part:copy" --unsafe-allow-remove-all || [ $? = 11 ]
-	[ -s /jaco/end ] || [ -z "$saved" ] || return 0
-	[ -z "$saved" ] || restic forget "$wait" --quiet "$(newest)" >&2
-	cat /jaco/end >&2
-	return 1
-}
-
-# Has an SQLite database or its log been written since the file /tmp/began?
-has_changed_sqlite() {
-	find /data -type f -newer /tmp/began -name '*-wal' | grep -q . ||
-		find /data -type f -newer /tmp/began -exec head -q -c 15 {} + 2>/dev/null | grep -q 'SQLite format 3'
-}
-
-# Stop the writers only if a copy in use could be torn.  The first look spares a busy database that copy.
-save_auto() {
-	touch -d "@$(($(date +%s) - 2))" /tmp/began
-	if ! has_changed_sqlite; then
-		save_volume || return
-		has_changed_sqlite || return 0
-		newest >/tmp/incomplete
-		remove_incomplete
-		: >/tmp/incomplete
-	fi
-	save_stopped
-}
-
 # Save the data from the pipe $1.  It is complete if the file $2 exists and is empty.
 save_pipe() {
 	pipe=$1 end=$2
@@ -332,6 +268,9 @@ remove_old() {
 	group_by=tags
 	[ "$all_names" = "$part" ] || group_by=host # or each former name would keep its last backups for ever
 	tagged '' alone forget --host jaco --group-by $group_by "$@" --keep-last "$recent" || { [ $? = 11 ]; return; }
+	if grep -q '"hostname":"jaco-hourly"' /tmp/list; then
+		tagged '' alone forget --host jaco-hourly --group-by host --keep-within 48h || { [ $? = 11 ]; return; }
+	fi
 	[ "$is_prune_due" = 0 ] ||
 		{ alone prune && alone forget --tag jaco.pruned --unsafe-allow-remove-all && mark jaco.pruned; } || [ $? = 11 ]
 }
@@ -541,13 +480,12 @@ act() {
 		unlock
 		if [ -p /jaco/dump ]; then
 			save_pipe dump end --tag "$part"
-		elif [ "${STOP:-}" = auto ]; then
-			save_auto
-		elif [ -p /jaco/stop ]; then
-			save_stopped
+		elif [ -p /jaco/copy ]; then
+			save_files
 		else
-			save_volume
+			save_stopped
 		fi
+		[ -z "${HOURLY:-}" ] || return 0
 		[ ! -p /jaco/images ] || save_images
 		remove_old "$@"
 		;;
@@ -601,12 +539,15 @@ close() {
 		killall cat 2>/dev/null || true
 		sleep 0.2
 	done
+	[ "$action" != save ] || killall -0 restic 2>/dev/null || remove_copy # else restic would save what is left
 	[ "$1" != 1 ] || [ ! -e /jaco/cut ] || exit 83 # JACO_BACKUP_INTERRUPTED
 	exit "$1"
 }
 
 # shellcheck disable=SC1091
 [ ! -e /jaco/log ] || . /jaco/log # the jaco command runs this file alone
+# shellcheck disable=SC1091
+[ "$action" != save ] || . /jaco/files
 case $action in log-save | log-base) "log_${action#log-}" "$@"; exit ;; esac
 
 : >/tmp/said

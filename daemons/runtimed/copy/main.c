@@ -21,6 +21,7 @@
  *   jaco-copy promote DIR NAME NEW KEPT...  like place; or changes nothing, and prints why
  *   jaco-copy demote DIR NAME NEW KEPT...   renames the previous original to NEW, see place.h
  *   jaco-copy freeze DIR           stops the writers for a moment, see freeze.h; DIR is not used
+ *   jaco-copy mirror DIR TARGET    makes one such copy on the same node, see mirror.h
  *
  * For the copy that a takeover has left behind, where VOLUME is the three words of visit.h:
  *
@@ -40,6 +41,7 @@
 #include "daemons/runtimed/copy/duplicate.h"
 #include "daemons/runtimed/copy/follow.h"
 #include "daemons/runtimed/copy/freeze.h"
+#include "daemons/runtimed/copy/mirror.h"
 #include "daemons/runtimed/copy/names.h"
 #include "daemons/runtimed/copy/passes.h"
 #include "daemons/runtimed/copy/place.h"
@@ -172,6 +174,8 @@ static int main_run_on(int base, const char *role, char **args, size_t n, struct
 		return main_promote(base, args, n / 3, err);
 	if (n == 0 && jaco_str_eq(role, "serve"))
 		return passes_serve_standby(base, STDIN_FILENO, STDOUT_FILENO, err);
+	if (n == 1 && jaco_str_eq(role, "mirror"))
+		return mirror_serve(base, args[0], STDIN_FILENO, STDOUT_FILENO, err);
 	if (n <= 1 && jaco_str_eq(role, "follow"))
 		return main_linger(
 			follow_all(base, STDIN_FILENO, STDOUT_FILENO, n ? args[0] : NULL, err));

@@ -101,15 +101,34 @@ static int passes_begin_standby(struct sender *sender, int base, int in, struct 
 	return rc;
 }
 
+static int passes_run_letters(struct sender *sender, int base, int in, struct jaco_err *err)
+{
+	char command;
+
+	while (read(in, &command, 1) == 1)
+		if (passes_run_standby(sender, base, command, err) < 0)
+			return jaco_err_pass(err);
+	return 0;
+}
+
 int passes_serve_standby(int base, int in, int out, struct jaco_err *err)
 {
 	struct sender *sender = send_new(base, out);
 	int rc = passes_begin_standby(sender, base, in, err);
-	char command;
 
-	while (rc > 0 && read(in, &command, 1) == 1)
-		if (passes_run_standby(sender, base, command, err) < 0)
-			rc = jaco_err_pass(err);
+	if (rc > 0)
+		rc = passes_run_letters(sender, base, in, err);
 	send_free(sender);
-	return JACO_MIN(rc, 0);
+	return rc;
+}
+
+int passes_serve_mirror(int base, int in, int out, struct jaco_err *err)
+{
+	struct sender *sender = send_new(base, out);
+	int rc;
+
+	send_watch(sender);
+	rc = passes_run_letters(sender, base, in, err);
+	send_free(sender);
+	return rc;
 }

@@ -18,3 +18,6 @@ int passes_serve_move(int base, int in, int out, struct jaco_err *err);
  *   c  make the receiver commit, with RECORD_END_LAST
  *   n  end the pass without a commit: DROPPED */
 int passes_serve_standby(int base, int in, int out, struct jaco_err *err);
+
+/* The same letters for a copy that starts empty, without the notes and the description before. */
+int passes_serve_mirror(int base, int in, int out, struct jaco_err *err);

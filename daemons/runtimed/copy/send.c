@@ -617,10 +617,15 @@ static int send_on_described(void *ctx, const struct record *record, const void 
 	return tree_load(loading->tree, record, err);
 }
 
-int send_load(struct sender *sender, int in, struct jaco_err *err)
+void send_watch(struct sender *sender)
 {
 	sender->is_standby = true;
 	watch_start(sender->watch);
+}
+
+int send_load(struct sender *sender, int in, struct jaco_err *err)
+{
+	send_watch(sender);
 	return stream_read(in, send_on_described, &(struct send_loading){.tree = &sender->tree},
 			   err);
 }

@@ -38,8 +38,10 @@ const char *send_find_slow_file_system(const struct sender *sender);
 /* Instead of a copy, send what a sender needs to continue this one: its names and hashes. */
 int send_describe(struct sender *sender, struct jaco_err *err);
 
-/* Read such a description from @in, before the first pass.  Returns 1, or 0 if @in has ended.
- * The passes after the first one then visit only what is due (due.h). */
+/* Before the first pass: the later ones visit only what is due (due.h). */
+void send_watch(struct sender *sender);
+
+/* send_watch(), and read a description from @in.  Returns 1, or 0 if @in has ended. */
 int send_load(struct sender *sender, int in, struct jaco_err *err);
 
 int send_note(struct sender *sender, enum record_note note, const char *text, struct jaco_err *err);

@@ -193,6 +193,8 @@ static void put_volumes(struct create_out *o)
 			json_array_append_new(mounts, mount_object(o, m));
 	}
 	put_image_volumes(o, mounts);
+	if (o->service->backup && o->service->backup->may_copy) /* removed with the container */
+		json_object_set_new(o->root, "Volumes", json_pack("{s:{}}", JACO_BACKUP_COPY));
 	for (size_t i = 0; i < o->service->n_files; i++)
 		if (!tar_reaches(o->service, &o->service->files[i]))
 			bind_file(o, i, binds, mounts);

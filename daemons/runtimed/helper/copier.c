@@ -263,9 +263,10 @@ static json_t *copier_list_capabilities(const struct copier_spec *spec)
 		return json_pack("[ss]", "DAC_OVERRIDE", "KILL");
 	if (spec->is_freezer)
 		return json_pack("[ss]", "DAC_OVERRIDE", "SYS_PTRACE");
-	return spec->is_sender ? json_pack("[sss]", "DAC_OVERRIDE", "SYS_ADMIN", "LEASE")
-			       : json_pack("[sssssss]", "DAC_OVERRIDE", "SYS_ADMIN", "CHOWN",
-					   "FOWNER", "FSETID", "MKNOD", "SETFCAP");
+	if (spec->is_sender && !spec->writes_to)
+		return json_pack("[sss]", "DAC_OVERRIDE", "SYS_ADMIN", "LEASE");
+	return json_pack("[ssssssss*]", "DAC_OVERRIDE", "SYS_ADMIN", "CHOWN", "FOWNER", "FSETID",
+			 "MKNOD", "SETFCAP", spec->is_sender ? "LEASE" : NULL);
 }
 
 /* The default profiles of AppArmor and SELinux protect containers that have other ones. */
@@ -310,6 +311,8 @@ static void copier_write_request(struct copier *copier, const struct copier_spec
 						   sizeof(*copier->volumes.items));
 	for (size_t i = 0; i < spec->n_volumes; i++)
 		copier_add_mount(copier, host, spec->volumes[i], i, spec->is_sender);
+	if (spec->writes_to)
+		json_object_set_new(host, "VolumesFrom", json_pack("[s]", spec->writes_to));
 	for (size_t i = 0; i < spec->args.n; i++)
 		json_array_append_new(command, json_string(spec->args.items[i]));
 	/* Without SIGKILL, it would delay the engine's shutdown. */

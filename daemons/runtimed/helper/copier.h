@@ -24,6 +24,7 @@ struct copier_spec {
 	bool has_host_users;        /* the engine's userns-remap does not apply */
 	const char *const *volumes; /* engine names, which must exist; or paths of the node */
 	size_t n_volumes;           /* in the same order on both nodes */
+	const char *writes_to;      /* a container whose mounts it also gets; may be NULL */
 	const char *task;           /* instead of send or receive, see copy/main.c; may be NULL */
 	struct jaco_strings args;   /* of @task */
 };

@@ -8,6 +8,7 @@
 
 #include "daemons/runtimed/backup/backup.h"
 #include "daemons/runtimed/backup/drill.h"
+#include "daemons/runtimed/backup/staging.h"
 #include "daemons/runtimed/engine/attach.h"
 #include "daemons/runtimed/prepare/files.h"
 #include "daemons/runtimed/prepare/namespace.h"
@@ -46,6 +47,7 @@ struct feed {
 	struct jaco_arena arena;
 	struct jaco_state_file state; /* the cluster state received from raftd */
 	struct drill *drill;
+	struct staging *staging;
 	struct transfer *transfer; /* the volume, while its writers are stopped */
 	struct feed_image {
 		char name[JACO_IMAGE_MAX + 1], id[ENGINE_ID_BYTES], node[JACO_HOST_MAX + 1];
@@ -85,6 +87,7 @@ static void feed_end(struct feed *feed)
 {
 	feed_cancel(feed);
 	drill_end(feed->drill);
+	staging_end(feed->staging);
 	transfer_end(feed->transfer, false, NULL, NULL);
 	TAILQ_REMOVE(&feed->slot->rt->feeds, feed, entry);
 	jaco_life_release(&feed->slot->life);
@@ -265,6 +268,21 @@ static void feed_run_drill(struct feed *feed)
 		feed_close(feed, "the database was removed");
 }
 
+/* --- volumes that are copied --- */
+
+static void feed_on_staged(void *ctx, const char *problem)
+{
+	struct feed *feed = ctx;
+
+	feed->staging = NULL;
+	feed_close(feed, problem);
+}
+
+static void feed_run_staging(struct feed *feed)
+{
+	feed->staging = staging_begin(feed->slot, feed_on_staged, feed);
+}
+
 /* --- volumes whose writers are stopped --- */
 
 static void feed_start_writers(struct feed *feed)
@@ -297,9 +315,7 @@ static void feed_stop_writers(struct feed *feed)
 {
 	const struct slot *slot = feed->slot;
 	const char *path = slot->service->backup->path;
-	const char *volume = path                      ? path
-			     : slot->service->n_mounts ? slot->service->mounts[0].engine_name
-						       : "";
+	const char *volume = backup_get_data(slot->service);
 
 	if (transfer_is_active(slot->rt, volume))
 		feed_close(feed, "the volume is being copied");
@@ -574,6 +590,8 @@ void feed_check(struct slot *slot)
 		drill_check(feed->drill);
 	else if (backup_has_replay(backup))
 		(void)feed_begin(slot, BACKUP_REPLAY, feed_run_drill);
+	if (backup->may_copy && !feed_find(slot, BACKUP_COPY))
+		(void)feed_begin(slot, BACKUP_COPY, feed_run_staging);
 	if (!backup_has_images(backup) || feed_find(slot, BACKUP_IMAGES))
 		return;
 	(void)feed_begin(slot, BACKUP_IMAGES, feed_list_images);

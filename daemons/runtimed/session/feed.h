@@ -2,7 +2,7 @@
  *
  * feed.h - sends data that is not in a volume to a backup job, through the pipe of backup.h: a
  * database dump from another container, or the cluster state.  In a drill, the pipe carries the
- * dump back.  For a volume backup, the writers are stopped while the pipe is open.
+ * dump back.  For a volume, one pipe asks for a copy, and another one stops the writers.
  *
  * BACKUP_IMAGES lists the images that no registry has, one per line: "DEPLOYMENT NAME=ID
  * PIPE".  Reading that pipe yields the archive of the image.

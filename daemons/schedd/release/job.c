@@ -496,6 +496,13 @@ static void job_start_due_runs(struct jobs *jobs)
 		plan_wake(jobs->pass->plan, cron->retry_ms);
 }
 
+/* By SIGKILL, or with its node or engine.  After a takeover, such a run counts as stopped. */
+static bool job_was_killed(const struct world_run *run)
+{
+	return (run->state == JACO_RUN_STOPPED && run->exit_code < 0) || run->exit_code == 137 ||
+	       run->exit_code == 255;
+}
+
 /* Remove the containers of older runs, and with them their logs. */
 static void job_prune_containers(struct jobs *jobs)
 {
@@ -515,6 +522,9 @@ static void job_prune_containers(struct jobs *jobs)
 		} else if (data_is_replaced(pass->service, &pass->work[i].now)) {
 			pass->is_dropped[i] = true;
 			pass->why[i] = "it keeps a replaced volume in use";
+		} else if (jobs->job->is_backup && job_was_killed(run)) {
+			pass->is_dropped[i] = true;
+			pass->why[i] = "it may keep a copy of the data";
 		}
 		has_failed |= is_failure;
 		n++;

@@ -382,7 +382,9 @@ struct jaco_backup {
 	enum jaco_backup_kind kind;
 	bool is_drill; /* test the newest backup instead */
 	bool is_still; /* the containers that write to the volume stop while changes are copied */
-	bool is_auto;  /* with @is_still: only if an SQLite file changes during the copy */
+	bool is_auto;  /* with @is_still: only those of a database */
+	bool may_copy; /* a consistent copy is saved; @is_still applies only if none can be made */
+	bool is_database;    /* the volume is known to hold one */
 	bool is_relative;    /* @path is a directory next to the compose file */
 	const char *part;    /* name of the volume or service, unique in the deployment */
 	const char *path;    /* host directory instead of a volume; or NULL */
@@ -399,6 +401,7 @@ struct jaco_backup {
 	const char *log_script; /* with @log_ms: recipe/postgres_log.sh, to follow "action=NAME " */
 };
 #define JACO_BACKUP_DATA "/data"
+#define JACO_BACKUP_COPY "/copy" /* with may_copy: an anonymous volume */
 #define JACO_BACKUP_DIR  "/jaco" /* files from runtimed */
 #define JACO_BACKUP_RUN  JACO_BACKUP_DIR "/run"
 #define JACO_BACKUP_JOB  "backup-" /* begins the job's name; the part follows */

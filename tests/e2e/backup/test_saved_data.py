@@ -293,25 +293,6 @@ def test_the_writer_is_stopped_while_changes_are_copied(host):
     host.do("delete", "writer", "--volumes", "--yes")
 
 
-def test_protect_stops_the_writer_only_while_it_writes_to_sqlite(host):
-    """The program rewrites a file that has no telling name, with the first line of its settings."""
-    def back_up(header):
-        host.do("exec", "auto/web", "--", "sh", "-c", "echo %s >/srv/header" % header)
-        lab.wait_for("the file", lambda: header in host.jaco("exec", "auto/web", "--", "cat", "/srv/store").stdout)
-        host.do("backup", "run", "auto/files")
-        tar = "%s/auto-%d.tar" % (host.dir, len(header))
-        host.do("backup", "restore", "auto/files", "--output", tar)
-        return lab.sh("tar", "-xOf", tar, "--wildcards", "*state").strip()
-    compose = WRITER.replace("head -c 100000000 /dev/urandom > /srv/big; ", "").replace(
-        "sleep 0.1;", "sleep 0.1; cat /srv/header 1<>/srv/store || true;")
-    host.apply(lab.write_manifest(host, "auto", compose, "deployment: auto\nprotect: true\n"
-                                  'backup: {schedule: "0 0 29 2 *", retries: 0, drill: off}\n'))
-    assert back_up("a picture") == "running"
-    assert back_up("SQLite format 3") == "stopped"
-    assert len(backups(host, "auto/files")) == 2
-    host.do("delete", "auto", "--volumes", "--yes")
-
-
 def test_runtimed_crash_during_a_dump_creates_no_backup(host):
     before, sleep = backups(host, "shop/db"), "sleep 1%d" % os.getpid()    # nobody else's
     host.apply(lab.write_manifest(host, "shop", APP, OVERLAY.replace("cat /data/dump", "echo half; " + sleep, 1)))

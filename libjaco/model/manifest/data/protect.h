@@ -13,7 +13,7 @@ enum jaco_protect_way {
 	JACO_PROTECT_SCRATCH, /* its loss costs nothing */
 	JACO_PROTECT_DUMP,
 	JACO_PROTECT_FILES,   /* stop: auto */
-	JACO_PROTECT_STOPPED, /* stop: true */
+	JACO_PROTECT_STOPPED, /* the files of a database, which stops if they cannot be copied */
 };
 
 /* *@out_why is the reason for SCRATCH and STOPPED. */

@@ -315,9 +315,10 @@ static void protect_explain(const struct protect *p, const struct jaco_service *
 			protect_note(p, mount, why);
 		else if (way == JACO_PROTECT_STOPPED)
 			protect_note(p, mount,
-				     jaco_arena_printf(p->in->arena,
-						       "%s stops briefly for each backup: %s",
-						       service->name, why));
+				     jaco_arena_printf(
+					     p->in->arena,
+					     "the backup of %s has files instead of a dump: %s",
+					     service->name, why));
 	}
 	/* A socket, or the volume that a cache's image declares, would tie it to a lost node. */
 	if (is_free && !jaco_load_find_item(jaco_yaml_get(p->keys, "services"), service->name)) {

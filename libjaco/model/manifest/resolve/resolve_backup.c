@@ -10,6 +10,7 @@
 #include "libjaco/base/path.h"
 #include "libjaco/base/str.h"
 #include "libjaco/model/manifest/data/mounts.h"
+#include "libjaco/model/manifest/data/protect.h"
 #include "libjaco/model/manifest/resolve/resolve.h"
 
 struct backups {
@@ -73,6 +74,23 @@ static struct jaco_yaml_node *backup_make_service(const struct backups *backups,
 	return map;
 }
 
+/* protect stores stop: true for a database without a dump, which nodes of earlier releases need.
+ * Only the user's own stop: true rules out a copy. */
+static void backup_allow_copy(const struct jaco_yaml_node *compose, struct jaco_backup *part)
+{
+	const struct jaco_yaml_node *keys = jaco_yaml_get(compose, JACO_DERIVED_KEY);
+	const struct jaco_yaml_node *added = jaco_yaml_get(
+		jaco_yaml_get(keys ? keys : jaco_yaml_get(compose, JACO_PROTECT_KEY), "backup"),
+		"volumes");
+
+	if (part->kind != JACO_BACKUP_VOLUME)
+		return;
+	part->may_copy = !part->is_still || part->is_auto;
+	for (size_t i = 0; added && !part->path && i < added->n; i++)
+		part->may_copy |=
+			jaco_str_eq(jaco_yaml_text(added->entries[i].value, "name"), part->part);
+}
+
 /* If @part is the name or the source of a directory next to the compose file, give it its path. */
 static void backup_find_directory(const struct jaco_yaml_node *compose, struct jaco_backup *part)
 {
@@ -132,6 +150,7 @@ static void backup_add_drills(struct jaco_read *read, struct overlay_backup *bac
 		if (part.kind == JACO_BACKUP_DUMP && !part.load)
 			continue;
 		part.is_drill = true;
+		part.may_copy = false;
 		part.dump = NULL;
 		*JACO_ARENA_APPEND(read->arena, backup->parts, backup->n_parts) = part;
 	}
@@ -147,8 +166,10 @@ const struct jaco_yaml_node *jaco_backup_add_jobs(struct jaco_read *read, struct
 
 	if (backup->n_parts == 0 || compose->kind != JACO_YAML_MAP)
 		return compose;
-	for (size_t i = 0; i < backup->n_parts; i++)
+	for (size_t i = 0; i < backup->n_parts; i++) {
+		backup_allow_copy(compose, &backup->parts[i]);
 		backup_find_directory(compose, &backup->parts[i]);
+	}
 	jaco_resolve_recipes(read, backup, compose);
 	backup_add_drills(read, backup);
 	backups.compose = jaco_yaml_copy(read->arena, compose);
@@ -233,17 +254,37 @@ static void backup_mark_job(struct resolve *resolve, struct jaco_service *s,
 	s->n_gates = 1;
 }
 
+static bool backup_has_files_of(const struct jaco_backup *part, const struct jaco_mount *mount)
+{
+	return part->kind == JACO_BACKUP_VOLUME && mount->source &&
+	       (part->path ? jaco_path_is_below(mount->source, part->path)
+			   : jaco_str_eq(mount->source, part->part));
+}
+
 static bool backup_copies(const struct overlay_backup *backup, const struct jaco_mount *mount)
 {
-	for (size_t i = 0; i < backup->n_parts; i++) {
-		const struct jaco_backup *part = &backup->parts[i];
-
-		if (part->kind == JACO_BACKUP_VOLUME &&
-		    (part->path ? jaco_path_is_below(mount->source, part->path)
-				: jaco_str_eq(mount->source, part->part)))
+	for (size_t i = 0; i < backup->n_parts; i++)
+		if (backup_has_files_of(&backup->parts[i], mount))
 			return true;
-	}
 	return false;
+}
+
+static bool backup_has_database(const struct jaco_manifest *manifest,
+				const struct jaco_backup *part)
+{
+	for (size_t i = 0; i < manifest->n_services; i++)
+		for (size_t k = 0; k < manifest->services[i].n_mounts; k++) {
+			const struct jaco_service *s = &manifest->services[i];
+			const char *why;
+			enum jaco_protect_way way =
+				backup_has_files_of(part, &s->mounts[k])
+					? jaco_protect_choose(manifest, s, &s->mounts[k], &why)
+					: JACO_PROTECT_NONE;
+
+			if (way == JACO_PROTECT_DUMP || way == JACO_PROTECT_STOPPED)
+				return true;
+		}
+	return part->is_still && !part->is_auto;
 }
 
 /* Commands of the user may save anything, so only a recipe is known to leave files out. */
@@ -285,6 +326,8 @@ void jaco_resolve_backups(struct resolve *resolve)
 		const char *name = backup_job_name(resolve->read->arena, &backup->parts[i]);
 
 		backup_reject_sharing(resolve, name);
+		backup->parts[i].is_database = backup->parts[i].may_copy &&
+					       backup_has_database(manifest, &backup->parts[i]);
 		for (size_t k = 0; k < manifest->n_services; k++)
 			if (backup->parts[i].recipe && !backup->parts[i].is_drill &&
 			    jaco_str_eq(manifest->services[k].name, backup->parts[i].service)) {

@@ -4,7 +4,7 @@
  *
  * An SQLite file has no server to dump it, and shares its volume with other files of the
  * application, which a load into an empty volume would lose.  So its part becomes a copy of that
- * volume with stopped writers. */
+ * volume. */
 #include <string.h>
 
 #include "libjaco/base/str.h"
@@ -36,7 +36,7 @@ static bool recipe_use_sqlite(struct jaco_read *read, const struct compose_doc *
 			read, part->pos,
 			jaco_arena_printf(
 				read->arena,
-				"list it under volumes: instead, as {name: %.255s, stop: true}",
+				"list it under volumes: instead, as {name: %.255s, stop: auto}",
 				recipe_name_directory(doc, mount->source)),
 			"the SQLite database of %.63s is in a directory, not in a named volume",
 			service->name);
@@ -51,6 +51,7 @@ static bool recipe_use_sqlite(struct jaco_read *read, const struct compose_doc *
 				       "check: cannot run for SQLite, whose volume is copied");
 	*part = (struct jaco_backup){.kind = JACO_BACKUP_VOLUME,
 				     .is_still = true,
+				     .may_copy = true,
 				     .part = mount->source,
 				     .sqlite = path,
 				     .pos = part->pos};
@@ -146,6 +147,7 @@ static void recipe_keep_part(struct jaco_read *read, struct overlay_backup *back
 		if (other->kind == JACO_BACKUP_VOLUME && !other->path &&
 		    part->kind == JACO_BACKUP_VOLUME && !part->path) {
 			other->is_still = true;
+			other->may_copy &= part->may_copy;
 			other->is_auto = false;
 		} else {
 			jaco_read_error(read, part->pos, "rename the volume or the service",
