@@ -396,6 +396,22 @@ static void sites_join_users(const struct sites *sites, const struct wire_piece 
 	}
 }
 
+/* Services that only read a new volume still get one standby, which needs them on one node. */
+static void sites_join_readers(const struct sites *sites, const struct wire_piece *piece)
+{
+	const struct wire_service *first = NULL, *service;
+
+	if (!piece->name || piece->writers.n > 0 ||
+	    jaco_copies_is_recorded(sites->copies, piece->place, false))
+		return;
+	for (size_t i = 0; (service = jaco_records_get_user(sites->deployment, piece, i)); i++) {
+		if (!sites_may_join(service) || !service->standby_of)
+			continue;
+		first = first ? first : service;
+		sites_join(sites, first, service);
+	}
+}
+
 static void sites_join_owner(const struct sites *sites, const struct wire_service *guest)
 {
 	const char *mode = guest->network_mode ? guest->network_mode : "";
@@ -526,6 +542,7 @@ struct jaco_site *jaco_sites_decide(const struct jaco_copies *copies, bool *out_
 		*out_is_early |= copies->n_members > 1 && sites_is_early(copies, pieces[i].place);
 		if (sites_is_unsettled(&sites, &pieces[i]))
 			sites_join_users(&sites, &pieces[i]);
+		sites_join_readers(&sites, &pieces[i]);
 	}
 	sites_share(&sites);
 	for (size_t i = 0; i < deployment->pieces.n; i++)

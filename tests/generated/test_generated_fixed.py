@@ -328,3 +328,11 @@ def test_rollback_brings_a_removed_service_back_with_its_anonymous_volume(life):
     life.must("rollback", "gen", "--no-wait")
     life.use_rollback()
     assert life.ledger.marks["own of db"]
+
+
+def test_readers_of_a_new_volume_start_together_and_get_their_standby(life):
+    life.put_files()
+    life.apply(Project((replace(DB, reads=("v2",)), Service("init", writes=("absolute",), reads=("v2",))),
+                       is_protected=True))
+    life.settle(LOSS_S, life.check_well)
+    assert life.ledger.nodes_of("db") == life.ledger.nodes_of("init")
