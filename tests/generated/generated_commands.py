@@ -49,14 +49,14 @@ def move_tags(life, dice):
 
 
 def check_bad_release(life, service):
-    """It is rolled back, or status leads to the rollback.  If it never answers, one without data keeps serving."""
+    """It is rolled back, or status leads to the rollback.  Without data or a device, the old one keeps serving."""
     status = life.cluster.jaco("status")[1]
     status += life.cluster.jaco("explain", NAME)[1] if "`jaco explain %s`" % NAME in status else ""
     if life.find_current() == life.project and "jaco rollback" not in status:
         life.report(Violation("trial", "the bad release of %s stays, and status says: %s" % (
             service.name, status.split("\n\n")[0]), service=service.name))
-    if service.domain and not service.pieces and life.project.find(service.name).fault not in LATE_CRASHES \
-            and not life.cluster.judge:
+    if service.domain and not service.pieces and not service.has_device \
+            and life.project.find(service.name).fault not in LATE_CRASHES and not life.cluster.judge:
         life.check_requests([service.domain])
 
 

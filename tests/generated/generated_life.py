@@ -265,7 +265,9 @@ class Life:
             homes = {node for node, ready, _ in self.availability.runs[s.name] if self.began < ready <= back}
             if s.role != "server" or (s.pieces and homes - self.homes[s.name]):
                 continue        # its data was taken over before its server was back
-            plain_s = sum(f.ended - f.began + s.start_s * (f.kind == "power") for f in self.failures)
+            start_s = s.start_s + max((self.project.find(name).start_s for name, kind in s.depends
+                                       if kind == "healthy"), default=0)       # it is of no use before those
+            plain_s = sum(f.ended - f.began + start_s * (f.kind == "power") for f in self.failures)
             down_s = self.availability.count_down_s(s, self.began, self.cluster.now, self.failures)
             if down_s > plain_s + MARGIN_S:
                 self.report(Violation("outage", "%s is down for %.0f s, and under docker compose for %.0f s" % (
