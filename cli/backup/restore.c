@@ -324,14 +324,17 @@ static void restore_say_result(struct cli *cli, const struct restore *restore,
 								      (double)done->bytes / 1e6);
 	const char *result = done->result ? done->result : "";
 	const char *backup = done->snapshot ? done->snapshot : "-";
+	/* A recipe's check always has a result, but does not run for a backup of files. */
+	bool is_checked =
+		restore->backup->recipe ? *result != '\0' : restore->backup->check != NULL;
 
 	if (done->at)
 		out_say(cli, "%s/%s: restored to %s, check passed: %s (on %s)", done->deployment,
 			done->part, spans_format_time(cli, done->at), result, done->node);
 	else if (done->source == JACO_SOURCE_DUMP)
 		out_say(cli, "%s/%s: restored%s%s%s (backup %s, on %s)", done->deployment,
-			done->part, restore->backup->check ? ", check passed" : "",
-			*result ? ": " : "", result, backup, done->node);
+			done->part, is_checked ? ", check passed" : "", *result ? ": " : "", result,
+			backup, done->node);
 	else
 		out_say(cli, "%s/%s: %srestored%s%s on %s (backup %s)", done->deployment,
 			done->part, amount, *result ? " to " : "", result, done->node, backup);

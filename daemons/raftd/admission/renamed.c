@@ -71,6 +71,29 @@ static size_t renamed_count_heirs(const struct apply *apply, const struct jaco_s
 	return n;
 }
 
+/* The job whose files the dumps of @job replace, or NULL.  Older nodes cannot restore both. */
+static const struct jaco_service *renamed_find_files(const struct apply *apply,
+						     const struct jaco_service *job)
+{
+	const struct jaco_service *database =
+		job->backup->recipe ? jaco_manifest_service(apply->manifest, job->backup->service)
+				    : NULL;
+	const struct jaco_mount *data = database ? jaco_mounts_find_only_data(database) : NULL;
+	const char *place = data ? jaco_pieces_place(data) : NULL;
+
+	if (!place || !feature_gate_is_open(apply->facts, JACO_FEATURE_LIVE_BACKUPS))
+		return NULL;
+	for (size_t i = 0; i < apply->old_manifest->n_services; i++) {
+		const struct jaco_service *old = &apply->old_manifest->services[i];
+
+		if (renamed_is_job(old) && old->backup->kind == JACO_BACKUP_VOLUME &&
+		    old->n_mounts > 0 && jaco_str_eq(jaco_pieces_place(old->mounts), place) &&
+		    renamed_count_heirs(apply, old) == 0)
+			return old;
+	}
+	return NULL;
+}
+
 /* The name that the part of @job has in the revision in force.  A doubt leaves it as it is, since
  * a part removes the old backups of its former names. */
 static const char *renamed_find_name(const struct apply *apply, const struct jaco_service *job)
@@ -88,7 +111,10 @@ static const char *renamed_find_name(const struct apply *apply, const struct jac
 			return part;
 		found = &old->services[i];
 	}
-	return found && renamed_count_heirs(apply, found) == 1 ? found->backup->part : part;
+	if (found)
+		return renamed_count_heirs(apply, found) == 1 ? found->backup->part : part;
+	found = renamed_find_files(apply, job);
+	return found ? found->backup->part : part;
 }
 
 /* --- its record --- */

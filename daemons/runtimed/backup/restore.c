@@ -33,7 +33,8 @@
 struct restic {
 	struct fill *fill;
 	struct once *once; /* NULL: it is not running */
-	/* The script has found the backup; may be NULL. */
+	bool is_files;     /* the backup that it has found is no dump */
+	/* The script has found a dump; may be NULL. */
 	void (*on_found)(struct fill *fill);
 	/* @words is its last line on stderr; or, with @status -1, why it did not start. */
 	void (*on_end)(struct fill *fill, int status, const char *words);
@@ -78,11 +79,13 @@ static void restic_on_line(struct restic *restic)
 	if (is_found) {
 		(void)jaco_str_copy(fill->snapshot, sizeof(fill->snapshot), id);
 		fill->copied = restic_number(line, "time");
+		restic->is_files =
+			jaco_str_eq(json_string_value(json_object_get(line, "kind")), "files");
 	}
 	fill->total = JACO_MAX(fill->total, restic_number(line, "total_bytes"));
 	fill->bytes = JACO_MAX(fill->bytes, restic_number(line, "bytes_restored"));
 	json_decref(line);
-	if (is_found && restic->on_found)
+	if (is_found && !restic->is_files && restic->on_found)
 		restic->on_found(fill);
 }
 
@@ -315,6 +318,32 @@ static void restore_on_loaded(void *ctx, const char *problem, const char *found)
 	restore_conclude(fill);
 }
 
+static void restore_on_database_files(struct fill *fill, int status, const char *words)
+{
+	if (status != 0)
+		restore_fail(fill, words);
+	else
+		fill->done(fill, NULL);
+}
+
+/* The backup is from before the database had dumps.  Its files go where the load would write. */
+static void restore_database_files(struct fill *fill)
+{
+	struct restore *restore = fill->state;
+	const struct jaco_backup *backup = restic_find_backup(fill);
+	const char *place = restore->places.n == 1 ? restore->places.items[0].value : "";
+
+	if (!*place || !backup || !backup->recipe) {
+		restore_fail(fill, "this backup has files, not a dump. To restore it, list the "
+				   "volume instead of the database under backup:");
+		return;
+	}
+	restore->restic.on_end = restore_on_database_files;
+	restic_run(&restore->restic, "restore",
+		   (const char *const[]){fill->snapshot, *place == '/' ? place : NULL, NULL},
+		   place);
+}
+
 static void restore_on_read(struct fill *fill, int status, const char *words)
 {
 	struct restore *restore = fill->state;
@@ -322,6 +351,8 @@ static void restore_on_read(struct fill *fill, int status, const char *words)
 	restore->is_read = true;
 	if (status != 0)
 		restore_fail(fill, words);
+	else if (restore->restic.is_files)
+		restore_database_files(fill);
 	else if (!restore->load && !restore->is_loaded)
 		restore_fail(fill, "restic did not report which backup it read");
 	else

@@ -329,13 +329,14 @@ restore() {
 	return 1
 }
 
-# announce ID BYTES [TIME]
+# announce ID BYTES [TIME KIND]
 announce() {
-	printf '{"backup":"%.8s","total_bytes":%s,"time":%s}\n' "$1" "$2" "${3:-0}"
+	printf '{"backup":"%.8s","total_bytes":%s,"time":%s,"kind":"%s"}\n' "$1" "$2" "${3:-0}" "${4:-}"
 }
 
+# A database may have been saved as files before.  runtimed then continues with the action "restore".
 pipe_dump() {
-	dump "$id" /dump >/jaco/dump
+	[ "$kind" = files ] || dump "$id" /dump >/jaco/dump
 }
 
 # The part may have been a dump before, from which restic would restore no file, and succeed.
@@ -450,7 +451,7 @@ drill() {
 	ask find "$all_names" latest >/tmp/found
 	if [ -s /tmp/found ] || [ ! -p /jaco/replay ]; then
 		choose_backup latest
-		if [ -p /jaco/dump ]; then drill_dump "$id" "$@"; else drill_files "$id"; fi
+		if [ -p /jaco/dump ] && [ "$kind" = dump ]; then drill_dump "$id" "$@"; else drill_files "$id"; fi
 	fi
 	[ ! -p /jaco/replay ] || log_drill
 }
@@ -495,7 +496,7 @@ act() {
 		;;
 	read)
 		open_backup "$1"
-		if [ -p /jaco/dump ] || [ "${part#*:}" = images ]; then
+		if { [ -p /jaco/dump ] && [ "$kind" = dump ]; } || [ "${part#*:}" = images ]; then
 			dump "$id" /dump
 		elif [ "${2:-}" = inside ]; then
 			dump "$id:/data" /
@@ -509,8 +510,7 @@ act() {
 		;;
 	restore)
 		open_backup "$1"
-		require_files
-		if [ "${2:-}" ]; then restore_directory "$2" "$id"; else restore / "$id"; fi
+		fetch_files "${2:-}" ''
 		;;
 	drill) drill "$@" ;;
 	confirm) mark "$part.confirmed" ;;
@@ -522,7 +522,7 @@ act() {
 	create) create ;;
 	fetch)
 		open_backup "$1"
-		announce "$id" "$bytes" "$(ask time "$all_names" "$id")"
+		announce "$id" "$bytes" "$(ask time "$all_names" "$id")" "$kind"
 		if [ -p /jaco/dump ]; then pipe_dump; else fetch_files "${2:-}" "${3:-}"; fi
 		;;
 	log-open | log-spans | log-fetch) "log_${action#log-}" "$@" ;;

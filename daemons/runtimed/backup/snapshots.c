@@ -163,6 +163,7 @@ const struct snapshot *snapshots_find(const struct snapshots *all, const char *i
 unsigned snapshots_find_shrink(const struct snapshots *all)
 {
 	uint64_t before = 0, last = 0;
+	bool was_files = false;
 
 	for (size_t i = 0; i < all->n; i++) {
 		const struct snapshot *one = &all->v[i];
@@ -171,6 +172,9 @@ unsigned snapshots_find_shrink(const struct snapshots *all)
 			before = last = 0;
 		if (one->kind != SNAPSHOT_BACKUP)
 			continue;
+		if (one->is_files != was_files) /* a dump is far smaller than the files */
+			before = last = 0;
+		was_files = one->is_files;
 		if (one->bytes * 2 >= before)
 			before = 0;
 		if (!before && one->bytes * 2 < last)

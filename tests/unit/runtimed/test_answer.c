@@ -74,6 +74,7 @@ static const struct {
 	{"d1=db,1,100 d2=db,2,2 d3=db,3,4", "old db", 3, "96 0"},
 	{"d1=db,1,100 d2=db,2,2 d3=db,3,60", "old db", 3, "0 0"},
 	{"d1=db,1,100 d2=db,2,2 c1=db.confirmed,3,1 d3=db,3,2", "old db", 3, "0 1"},
+	{"f1=db,1,100 d2=db,2,2", "old db", 3, "0 0"},
 	/* a prune is due once a day */
 	{"d1=db,1,9 d2=db,24,9", "old db", 24, "0 0"},
 	{"d1=db,1,9 d2=db,25,9", "old db", 25, "0 1"},

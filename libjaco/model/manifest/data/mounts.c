@@ -82,6 +82,20 @@ enum jaco_mounts_role jaco_mounts_role(const struct jaco_service *service,
 							     : JACO_MOUNTS_FOREIGN;
 }
 
+const struct jaco_mount *jaco_mounts_find_only_data(const struct jaco_service *service)
+{
+	const struct jaco_mount *found = NULL;
+
+	for (size_t i = 0; i < service->n_mounts; i++) {
+		if (jaco_mounts_role(service, &service->mounts[i]) != JACO_MOUNTS_DATA)
+			continue;
+		if (found)
+			return NULL;
+		found = &service->mounts[i];
+	}
+	return found;
+}
+
 bool jaco_mounts_is_configuration(const struct jaco_mount *mount)
 {
 	return mounts_is_named(mount) && mounts_target_role(mount->target) == JACO_MOUNTS_INPUT;

@@ -46,3 +46,6 @@ const char *jaco_mounts_find_bound(const struct jaco_volume *volume);
 /* Check that a dump can be restored into @service.  Errors: VALIDATION_FAILED, with a remedy. */
 int jaco_mounts_check(const struct jaco_manifest *manifest, const struct jaco_service *service,
 		      struct jaco_err *err);
+
+/* The mount with JACO_MOUNTS_DATA; NULL if @service has none or several. */
+const struct jaco_mount *jaco_mounts_find_only_data(const struct jaco_service *service);
