@@ -72,6 +72,8 @@ static struct jaco_derive expand_prepare(const struct api_facts *facts,
 				    .compose = documents_complete_tree(files),
 				    .deployed = deployed,
 				    .n_servers = paths->copies.n_members,
+				    .needs_root =
+					    !feature_gate_is_open(facts, JACO_FEATURE_LIVE_BACKUPS),
 				    .is_shared = expand_is_shared,
 				    .ctx = paths};
 }
@@ -125,6 +127,8 @@ void expand_derive(const struct api_facts *facts, const struct jaco_manifest *ma
 	if (!manifest->is_protected || !sent || !feature_gate_is_open(facts, JACO_FEATURE_COVER))
 		return;
 	in = expand_prepare(facts, deployed, files, &paths);
+	/* Only an apply changes files to dumps, since it keeps the earlier backups: renamed.h. */
+	in.needs_root |= manifest == deployed && !feature_gate_uses_own_login(deployed);
 	expand_list_scaled(facts, manifest, &in);
 	keys = jaco_derive_keys(&in);
 	files->derived = keys && !expand_is_same(keys, sent) ? keys : NULL;

@@ -3,6 +3,7 @@
 
 #include "daemons/raftd/data/volume.h"
 #include "libjaco/base/fault.h"
+#include "libjaco/model/recipe/recipe.h"
 #include "libjaco/rules/gate.h"
 
 static bool gate_uses_port_range(const struct jaco_manifest *manifest)
@@ -63,6 +64,19 @@ static bool gate_replaces_undeclared(const struct jaco_manifest *manifest)
 	return false;
 }
 
+bool feature_gate_uses_own_login(const struct jaco_manifest *manifest)
+{
+	for (size_t i = 0; i < manifest->n_services; i++) {
+		const struct jaco_backup *backup = manifest->services[i].backup;
+
+		if (backup && backup->recipe &&
+		    jaco_recipe_uses_own_login(jaco_recipe_find_type(backup->recipe),
+					       jaco_manifest_service(manifest, backup->service)))
+			return true;
+	}
+	return false;
+}
+
 /* The features that are not tied to a key (jaco_key_row.since) or to a request. */
 static const struct {
 	enum jaco_feature feature;
@@ -75,6 +89,7 @@ static const struct {
 	{JACO_FEATURE_DIRECTORIES, gate_uses_directories},
 	{JACO_FEATURE_PATHS, gate_uses_files},
 	{JACO_FEATURE_UNDECLARED, gate_replaces_undeclared},
+	{JACO_FEATURE_LIVE_BACKUPS, feature_gate_uses_own_login},
 };
 
 static const char *const descriptions[JACO_FEATURE_END] = {

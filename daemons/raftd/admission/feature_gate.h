@@ -25,3 +25,6 @@ int feature_gate_require(const struct api_facts *facts, enum jaco_feature featur
 
 /* Does every member support @feature? */
 bool feature_gate_is_open(const struct api_facts *facts, enum jaco_feature feature);
+
+/* Does @manifest dump a database without root's login? */
+bool feature_gate_uses_own_login(const struct jaco_manifest *manifest);

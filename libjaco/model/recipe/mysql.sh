@@ -1,11 +1,16 @@
 # SPDX-License-Identifier: Apache-2.0
-# shellcheck shell=sh
+# shellcheck shell=sh disable=SC2154
 # MariaDB and MySQL.  The dump is that of mysqldump --all-databases, which includes the accounts.
+# If $own_login is set, root's password is unknown: the application's account dumps and loads its one database.
 header='-- JACO dump of MariaDB or MySQL, format 1'
+one_database='-- one database, without accounts' # the second line
+permit_load='set global max_allowed_packet = 1073741824, global log_bin_trust_function_creators = 1'
+drop_database="concat('DROP DATABASE \`', replace(schema_name, '\`', '\`\`'), '\`;')"
+user=root
 system="'mysql', 'sys', 'information_schema', 'performance_schema'"
 
 sql() {
-	"$client" -uroot -hlocalhost --protocol=socket --max-allowed-packet=1G --default-character-set=utf8mb4 -NBr "$@"
+	"$client" -u"$user" -hlocalhost --protocol=socket --max-allowed-packet=1G --default-character-set=utf8mb4 -NBr "$@"
 }
 
 # A server that refuses the password is ready, too.
@@ -13,16 +18,58 @@ is_ready() {
 	is_final_server && ! sql -e 'do 0' 2>&1 | grep -qE 'ERROR 20(02|13)'
 }
 
+image_setting() {
+	if [ "$(setting "MARIADB_$1")" ]; then setting "MARIADB_$1"; else setting "MYSQL_$1"; fi
+}
+
+# The first 120 bytes must have the advice.
+fail_without_root() {
+	fail "$1. Back up the volume instead: list it under backup.volumes in jaco.yaml${2:+ ($2)}"
+}
+
+connect_as_application() {
+	user=$(image_setting USER) database=$(image_setting DATABASE) MYSQL_PWD=$(image_setting PASSWORD)
+	export MYSQL_PWD
+	await is_ready
+	answer=$(sql --database="$database" -e 'do 0' 2>&1) ||
+		fail "cannot log in as $user with MARIADB_PASSWORD or MYSQL_PASSWORD: ${answer#ERROR*: }"
+}
+
 connect() {
 	client=$(find_program mariadb mysql)
-	password=$(setting MARIADB_ROOT_PASSWORD)
-	[ "$password" ] || password=$(setting MYSQL_ROOT_PASSWORD)
+	if [ "$own_login" ]; then
+		connect_as_application
+		return
+	fi
+	password=$(image_setting ROOT_PASSWORD)
 	export MYSQL_PWD="${password:-${MYSQL_PWD:-}}"
 	await is_ready
 	answer=$(sql -e 'select 1 from mysql.user limit 0' 2>&1) && return
 	unset MYSQL_PWD # linuxserver's image gives it only to root@%, and root@localhost then refuses any password
 	sql -e 'select 1 from mysql.user limit 0' >/dev/null 2>&1 ||
 		fail "cannot log in as root with MARIADB_ROOT_PASSWORD or MYSQL_ROOT_PASSWORD: ${answer#ERROR*: }"
+}
+
+# The server hides the databases of other accounts, but each has a directory.  Their names are encoded, so count them.
+require_one_database() {
+	data=$(sql -e 'select @@datadir')
+	for directory in "${data%/}"/*/; do
+		[ -d "$directory" ] || fail_without_root "cannot look for other databases" "$data is not readable"
+		directory=${directory%/}
+		case ${directory##*/} in
+		mysql | sys | performance_schema | *[!0-9A-Za-z_@]*) ;; # no encoded name has other characters
+		*) set -- "$@" "${directory##*/}" ;;
+		esac
+	done
+	[ $# -le 1 ] || fail_without_root "only root can dump all $# databases" "$*"
+}
+
+# An account sees the names of all routines in its database, but only the code of its own.
+require_own_routines() {
+	hidden=$(sql --database="$database" -e 'select group_concat(routine_name) from information_schema.routines
+		where routine_schema = database() and routine_definition is null group by routine_schema' 2>/dev/null) ||
+		fail_without_root "cannot list the routines" "or run mariadb-upgrade"
+	[ -z "$hidden" ] || fail_without_root "only root can dump all routines" "$hidden"
 }
 
 dump() {
@@ -34,9 +81,17 @@ dump() {
 	! sql -e 'show function status' >/dev/null 2>&1 || set -- "$@" --routines
 	! sql -e 'select 1 from information_schema.events' >/dev/null 2>&1 || set -- "$@" --events
 	case $client in *mariadb) ;; *) set -- "$@" --routines --events ;; esac
-	echo "$header"
-	"$dumper" -uroot -hlocalhost --protocol=socket --max-allowed-packet=1G --default-character-set=utf8mb4 \
-		--all-databases --single-transaction --hex-blob --flush-privileges "$@"
+	if [ "$own_login" ]; then
+		require_one_database
+		require_own_routines
+		set -- "$@" --no-tablespaces --databases -- "$database"
+		printf '%s\n' "$header" "$one_database"
+	else
+		set -- "$@" --all-databases --flush-privileges
+		echo "$header"
+	fi
+	"$dumper" -u"$user" -hlocalhost --protocol=socket --max-allowed-packet=1G --default-character-set=utf8mb4 \
+		--single-transaction --hex-blob "$@"
 	echo "SELECT 'end of dump';"
 }
 
@@ -44,7 +99,7 @@ dump() {
 # has that of the service, and MariaDB's image keeps a random one for healthcheck in a file.
 print_prologue() {
 	echo 'SET sql_log_bin = 0, foreign_key_checks = 0;'
-	sql -e "select concat('DROP DATABASE \`', replace(schema_name, '\`', '\`\`'), '\`;')
+	sql -e "select $drop_database
 		from information_schema.schemata where schema_name not in ($system) and schema_name not like '#mysql50#%'"
 	echo "CREATE TEMPORARY TABLE mysql.jaco_kept ENGINE=InnoDB SELECT * FROM $accounts WHERE User IN ($kept);"
 }
@@ -55,6 +110,34 @@ print_epilogue() {
 	echo "REPLACE INTO $accounts SELECT * FROM mysql.jaco_kept; COMMIT; FLUSH PRIVILEGES;"
 }
 
+# Only root may change the settings that large rows and triggers need.  So the temporary server reads them from files
+# of its container, if those can be written.  Most dumps also load without them.
+configure() {
+	cat >/dev/null
+	umask 022
+	[ ! -L /etc/my.cnf ] && echo "$permit_load;" >/etc/jaco-load.sql &&
+		printf '\n%s\n' '[mysqld]' skip-log-bin init-file=/etc/jaco-load.sql >>/etc/my.cnf || return 0
+	exit 83 # JACO_RECIPE_RESTART
+}
+
+# Only root may create views, triggers and events for another account.  Rows never begin a line like this.
+# shellcheck disable=SC2016
+remove_definers() {
+	LC_ALL=C sed -E 's,^(CREATE |(/\*![0-9]+ CREATE\*/ )?/\*![0-9]+ )DEFINER=(`[^`]*`)+(@(`[^`]*`)+)?,\1,'
+}
+
+load_as_application() {
+	IFS= read -r second || true
+	[ "$second" = "$one_database" ] ||
+		fail "only root can load this dump. Set MYSQL_ROOT_PASSWORD instead of a random, one-time or hashed password"
+	prologue=$(sql --database="$database" -e "select $drop_database from (select database() schema_name) own")
+	said=$({ printf '%s\n' "$prologue" && remove_definers; } | sql --comments 2>&1) || case $said in
+	*'ERROR 141'[89]*) fail "cannot load triggers or functions. Add --log-bin-trust-function-creators to command:" ;;
+	*) fail "$said" ;;
+	esac
+	[ "${said%end of dump}" != "$said" ] || fail "the dump is incomplete"
+}
+
 load() {
 	data=$(sql -e 'select @@datadir')
 	require_volume "$data"
@@ -63,10 +146,14 @@ load() {
 	"$header" | '-- MySQL dump'* | '-- MariaDB dump'* | '/*'*'enable the sandbox mode'*) ;;
 	*) fail_format 'MariaDB or MySQL' ;;
 	esac
+	if [ "$own_login" ]; then
+		load_as_application
+		return
+	fi
 	accounts=mysql.user kept="'root'"
 	[ -z "$(sql -e "show tables from mysql like 'global_priv'")" ] || accounts=mysql.global_priv
 	[ ! -e "$data/.my-healthcheck.cnf" ] || kept="$kept, 'healthcheck'"
-	sql -e 'set global max_allowed_packet = 1073741824, global log_bin_trust_function_creators = 1'
+	sql -e "$permit_load"
 	prologue=$(print_prologue)
 	last=$({ printf '%s\n' "$prologue" "$first" && cat && print_epilogue; } | sql --comments)
 	[ "$first" != "$header" ] || [ "$last" = 'end of dump' ] || fail "the dump is incomplete"

@@ -9,20 +9,55 @@
 #include "libjaco/model/imageref.h"
 #include "libjaco/model/manifest/yaml/read.h"
 
+static bool recipe_has_image(const struct jaco_service *service, const char *names);
+
+/* Is MYSQL_@name or MARIADB_@name set, or one of them with _FILE? */
+static bool recipe_has_mysql_setting(const struct jaco_service *service, const char *name)
+{
+	for (size_t i = 0; i < service->environment.n; i++) {
+		const struct jaco_pair *one = &service->environment.items[i];
+		const char *rest;
+
+		if (!jaco_str_starts(one->key, "MYSQL_") && !jaco_str_starts(one->key, "MARIADB_"))
+			continue;
+		rest = one->key + strcspn(one->key, "_") + 1;
+		if (*one->value && jaco_str_starts(rest, name) &&
+		    (!rest[strlen(name)] || jaco_str_eq(rest + strlen(name), "_FILE")))
+			return true;
+	}
+	return false;
+}
+
+/* A one-time password has expired in each new volume.  MariaDB's image ignores that setting. */
+static bool recipe_lacks_root(const struct jaco_service *service)
+{
+	return recipe_has_mysql_setting(service, "RANDOM_ROOT_PASSWORD") ||
+	       recipe_has_mysql_setting(service, "ROOT_PASSWORD_HASH") ||
+	       (recipe_has_mysql_setting(service, "ONETIME_PASSWORD") &&
+		!recipe_has_image(service, "mariadb"));
+}
+
+static bool recipe_has_own_login(const struct jaco_service *service)
+{
+	return recipe_has_mysql_setting(service, "USER") &&
+	       recipe_has_mysql_setting(service, "PASSWORD") &&
+	       recipe_has_mysql_setting(service, "DATABASE");
+}
+
+bool jaco_recipe_uses_own_login(const struct jaco_recipe *recipe,
+				const struct jaco_service *service)
+{
+	return recipe->script == recipe_mysql_sh && recipe_lacks_root(service) &&
+	       recipe_has_own_login(service);
+}
+
 static const char *recipe_find_root_obstacle(const struct jaco_service *service,
 					     const char **remedy)
 {
-	static const char *const names[] = {
-		"MARIADB_RANDOM_ROOT_PASSWORD", "MYSQL_RANDOM_ROOT_PASSWORD",
-		"MARIADB_ROOT_PASSWORD_HASH", "MARIADB_ROOT_PASSWORD_HASH_FILE"};
-
 	*remedy = "set MYSQL_ROOT_PASSWORD to root's password, instead of a random one or a hash";
-	for (size_t i = 0; i < service->environment.n; i++)
-		if (*service->environment.items[i].value &&
-		    jaco_str_is_in(service->environment.items[i].key, names,
-				   JACO_ARRAY_SIZE(names)))
-			return "its root password is not available";
-	return NULL;
+	return recipe_lacks_root(service) && !recipe_has_own_login(service)
+		       ? "its root password is not available"
+		       : NULL;
 }
 
 /* A member's configuration names its address, which the isolated container does not have. */
@@ -240,7 +275,10 @@ void jaco_recipe_expand(const struct jaco_recipe *recipe, const struct jaco_serv
 {
 	jaco_auto(jaco_buf) struct jaco_buf body = JACO_BUF_INIT;
 	bool is_postgres = jaco_str_eq(recipe->type, "postgres");
+	bool is_own_login = jaco_recipe_uses_own_login(recipe, service);
 
+	if (recipe->script == recipe_mysql_sh)
+		jaco_buf_printf(&body, "own_login=%s ", is_own_login ? "1" : "");
 	jaco_buf_add_str(&body, "accepted='");
 	for (size_t i = 0; i < backup->omit.n; i++)
 		recipe_add_line(&body, backup->omit.items[i]);
@@ -250,7 +288,7 @@ void jaco_recipe_expand(const struct jaco_recipe *recipe, const struct jaco_serv
 			is_postgres ? recipe_postgres_settings_sh : "", recipe->script);
 	backup->recipe = recipe->type;
 	backup->dump = jaco_arena_printf(arena, "action=dump %s", jaco_buf_str(&body));
-	if (is_postgres)
+	if (is_postgres || is_own_login)
 		backup->configure =
 			jaco_arena_printf(arena, "action=configure %s", jaco_buf_str(&body));
 	backup->load = jaco_arena_printf(arena, "action=load %s", jaco_buf_str(&body));

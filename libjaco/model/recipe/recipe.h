@@ -42,6 +42,11 @@ const struct jaco_recipe *jaco_recipe_find(const struct jaco_service *service);
 /* Is @service a web application that only contains the database of @recipe, as OnlyOffice does? */
 bool jaco_recipe_is_embedded(const struct jaco_service *service, const struct jaco_recipe *recipe);
 
+/* Does @recipe dump only the application's database, because root cannot log in to @service?  This
+ * needs JACO_FEATURE_LIVE_BACKUPS. */
+bool jaco_recipe_uses_own_login(const struct jaco_recipe *recipe,
+				const struct jaco_service *service);
+
 /* The writable volume or directory that contains @path, or any of them if @path is NULL.  NULL if
  * there is none. */
 const struct jaco_mount *jaco_recipe_find_mount(const struct jaco_service *service,

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""A cluster backs up, drills and restores a real PostgreSQL and SQLite.  test_recipes.py has the recipes' details."""
+"""A cluster backs up, drills and restores real databases.  test_recipes.py has the recipes' details."""
 import os
 
 import pytest
@@ -36,7 +36,7 @@ volumes: {data: {}, notes: {}}
 @pytest.fixture(scope="module")
 def host():
     with lab_backup.running_host() as made:
-        for name in "postgres", "sqlite":
+        for name in "postgres", "sqlite", "mariadb":
             lab_databases.make_image(made.socket, name)
         lab_backup.set_up_storage(made)
         yield made
@@ -77,3 +77,54 @@ def test_database_recipes_support_backup_drill_and_restore(host, tmp_path):
     verdict, count = lab.sh("sqlite3", str(tmp_path / "data/notes.db"),
                             "pragma integrity_check; select count(*) from t").split()
     assert verdict == "ok" and int(count) >= written > 0
+
+
+BLOG = """services:
+  db:
+    image: mariadb:test
+    environment: {MYSQL_RANDOM_ROOT_PASSWORD: "1", MYSQL_DATABASE: blog, MYSQL_USER: app, MYSQL_PASSWORD: app}
+    volumes: ["%s:/var/lib/mysql"]
+volumes: {data: {}}
+"""
+
+
+@pytest.mark.parametrize("name, source", [("volume", "data"), ("directory", "./db")])
+def test_backups_of_files_are_restored_after_the_change_to_dumps(host, tmp_path, name, source):
+    def apply(parts=""):
+        overlay = ("deployment: %s\nacme: off\nprotect: true\nservices: [{name: db, rollout: {monitor: 0s}}]\n"
+                   "backup: {schedule: '0 0 29 2 *', drill: off, retries: 0, %s}" % (name, parts))
+        host.do("apply", lab.write_manifest(host, name, BLOG % source, overlay), "--no-wait")
+
+    def sql(script):
+        return lab.wait_for("the database", lambda: host.do("exec", name + "/db", "--", "mariadb", "-uapp", "-papp",
+                                                            "-h127.0.0.1", "-Nse", script, "blog").split())
+
+    files = "volumes: [{name: %s, stop: true}]" % source
+    apply(files)
+    sql("create table t select 1 n; select 1")
+    host.do("backup", "run", name)
+    sql("update t set n = 2; select 1")
+    apply()
+    saved = lab_backup.backups(host, name + "/db")[0]["id"]
+    if name == "directory":
+        host.do("backup", "restore", name + "/db", "--id", saved, "--yes")
+        assert sql("select n from t") == ["1"]
+        return host.delete(name)
+    host.do("backup", "restore", name + "/db", "--output", str(tmp_path / "db.tar"))
+    assert "data/blog/t.frm" in lab.sh("tar", "-tf", str(tmp_path / "db.tar"))
+    host.do("stop", name)
+    lab.wait_for("the removal",
+                 lambda: lab.sh("docker", "-H", "unix://" + host.socket, "volume", "rm", "jaco_volume_data"))
+    host.do("start", name)
+    lab.wait_for("the alarm", lambda: host.condition("data_missing"))
+    done = host.jaco("backup", "restore", "--missing", name, "--yes")
+    assert done.returncode == 0 and ": restored (backup " + saved in done.stdout + done.stderr, done
+    assert sql("select n from t") == ["1"]
+    host.do("backup", "run", name)      # far smaller, but no loss of data
+
+    host.do("exec", name + "/db", "--", "mkdir", "/var/lib/mysql/other")
+    done = host.jaco("backup", "run", name)
+    assert done.returncode != 0 and "list it under backup.volumes in jaco.yaml" in done.stdout + done.stderr, done
+    apply(files)
+    host.do("backup", "run", name)
+    host.delete(name)

@@ -346,6 +346,52 @@ def test_mysql_keeps_all_databases_and_accounts(host, image, variable):
     assert "cannot log in as root" in old.refuses("dump")
 
 
+MY_OWN = """
+    use my-shop; create table orders(n int, b longblob); insert into orders values (1, repeat(x'ff', 700000));
+    create function f() returns int deterministic return 8; create procedure p() select 9;
+"""
+MY_OF_ROOT = """
+    use my-shop; create view v as select n from orders; create event e on schedule every 1 year do do 0;
+    create trigger t before insert on orders for each row set new.n = new.n * 2;
+"""
+
+
+@pytest.mark.parametrize("image, variable, command", [
+    ("mariadb", "MARIADB_USER", ["mariadbd", "--log-bin=log"]),
+    ("mysql", "MYSQL_USER", ["mysqld", "--gtid-mode=on", "--enforce-gtid-consistency"])], ids=["mariadb", "mysql"])
+def test_mysql_without_root_keeps_the_database_of_the_application(host, image, variable, command):
+    env = {"MYSQL_RANDOM_ROOT_PASSWORD": "1", "MYSQL_DATABASE": "my-shop", variable: "app",
+           "MYSQL_PASSWORD_FILE": "/run/password"}
+    old, new = (Server(host, image, env, command + ["--max-allowed-packet=1M"], {"/run/password": password})
+                for password in ("old", "new"))
+    root = "$(cat /tmp/root)"
+    mysql(old.wait(), "set global log_bin_trust_function_creators = 1", root)
+    mysql(old, MY_OWN, "old", "app")
+    mysql(old, MY_OF_ROOT, root)
+    old.sh("mkdir /var/lib/mysql/lost+found")
+    dump = old.run("dump")
+    assert new.restore(dump).startswith("1 database, 1 table, ")
+    assert mysql(new, "use my-shop; insert into orders(n) values (2); select * from v; call p; "
+                 "select f(), max(length(b)) from orders; select event_name from information_schema.events; "
+                 "select @@log_bin, @@log_bin_trust_function_creators", "new", "app") \
+        == ["1", "4", "9", "8", "700000", "e", "1", "0"]
+
+    small = dump.replace(b"FF" * 700000, b"FF")
+    assert "Add --log-bin-trust-function-creators" in new.refuses("load", small)    # as if configure could not write
+    old.run("load", small)
+    assert "only root can load" in new.refuses("load", b"-- MySQL dump\n--\n")
+    assert "is incomplete" in new.refuses("load", dump[:dump.index(b"\n--\n") + 1])
+    mysql(old, "create procedure `my-shop`.secret() do 0", root)
+    assert "only root can dump all routines" in old.refuses("dump")
+    mysql(old, "create database other", root)
+    assert "only root can dump all 2 databases" in old.refuses("dump")
+
+    mysql(old, "alter user root@localhost identified by ''", root)
+    old.compose = old.compose.replace("MYSQL_RANDOM_ROOT_PASSWORD", "MYSQL_ALLOW_EMPTY_PASSWORD")
+    old.run("load", dump)
+    assert mysql(old, "select * from `my-shop`.v", "old", "app") == ["1"]
+
+
 # --- MongoDB ---
 
 def mongo(host, password, **more):

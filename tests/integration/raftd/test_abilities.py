@@ -265,3 +265,31 @@ def test_a_node_that_would_unpublish_the_dashboard_cannot_join(cluster):  # noqa
         fails("validation_failed", "would unpublish the dashboard", old.join, member.token())
     one.rpc().call("dashboard.unpublish")
     old.join(one.token())
+
+
+def test_a_database_without_root_is_dumped_once_all_members_can(cluster):  # noqa: F811
+    def apply(overlay):
+        one.rpc().call("deploy.apply", jaco=b"deployment: a\n" + overlay, compose=b"""volumes: {data: {}}
+services: {db: {image: 'mysql:8', volumes: ['data:/var/lib/mysql'], environment: {
+  MYSQL_RANDOM_ROOT_PASSWORD: '1', MYSQL_USER: a, MYSQL_PASSWORD: a, MYSQL_DATABASE: a}}}""")
+        return jobs()
+
+    def record():
+        return msgpack.unpackb(one.rpc().call("kv.get", key="/deployment/a")["entry"]["value"])
+
+    def jobs():
+        return [service["name"] for service in record()["services"] if service["name"].startswith("backup-")]
+
+    one = cluster.add()
+    one.rpc().call("cluster.init", name="test")
+    two = cluster.add(env={"JACO_FAULT": "set49:abilities"})
+    two.join(one.token())
+    fails("unavailable", "the version of JACO on n2 does not", apply, b"backup: {databases: [db]}")
+    assert apply(b"protect: true") == ["backup-data"]
+    two.stop()
+    two.start()
+    wait(lambda: knows(one, "n2") == knows(one, "n1"))
+    cluster.add().join(one.token())
+    wait(lambda: record().get("expanded"))
+    assert jobs() == ["backup-data"]
+    assert apply(b"protect: true") == ["backup-db"]

@@ -73,6 +73,7 @@ const struct jaco_yaml_node *jaco_client_protect(struct jaco_client *client)
 			jaco_derive_declare(&in);
 			return jaco_derive_strip(client->arena, client->jaco);
 		}
+		in.needs_root = options->is_derived_later != NULL; /* so the cluster is old */
 		in.deployed = jaco_client_deployed(client);
 		in.n_servers =
 			options->count_servers ? options->count_servers(options->read_ctx) : 0;

@@ -42,6 +42,19 @@ bool jaco_protect_is_cache(const struct jaco_service *service, bool by_default)
 	return is_cache && recipe && recipe->is_offline;
 }
 
+/* They run as root, and often make more databases, accounts or routines. */
+static bool protect_has_init_scripts(const struct jaco_service *service)
+{
+	static const char directory[] = "/docker-entrypoint-initdb.d";
+	bool has = false;
+
+	for (size_t i = 0; i < service->n_mounts; i++)
+		has |= jaco_path_is_below(service->mounts[i].target, directory);
+	for (size_t i = 0; i < service->n_files; i++)
+		has |= jaco_path_is_below(service->files[i].target, directory);
+	return has;
+}
+
 /* Why the database of @service gets no dump, or NULL. */
 static const char *protect_find_no_dump(const struct jaco_manifest *manifest,
 					const struct jaco_service *service,
@@ -53,6 +66,10 @@ static const char *protect_find_no_dump(const struct jaco_manifest *manifest,
 		return "JACO has no dump for this database";
 	if (recipe->find_obstacle && recipe->find_obstacle(service, &remedy))
 		return recipe->find_obstacle(service, &remedy);
+	if (jaco_recipe_uses_own_login(recipe, service) && protect_has_init_scripts(service))
+		return "it has init scripts, and its root password is not available";
+	if (jaco_recipe_uses_own_login(recipe, service) && !jaco_mounts_find_only_data(service))
+		return "its root password is not available";
 	if (jaco_str_eq(recipe->type, "mongo") && protect_may_be_replica_set(service))
 		return "it may be a replica set, which cannot be restored from a dump";
 	if (service->replicas > 1 || service->per_host || service->placement == JACO_PLACE_GLOBAL)

@@ -65,6 +65,19 @@ static bool protect_lists(struct jaco_yaml_node *list, const struct jaco_mount *
 			      jaco_load_find_item(list, directory->path)));
 }
 
+static enum jaco_protect_way protect_choose(const struct protect *p,
+					    const struct jaco_service *service,
+					    const struct jaco_mount *mount, const char **out_why)
+{
+	enum jaco_protect_way way = jaco_protect_choose(p->manifest, service, mount, out_why);
+
+	if (way != JACO_PROTECT_DUMP || !p->in->needs_root ||
+	    !jaco_recipe_uses_own_login(jaco_recipe_find(service), service))
+		return way;
+	*out_why = "its root password is not available";
+	return JACO_PROTECT_STOPPED;
+}
+
 /* Calls @fn for each mount with data. */
 static void protect_walk(struct protect *p,
 			 void (*fn)(struct protect *p, const struct jaco_service *service,
@@ -75,8 +88,7 @@ static void protect_walk(struct protect *p,
 			const struct jaco_service *service = &p->manifest->services[i];
 			const struct jaco_mount *mount = &service->mounts[k];
 			const char *why;
-			enum jaco_protect_way way =
-				jaco_protect_choose(p->manifest, service, mount, &why);
+			enum jaco_protect_way way = protect_choose(p, service, mount, &why);
 
 			if (way != JACO_PROTECT_NONE && !protect_lists(p->exclude, mount))
 				fn(p, service, mount, way);
@@ -304,7 +316,7 @@ static void protect_explain(const struct protect *p, const struct jaco_service *
 	for (size_t i = 0; i < service->n_mounts; i++) {
 		const struct jaco_mount *mount = &service->mounts[i];
 		const char *why;
-		enum jaco_protect_way way = jaco_protect_choose(p->manifest, service, mount, &why);
+		enum jaco_protect_way way = protect_choose(p, service, mount, &why);
 
 		is_free &= mount->read_only || way == JACO_PROTECT_SCRATCH ||
 			   (jaco_mounts_is_scratch(mount->target) &&

@@ -21,6 +21,7 @@ struct jaco_derive {
 	struct jaco_strings scaled;           /* services with more replicas than the files say */
 	struct jaco_strings halted;           /* those that are scaled to none */
 	size_t n_servers;                     /* 0: unknown */
+	bool needs_root;                      /* no dump may use jaco_recipe_uses_own_login() */
 	bool (*is_shared)(void *ctx, const char *path); /* is it on a network file system? */
 	void *ctx;
 
