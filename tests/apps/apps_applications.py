@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """What users do with each application.  An entry is a name that they store in every place where it keeps data."""
 import itertools
+import json
 import os
 import re
 import shutil
@@ -11,6 +12,7 @@ from lab import Refused, wait_for
 HERE = os.path.dirname(os.path.abspath(__file__))
 USER, PASSWORD = "alice", "correct-horse-battery"
 ENTRY = r"entry\d+x"
+PIXEL = b"GIF89a\1\0\1\0\x80\0\0\0\0\0\xff\xff\xff!\xfe%c%s\0,\0\0\0\0\1\0\1\0\0\2\2D\1\0;"     # with a comment
 
 
 def require(condition, complaint):
@@ -40,12 +42,19 @@ class Application:
     def jaco(self, line):
         return self.cluster.jaco(line, self.name)
 
-    def edit(self, old, new):
-        with open(self.directory + "/compose.yaml", "r+") as f:
+    def edit(self, old, new, name="compose.yaml"):
+        with open(self.directory + "/" + name, "r+") as f:
             text = f.read().replace(old, new)
             assert new in text
             f.seek(0)
             f.truncate(f.write(text))
+
+    def draw(self, entry):
+        """The path on the laptop of a new picture that contains @entry."""
+        path = "%s-%s.gif" % (self.name, entry)
+        with open(self.cluster.home + "/" + path, "wb") as f:
+            f.write(PIXEL % (len(entry), entry.encode()))
+        return path
 
     def front_page(self):
         return self.browser().open(self.front)
@@ -80,7 +89,6 @@ class Wiki(Application):
     versions = ["MediaWiki 1.39", "MediaWiki 1.43"]
     front = "/index.php/Main_Page"
     API = "/api.php?format=json&"
-    PIXEL = b"GIF89a\1\0\1\0\x80\0\0\0\0\0\xff\xff\xff!\xfe%c%s\0,\0\0\0\0\1\0\1\0\0\2\2D\1\0;"     # with a comment
 
     def set_up(self):
         """Its start script has done that."""
@@ -89,9 +97,7 @@ class Wiki(Application):
         browser = self.browser()
         browser.submit("/index.php?title=Special:UserLogin", wpName=USER, wpPassword=PASSWORD)
         token = browser.open_json(self.API + "action=query&meta=tokens&assert=user")["query"]["tokens"]["csrftoken"]
-        with open("%s/%s.gif" % (self.cluster.home, entry), "wb") as f:
-            f.write(self.PIXEL % (len(entry), entry.encode()))
-        for action, fields in (("upload", ["filename=%s.gif" % entry, "file=@%s.gif" % entry]),
+        for action, fields in (("upload", ["filename=%s.gif" % entry, "file=@" + self.draw(entry)]),
                                ("edit", ["title=Main Page", "appendtext=[[Media:%s.gif|%s]]" % (entry, entry)])):
             answer = browser.open_json(self.API + "action=" + action,
                                        *("-F" + field for field in fields + ["token=" + token]))
@@ -104,6 +110,48 @@ class Wiki(Application):
         return {"pages": {entry for _, entry in links},
                 "the list of files": {row["name"].lower().removesuffix(".gif") for row in files},
                 "uploads": {entry for path, entry in links if entry in browser.open(path)}}
+
+
+class Blog(Application):
+    """WordPress's code is in its volume, so a new image changes only PHP and Apache."""
+    name, web, data = "blog", "wordpress", ["db", "wordpress"]
+    images = ["wordpress:6.1", "wordpress:6.8", "mysql:8.4"]
+    versions = ["PHP/8.2", "PHP/8.4"]
+    API = "/?rest_route=/wp/v2/"
+
+    def front_page(self):
+        return self.browser().open(self.front, "--include")
+
+    def set_up(self):
+        page = self.browser().submit("/wp-admin/install.php?step=1", weblog_title="Blog", user_name=USER,
+                                     admin_password=PASSWORD, admin_password2=PASSWORD, admin_email="me@example.com")
+        require("Success!" in page, "the installation failed: " + page[-2000:])
+
+    def write(self, entry):
+        browser = self.browser()
+        nonce = browser.submit("/wp-login.php", log=USER, pwd=PASSWORD,
+                               redirect_to=browser.site + "/wp-admin/admin-ajax.php?action=rest-nonce")
+        require(nonce.isalnum(), "the login failed")
+        header = "-HX-WP-Nonce: " + nonce
+        picture = browser.open_json(self.API + "media", header, "-Ffile=@" + self.draw(entry))
+        browser.open(self.API + "posts", header, "-Ftitle=" + entry, "-Fstatus=publish",
+                     "-Ffeatured_media=%d" % picture["id"])
+
+    def list_all(self, what, field):
+        found = []
+        for page in itertools.count(1):
+            head, _, body = self.browser().open(
+                self.API + "%s&_fields=%s&orderby=id&order=asc&per_page=100&page=%d" % (what, field, page),
+                "--include").rpartition("\n\n")
+            found += [row[field] for row in json.loads(body)]
+            if 'rel="next"' not in head:
+                return found
+
+    def read(self):
+        files = self.list_all("media", "source_url")
+        texts = {"posts": " ".join(self.list_all("posts", "slug")), "the media library": " ".join(files),
+                 "uploads": self.browser().open(*files) if files else ""}
+        return {place: set(re.findall(ENTRY, text)) for place, text in texts.items()}
 
 
 class Notes(Application):
@@ -168,8 +216,10 @@ class Git(Application):
         self.log_in().submit("/%s/project/issues/new" % USER, title=entry)
 
     def read(self):
-        issues = self.browser().open_json("/api/v1/repos/%s/project/issues?limit=50" % USER)
+        pages = (self.browser().open_json("/api/v1/repos/%s/project/issues?limit=50&page=%d" % (USER, page))
+                 for page in itertools.count(1))
+        issues = sum(itertools.takewhile(bool, pages), [])
         return {"issues": {issue["title"] for issue in issues}, "the repository": set(self.clone("ls").split())}
 
 
-APPLICATIONS = [Wiki, Notes, Git]
+APPLICATIONS = [Blog, Wiki, Notes, Git]

@@ -66,6 +66,20 @@ MARIADB = Layer(
         innodb_log_file_size=8M >etc/mysql/my.cnf
     install -d -o 999 -g 999 var/lib/mysql run/mysqld""")
 
+MYSQL = Layer(
+    Layer(DEBIAN[13], files={"/conda-servers": "../tools/conda-servers"}, script="""
+          from=$(./conda-servers)/mysql
+          rm conda-servers
+          install -Ds -t usr/local/bin "$from/bin/mysqld" "$from/bin/mysql" "$from/bin/mysqldump"
+          install -Ds -t usr/local/lib $(ldd "$from/bin/mysqld" "$from/bin/mysql" | grep -o "$from/bin/[.][^ ]*" |
+              sed 's|/[.]/|/|g' | sort -u)
+          install -D -t usr/local/lib/plugin "$from/lib/plugin/component_reference_cache.so"
+          install -D -t usr/local/share/mysql/english "$from/share/mysql/english/errmsg.sys" """),
+    files={ENTRYPOINT: "start/mysql"}, script=add_user("mysql", 999, "/var/lib/mysql") + """
+    printf '%s\\n' [mysqld] basedir=/usr/local datadir=/var/lib/mysql socket=/run/mysqld/mysqld.sock skip-name-resolve \
+        pid-file=/run/mysqld/mysqld.pid innodb_redo_log_capacity=8M [client] socket=/run/mysqld/mysqld.sock >etc/my.cnf
+    install -d -o 999 -g 999 var/lib/mysql run/mysqld""")
+
 REDIS = Layer(DEBIAN[13], "redis-tools", files={ENTRYPOINT: "start/redis"},
               script=add_user("redis", 999, "/data") + """
               ln -s redis-check-rdb usr/bin/redis-server
@@ -107,6 +121,24 @@ def mediawiki(release, php):
                  volumes=["/var/www/html/images"], StopSignal="SIGWINCH")
 
 
+def wordpress(release, php):
+    """Debian links to the libraries that WordPress bundles.  The volume gets copies."""
+    programs = Layer(
+        DEBIAN[release], "wordpress wordpress-theme-twentytwentythree libapache2-mod-php{0} php{0}-mysql".format(php),
+        without="apache2 libapache2-mod-php php php-common php-gd php-mysql default-mysql-client", script="""
+        mkdir -p usr/src var/www/html
+        find usr/share/wordpress -lname '/*' -delete -o -xtype l -delete
+        cp -rL usr/share/wordpress usr/src/
+        rm -r usr/share/wordpress var/lib/wordpress
+        ln -s libphp%(php)s.so usr/lib/apache2/modules/libphp.so
+        printf '%%s\\n' zend_extension=opcache extension=mysqlnd extension=mysqli extension=ctype display_errors=off \
+            >etc/php/%(php)s/apache2/php.ini""" % {"php": php})
+    top = Layer(programs, files={ENTRYPOINT: "start/wordpress", "/etc/apache2/apache2.conf": "start/apache2.conf",
+                                 "/usr/src/wordpress/wp-config.php": "start/wp-config.php"})
+    return image(top, ["apache2", "-DFOREGROUND"], ["docker-entrypoint.sh"], expose=[80], WorkingDir="/var/www/html",
+                 volumes=["/var/www/html"], StopSignal="SIGWINCH")
+
+
 def notes(release, *versions):
     """A company's own Django project.  The files of each version replace those of the one before."""
     top = Layer(DEBIAN[release], "python3-django python3-psycopg2 python3-rq gunicorn", script="""
@@ -136,10 +168,13 @@ IMAGES = {
     "miniflux/miniflux:2.2.6": MINIFLUX,
     "miniflux/miniflux:latest": MINIFLUX,
     "mariadb:11.8": image(MARIADB, ["mariadbd"], ["docker-entrypoint.sh"], expose=[3306], volumes=["/var/lib/mysql"]),
+    "mysql:8.4": image(MYSQL, ["mysqld"], ["docker-entrypoint.sh"], expose=[3306, 33060], volumes=["/var/lib/mysql"]),
     "redis:8": image(REDIS, ["redis-server"], ["docker-entrypoint.sh"], expose=[6379], volumes=["/data"],
                      WorkingDir="/data"),
     "mediawiki:1.39": mediawiki(12, "8.2"),
     "mediawiki:1.43": mediawiki(13, "8.4"),
+    "wordpress:6.1": wordpress(12, "8.2"),
+    "wordpress:6.8": wordpress(13, "8.4"),
     "example/notes:1": notes(12, "1"),
     "example/notes:2": notes(13, "1", "2"),
     "gitea/gitea:1.25.4": gitea("1.25.4"),

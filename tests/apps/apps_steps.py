@@ -14,6 +14,7 @@ from lab_world import each
 
 STEPS = {}      # name: function of the cluster and the applications, in the order of a full run
 ONLY = {"slow_upgrade": Wiki, "lose_all_servers": Notes}
+RARE_DRILL = 'drill: "0 0 29 2 *"'
 PASSED, FAILED, NOT_RUN = "passed", "FAILED", "not run"
 Result = collections.namedtuple("Result", "verdict reason", defaults=[""])
 
@@ -120,6 +121,34 @@ def back_up_and_restore(application):
     application.jaco("backup restore --wait --yes " + application.name)
     application.jaco("loss dismiss " + application.name)
     application.entries = saved
+    application.use()
+
+
+def list_starts(application):
+    """The running replicas of the application and the times of their starts, according to the engines."""
+    command = ("docker ps -q | xargs -r docker inspect -f "
+               """'{{index .Config.Labels "jaco.replica_id"}} {{.State.StartedAt}}' || true""")     # a job may end
+    return {row for server in application.cluster.servers for row in server.run(command).splitlines()
+            if re.match(application.name + r"-[a-z]+-\d+ ", row)}
+
+
+@step
+def night_of_backups(application):
+    """Every backup and every drill, while users read and write."""
+    application.edit("drill: off", RARE_DRILL, "jaco.yaml")
+    starts = list_starts(application)
+    with visitor(application) as errors, diarist(application, errors.append) as written:
+        application.jaco("apply --wait")
+        application.jaco("backup run " + application.name)
+        drilled = application.jaco("backup drill " + application.name)
+    application.cluster.say("%s: %d entries written, %d requests failed" % (
+        application.name, len(written), len(errors)))
+    require(written and not errors, "%d requests failed: %s" % (len(errors), errors[:1]))
+    restarted = starts - list_starts(application)
+    require(starts and not restarted, "these containers were stopped: %s" % restarted)
+    require(isinstance(application, Git) or "check passed" in drilled, "no drill started the database")
+    application.edit(RARE_DRILL, "drill: off", "jaco.yaml")
+    application.jaco("apply --wait")
     application.use()
 
 
@@ -240,15 +269,17 @@ def update_servers(cluster, applications):
 
 
 @contextlib.contextmanager
-def diarist(application):
+def diarist(application, on_error=lambda text: None):
     """Adds entries over and over.  Yields the times at which each was acknowledged."""
     times, done = {}, threading.Event()
 
     def write():
         while not done.wait(0.5):
-            with contextlib.suppress(Refused, KeyError):
+            try:
                 application.add_entry()
                 times[application.entries[-1]] = time.monotonic()
+            except (Refused, KeyError, ValueError) as e:
+                on_error(str(e))
     thread = threading.Thread(target=write)
     thread.start()
     try:

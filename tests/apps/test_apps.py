@@ -1,12 +1,12 @@
 # SPDX-License-Identifier: Apache-2.0
-"""One short pass: the three applications side by side on one cluster.  For all steps, see ./run."""
+"""One short pass: three applications side by side on one cluster.  For all steps, see ./run."""
 import contextlib
 import os
 import shutil
 
 import pytest
 
-from apps_applications import APPLICATIONS, Git
+from apps_applications import Blog, Git, Notes
 from apps_cluster import Cluster
 from apps_steps import FAILED, PASSED, play
 from lab_server import save_logs
@@ -14,7 +14,8 @@ from lab_server import save_logs
 pytestmark = pytest.mark.skipif(os.geteuid() != 0, reason="needs root: machines in namespaces")
 
 SHORT_PASS = ["install", "back_up_and_restore", "upgrade"]
-AVAILABLE = [kind for kind in APPLICATIONS if kind is not Git or shutil.which("micromamba")]
+APPLICATIONS = [Blog, Notes, Git]
+AVAILABLE = APPLICATIONS if shutil.which("micromamba") else [Notes]
 
 
 def say(line, output=""):
@@ -40,6 +41,6 @@ def results_of():
 @pytest.mark.parametrize("step", SHORT_PASS)
 def test_the_application_works_after_the_step(results_of, step, kind):
     if kind not in AVAILABLE:
-        pytest.skip("micromamba is missing. Install it: tests take Gitea from conda-forge")
+        pytest.skip("micromamba is missing. Install it: tests take MySQL and Gitea from conda-forge")
     verdict, reason = results_of(step)[kind.name]
     assert verdict == PASSED, reason
