@@ -4,8 +4,10 @@
  * to it, or writes the backup to a file. */
 #include <fcntl.h>
 #include <inttypes.h>
+#include <string.h>
 #include <unistd.h>
 
+#include "cli/backup/ages.h"
 #include "cli/backup/clone.h"
 #include "cli/backup/missing.h"
 #include "cli/backup/restored.h"
@@ -40,6 +42,7 @@ struct restore {
 	const struct jaco_service *service; /* the database, or a user of the volume; or NULL */
 	const char *target;                 /* where that user mounts the volume */
 	bool was_lost;                      /* its database had no data before the restore */
+	bool is_dated;                      /* its age has been printed */
 };
 
 static int restore_copy_to_fd(struct channel *channel, int fd, struct jaco_err *err)
@@ -328,6 +331,8 @@ static void restore_say_result(struct cli *cli, const struct restore *restore,
 	bool is_checked =
 		restore->backup->recipe ? *result != '\0' : restore->backup->check != NULL;
 
+	if (!restore->is_dated && (done->at || done->copied))
+		ages_say(cli, restore->part, done->at ? done->at : done->copied);
 	if (done->at)
 		out_say(cli, "%s/%s: restored to %s, check passed: %s (on %s)", done->deployment,
 			done->part, spans_format_time(cli, done->at), result, done->node);
@@ -685,6 +690,57 @@ static int restore_find_missing(struct cli *cli, struct backup_parts *parts,
 	return 0;
 }
 
+/* Print the ages of @restores, which are in order of deployment.  Returns advice, or NULL. */
+static const char *restore_compare_ages(struct cli *cli, struct restore *restores, size_t n)
+{
+	struct ages_choice *choices = jaco_arena_alloc_n(&cli->arena, n + 1, sizeof(*choices));
+	const char *all = NULL, *advice;
+
+	if (cli_arg(cli, 0) && strchr(cli_arg(cli, 0), '/') && !cli_opt(cli, "missing"))
+		return NULL;
+	for (size_t i = 0, first = 0; i < n; i++) {
+		bool is_dated;
+
+		choices[i] = (struct ages_choice){restores[i].part, restores[i].id, restores[i].at};
+		if (i + 1 < n &&
+		    jaco_str_eq(restores[i].part->deployment, restores[i + 1].part->deployment))
+			continue;
+		is_dated = ages_compare(cli, choices + first, i + 1 - first, &advice);
+		while (first <= i)
+			restores[first++].is_dated = is_dated;
+		if (advice)
+			all = all ? jaco_arena_printf(&cli->arena, "%s\n%s", all, advice) : advice;
+	}
+	return all;
+}
+
+/* The advice comes before any question, and again at the end, where it is not overlooked. */
+static int restore_chosen(struct cli *cli, struct restore *restores, size_t n, int64_t ms,
+			  struct jaco_err *err)
+{
+	const char *advice = restore_compare_ages(cli, restores, n);
+	size_t n_ready = 0;
+	int rc;
+
+	if (advice && !cli_opt(cli, "yes") && !cli_opt(cli, "missing"))
+		out_say(cli, "%s", advice);
+	for (size_t i = 0; i < n; i++) {
+		struct jaco_err why = JACO_ERR_INIT;
+
+		if (restore_prepare(cli, &restores[i], &why) >= 0) {
+			restores[n_ready++] = restores[i];
+			continue;
+		}
+		backups_keep_error(cli, &why, err);
+		if (!cli_opt(cli, "missing"))
+			return -(int)err->code;
+	}
+	rc = restore_all(cli, restores, n_ready, ms, err);
+	if (advice)
+		out_say(cli, "%s", advice);
+	return rc;
+}
+
 static int restore_parts(struct cli *cli, const struct backup_parts *parts, int64_t ms,
 			 struct jaco_err *err)
 {
@@ -703,7 +759,7 @@ static int restore_parts(struct cli *cli, const struct backup_parts *parts, int6
 			return restore_part_to_file(cli, part, parts->node,
 						    restores[n].id ? restores[n].id : "latest",
 						    path, err);
-		if (rc >= 0 && restore_prepare(cli, &restores[n], &why) >= 0) {
+		if (rc >= 0) {
 			n++;
 			continue;
 		}
@@ -711,7 +767,7 @@ static int restore_parts(struct cli *cli, const struct backup_parts *parts, int6
 		if (!cli_opt(cli, "missing"))
 			return -(int)err->code;
 	}
-	return restore_all(cli, restores, n, ms, err);
+	return restore_chosen(cli, restores, n, ms, err);
 }
 
 int restore_run(struct cli *cli, struct jaco_err *err)

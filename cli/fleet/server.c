@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "cli/backup/ages.h"
 #include "cli/backup/storage.h"
 #include "cli/command/program.h"
 #include "cli/commands.h"
@@ -538,6 +539,16 @@ static int rebuild_check_cluster(const char *host, void *ctx, struct jaco_err *e
 	return -(int)err->code;
 }
 
+static int rebuild_restore_data(const char *host, const char *context, struct jaco_err *err)
+{
+	jaco_auto(jaco_buf) struct jaco_buf script = JACO_BUF_INIT;
+
+	jaco_buf_add_str(&script, "export " AGES_CONTEXT "=");
+	ssh_add_quoted(&script, context);
+	jaco_buf_printf(&script, "\n%s", data_script);
+	return ssh_run(host, jaco_buf_str(&script), -1, NULL, err);
+}
+
 int server_rebuild(struct cli *cli, const char *recovery, struct jaco_err *err)
 {
 	jaco_auto(jaco_buf) struct jaco_buf text = JACO_BUF_SECRET(0);
@@ -551,7 +562,7 @@ int server_rebuild(struct cli *cli, const char *recovery, struct jaco_err *err)
 	    server_gather(cli, &fleet, cli->args, cli->n_args, &origin, err) < 0)
 		return -(int)err->code;
 	out_say(cli, "\nrestoring images and data");
-	if (ssh_run(cli_arg(cli, 0), data_script, -1, NULL, err) < 0) {
+	if (rebuild_restore_data(cli_arg(cli, 0), fleet.context.name, err) < 0) {
 		err->code = JACO_UNAVAILABLE;
 		return jaco_err_wrap(err, "not all data is back. To continue, run this again");
 	}

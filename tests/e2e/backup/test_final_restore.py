@@ -65,6 +65,29 @@ def test_dropped_table_stays_restored_without_the_next_base_backup(shop):
     assert shop.tokens() == expected
 
 
+def test_offered_time_has_a_file_for_each_row_also_after_new_backups(shop):
+    def upload():
+        shop.write(2)
+        shop.by.do("exec", "shop/web", "--", "touch", *("/data/" + token for token in shop.tokens()))
+
+    def files():
+        return set(shop.by.do("exec", "shop/web", "--", "ls", "/data").split())
+    shop.compose = shop.compose.replace("volumes: {data: {}}", (
+        "  web: {image: 'jaco/test:1', entrypoint: [], command: [kit, pause], volumes: ['uploads:/data']}\n"
+        "volumes: {data: {}, uploads: {}}"))
+    shop.apply(backup="point_in_time: 7d, drill: off, volumes: [uploads]")
+    shop.save_now()
+    upload()
+    expected = shop.tokens()
+    shop.by.do("backup", "run", "shop/uploads")
+    upload()
+    said = shop.by.do("backup", "restore", "shop", "--at", "now", "--yes", "--wait")
+    assert "shop/db: data of" in said and "shop/uploads: data of" in said and shop.tokens() > files()
+    shop.by.do("backup", "run", "shop")
+    said = shop.by.do(*said.split("run: jaco ")[-1].split(), "--yes", "--wait")
+    assert shop.tokens() == files() == expected and "differ in age" not in said
+
+
 def apply_files(host, name, data):
     compose = ("services: {db: {image: 'jaco/test:1', entrypoint: [], command: [kit, pause], volumes: ['%s:/data']}}\n"
                "volumes: {data: {}}\n" % data)
