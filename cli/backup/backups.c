@@ -260,6 +260,8 @@ static void backups_fill_row(struct cli *cli, const struct backup_part *part, co
 	*row = (struct wire_saved_row){
 		.part = jaco_arena_printf(&cli->arena, "%s/%s", part->deployment, part->name),
 		.id = jaco_arena_strdup(&cli->arena, id ? id : "-"),
+		.hourly = jaco_str_eq(json_string_value(json_object_get(item, "hostname")),
+				      JACO_BACKUP_HOURLY_HOST),
 		.time = (uint64_t)ms};
 	JACO_SET(row, saved_row, bytes,
 		 (uint64_t)json_integer_value(json_object_get(json_object_get(item, "summary"),

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * list.c - implements jaco backup list. */
+#include <string.h>
+
 #include "cli/backup/backups.h"
 #include "cli/backup/spans.h"
 #include "cli/command/deployment_view.h"
@@ -54,12 +56,29 @@ static int list_read_spans(struct cli *cli, const char *node, const struct backu
 	return 0;
 }
 
+/* Keep an hourly backup only as the latest of its part.  Returns a part with more, or NULL. */
+static const char *list_hide_hourly(struct backup_rows *rows)
+{
+	const char *hidden = NULL;
+	size_t n = 0;
+
+	for (size_t i = 0; i < rows->n; i++)
+		if (rows->items[i].hourly && n > 0 &&
+		    jaco_str_eq(rows->items[n - 1].part, rows->items[i].part))
+			hidden = rows->items[i].part;
+		else
+			rows->items[n++] = rows->items[i];
+	rows->n = n;
+	return hidden;
+}
+
 /* In JSON, the spans follow the backups, so the first row is still the latest backup. */
 int backups_list(struct cli *cli, struct jaco_err *err)
 {
 	bool is_text = cli->format != CLI_JSON && cli->format != CLI_YAML;
 	struct backup_rows rows = {.n = 0}, spans = {.n = 0};
 	struct backup_parts parts;
+	const char *hidden = NULL;
 	size_t n_denied = 0;
 	int rc = backups_find_parts(cli, cli_arg(cli, 0), &parts, err);
 
@@ -80,7 +99,12 @@ int backups_list(struct cli *cli, struct jaco_err *err)
 	}
 	if (!is_text)
 		list_append_rows(cli, &rows, &spans);
+	else if (!cli_arg(cli, 0) || !strchr(cli_arg(cli, 0), '/'))
+		hidden = list_hide_hourly(&rows);
 	out_rows(cli, &wire_saved_row_desc, rows.items, rows.n, backup_columns);
+	if (hidden)
+		out_say(cli, "to see all hourly backups of a part, run: jaco backup list %s",
+			hidden);
 	for (size_t i = 0; is_text && i < spans.n; i++)
 		spans_say(cli, &spans.items[i]);
 	return 0;

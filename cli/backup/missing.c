@@ -266,7 +266,7 @@ void missing_offer(struct cli *cli, const char *deployment)
 	if (cli_view(cli, &view, prefixes, NULL) < 0)
 		return;
 	JACO_VIEW_FOREACH_RECORD(&view, prefixes[0], wire_expected, record)
-		if (record->saved && record->saved <= record->deleted)
+		if (jaco_expected_is_offered(record))
 			out_say(cli,
 				"%s/%s starts empty, because its volumes were deleted. To restore "
 				"its backup of %s, run: jaco backup restore --missing %s",

@@ -123,7 +123,7 @@ static json_t *state_backup(const struct jaco_view *view, const struct wire_depl
 	return json_pack("{s:s, s:o, s:b, s:b, s:I, s:o*, s:o*}", "part", part, "data", data,
 			 "is_database", !job->volumes.n && jaco_records_service(record, part),
 			 "has_drill", jaco_records_service(record, drill) != NULL, "complete",
-			 (json_int_t)(cron ? cron->succeeded : 0), "run", state_last_run(cron),
+			 (json_int_t)jaco_records_last_backup(cron), "run", state_last_run(cron),
 			 "drill",
 			 state_last_run(jaco_view_getf(view, "/cron/%s/%s", record->name, drill)));
 }

@@ -124,6 +124,18 @@ static struct wire_run_row job_make_run_row(const struct wire_job_run *run,
 	return row;
 }
 
+/* @rows are newest first, and have room for one more. */
+static void job_insert_hourly(struct wire_run_row *rows, size_t n, const struct wire_job_run *run,
+			      struct jaco_arena *arena)
+{
+	for (; n > 0 && rows[n - 1].started < run->started; n--)
+		rows[n] = rows[n - 1];
+	rows[n] = job_make_run_row(run, arena);
+	rows[n].hourly = true;
+	rows[n].message =
+		run->message ? jaco_arena_printf(arena, "hourly: %s", run->message) : "hourly";
+}
+
 int job_history(struct cli *cli, struct jaco_err *err)
 {
 	const char *deployment, *name;
@@ -141,6 +153,8 @@ int job_history(struct cli *cli, struct jaco_err *err)
 	rows = jaco_arena_alloc_n(&cli->arena, n + 1, sizeof(*rows));
 	for (size_t i = 0; i < n; i++)
 		rows[i] = job_make_run_row(&cron->runs.v[n - 1 - i], &cli->arena);
+	if (jaco_records_hourly_run(cron))
+		job_insert_hourly(rows, n++, jaco_records_hourly_run(cron), &cli->arena);
 	out_rows(cli, &wire_run_row_desc, rows, n, run_columns);
 	return 0;
 }

@@ -2,6 +2,7 @@
 #include "cli/volume/protection.h"
 
 #include <stdio.h>
+#include <string.h>
 
 #include "cli/command/deployment_view.h"
 #include "cli/commands.h"
@@ -13,6 +14,8 @@
 #include "libjaco/model/manifest/data/protect.h"
 #include "libjaco/model/manifest/load/load.h"
 #include "libjaco/model/manifest/yaml/read.h"
+#include "libjaco/rules/expected.h"
+#include "libjaco/rules/gate.h"
 #include "libjaco/rules/sites.h"
 #include "libjaco/rules/standby.h"
 #include "libjaco/status/report/standby.h"
@@ -59,6 +62,23 @@ static struct wire_protection_row *protection_add(struct protection *p, const ch
 	return &p->v[p->n++];
 }
 
+/* Why the hourly runs of @job do not take place, or NULL. */
+static const char *protection_find_pause(const struct protection *p, const struct wire_service *job,
+					 const struct wire_cron *runs)
+{
+	const char *part = jaco_arena_printf(&p->cli->arena, "%s/%s", p->manifest->deployment,
+					     job->name + strlen(JACO_BACKUP_JOB));
+	const struct wire_hourly *hourly = runs ? runs->hourly : NULL;
+
+	if (jaco_gate_find_old_node(p->copies.view, JACO_FEATURE_LIVE_BACKUPS))
+		return "hourly backups begin when all nodes are upgraded";
+	if (jaco_expected_is_offered(jaco_keys_find_expected(p->copies.view, part)))
+		return "hourly backups begin after its next backup";
+	if (hourly && hourly->paused)
+		return "hourly backups would cost too much";
+	return hourly && hourly->failures ? "its last hourly backup failed" : NULL;
+}
+
 static void protection_add_backup(const struct protection *p, struct wire_protection_row *row)
 {
 	const struct wire_service *job = jaco_copies_find_backup(&p->copies, row->place);
@@ -72,13 +92,22 @@ static void protection_add_backup(const struct protection *p, struct wire_protec
 
 	if (!backup)
 		return;
+	if (p->has_storage && job->job->hourly) {
+		const char *pause = protection_find_pause(p, job, runs);
+
+		row->hourly = !pause;
+		if (pause)
+			row->note = row->note ? jaco_arena_printf(&p->cli->arena, "%s; %s",
+								  row->note, pause)
+					      : pause;
+	}
 	row->backup = !p->has_storage                    ? "no storage"
 		      : backup->log_ms                   ? "dump and log"
 		      : backup->kind == JACO_BACKUP_DUMP ? "dump"
 							 : "files";
-	if (!p->has_storage || (!p->is_plan && !(runs && runs->succeeded)))
+	if (!p->has_storage || (!p->is_plan && !jaco_records_last_backup(runs)))
 		return;
-	row->loss = backup->log_ms ? "1m" : "since the last backup";
+	row->loss = backup->log_ms ? "1m" : row->hourly ? "about 1h" : "since the last backup";
 	row->outage = "until a restore";
 }
 
@@ -284,6 +313,9 @@ static int protection_print(struct protection *p, struct jaco_err *err)
 	if (deployed && p->n)
 		(void)cli_stream(p->cli, &wire_runtimed_volume_sizes, &sizes, protection_on_size, p,
 				 NULL);
+	for (size_t i = 0; p->cli->format == CLI_TABLE && i < p->n; i++)
+		if (p->v[i].hourly)
+			p->v[i].backup = "files, hourly";
 	if (p->is_plan && p->n)
 		puts("");
 	if (!p->is_plan || p->n)

@@ -223,6 +223,8 @@ static int put_off_backups(struct restore *restore, struct machine *machine, str
 		cron.clock = "";
 		cron.next = cron.retry = 0;
 		cron.runs.n = 0;
+		if (cron.hourly)
+			*cron.hourly = (struct wire_hourly){.succeeded = cron.hourly->succeeded};
 		draft_put(&restore->txn,
 			  jaco_arena_printf(arena, "/cron/%s/%s", cron.deployment, cron.job),
 			  &wire_cron_desc, &cron);

@@ -325,6 +325,8 @@ static void fill_services(struct world *world, const struct jaco_view *view,
 				fill_standby(service, view, deployment);
 			service->lacks_data =
 				expected_is_missing(view, deployment->name, service->name);
+			service->offers_backup =
+				expected_is_offered(view, deployment->name, service->name);
 			service->awaits_job = older.job != NULL;
 			service->prepared_ms = record_ms(older.passed);
 			take_sleep(world, view, service, entry, &deployment->services.v[i]);
@@ -534,6 +536,7 @@ void fill_world(struct world *world, const struct jaco_view *view, const char *s
 		int64_t reschedule_after_ms, struct jaco_arena *arena)
 {
 	*world = (struct world){.now_ms = now_ms, .reschedule_after_ms = reschedule_after_ms};
+	world->can_save_hourly = !jaco_gate_find_old_node(view, JACO_FEATURE_LIVE_BACKUPS);
 	world->can_roam = !jaco_gate_find_old_node(view, JACO_FEATURE_ROAMING);
 	fill_nodes(world, view, self, arena);
 	if (!reschedule_after_ms)

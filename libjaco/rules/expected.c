@@ -16,6 +16,7 @@
 #include "libjaco/model/ids.h"
 #include "libjaco/model/manifest/service.h"
 #include "libjaco/rules/archive.h"
+#include "libjaco/wire/records.h"
 
 bool jaco_expected_next(const struct jaco_view *view, const struct wire_deployment *deployment,
 			size_t *at, struct jaco_expected *out)
@@ -51,7 +52,7 @@ static uint64_t expected_find_dump(const struct jaco_expected *one)
 	const struct wire_cron *cron =
 		jaco_view_getf(one->view, "/cron/%s/%s", one->deployment->name, one->job->name);
 
-	return cron ? cron->succeeded : 0;
+	return jaco_records_last_backup(cron);
 }
 
 /* The log of a database that has started empty must not end the offer of its earlier data. */
@@ -60,6 +61,11 @@ static uint64_t expected_find_log(const struct jaco_expected *one)
 	if (one->record && one->record->deleted && one->record->saved <= one->record->deleted)
 		return 0;
 	return jaco_archive_saved(one->view, one->deployment->name, one->part);
+}
+
+bool jaco_expected_is_offered(const struct wire_expected *record)
+{
+	return record && record->saved && record->saved <= record->deleted;
 }
 
 uint64_t jaco_expected_saved(const struct jaco_expected *one)

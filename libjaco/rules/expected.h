@@ -37,3 +37,6 @@ enum jaco_copy_state jaco_expected_check(const struct jaco_expected *one, const 
 /* What the record should be now, beside @copies.  False: there should be none yet. */
 bool jaco_expected_update(const struct jaco_expected *one, const struct jaco_copies *copies,
 			  struct wire_expected *out);
+
+/* Does the part have a backup, but none since its volumes were deleted?  @record may be NULL. */
+bool jaco_expected_is_offered(const struct wire_expected *record);

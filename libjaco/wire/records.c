@@ -325,6 +325,7 @@ static struct wire_job *to_job(const struct jaco_manifest *manifest,
 				 .timeout_ms = (uint64_t)job->timeout_ms,
 				 .retries = job->retries,
 				 .needs = to_needs(manifest, service, arena),
+				 .hourly = job->is_hourly,
 				 .roams = records_drill_roams(manifest, service),
 				 .backup = service->backup && !service->backup->is_drill};
 	if (jaco_str_eq(job->schedule, JACO_CRON_OLDER_DATA))
@@ -791,4 +792,14 @@ bool jaco_records_is_migration(const struct wire_deployment *deployment, const c
 				return true;
 	}
 	return false;
+}
+
+uint64_t jaco_records_last_backup(const struct wire_cron *cron)
+{
+	return cron ? JACO_MAX(cron->succeeded, cron->hourly ? cron->hourly->succeeded : 0) : 0;
+}
+
+const struct wire_job_run *jaco_records_hourly_run(const struct wire_cron *cron)
+{
+	return cron && cron->hourly ? cron->hourly->run : NULL;
 }

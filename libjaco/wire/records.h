@@ -92,3 +92,9 @@ bool jaco_records_is_crashing(const struct wire_obs_gen *seen);
 
 /* Does another service wait until the service @name has completed? */
 bool jaco_records_is_migration(const struct wire_deployment *deployment, const char *name);
+
+/* When the last backup of either kind, regular or hourly, ended; 0: never.  @cron may be NULL. */
+uint64_t jaco_records_last_backup(const struct wire_cron *cron);
+
+/* The latest hourly run, or NULL.  @cron may be NULL. */
+const struct wire_job_run *jaco_records_hourly_run(const struct wire_cron *cron);

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""protect: true in the simulator, which models no backups."""
+"""protect: true in the simulator, without backups."""
 import collections
 import contextlib
 import json

@@ -271,6 +271,8 @@ void redact_cron(void *record, struct jaco_arena *arena)
 	redact_image(&cron->tested);
 	for (size_t i = 0; i < cron->runs.n; i++)
 		hide_words(&cron->runs.v[i].message);
+	if (cron->hourly && cron->hourly->run)
+		hide_words(&cron->hourly->run->message);
 }
 
 void redact_operation(void *record, struct jaco_arena *arena)

@@ -366,7 +366,7 @@ static const char *upgrade_describe_backup(const struct apply *apply,
 			jaco_arena_printf(arena, "%s/%s", apply->old.name, job->name));
 
 		if (cron && upgrade_is_saved_by(service, job) && !job->backup->is_drill)
-			last = JACO_MAX(last, cron->succeeded);
+			last = JACO_MAX(last, jaco_records_last_backup(cron));
 	}
 	if (!last)
 		return "it has no backup";

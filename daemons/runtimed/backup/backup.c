@@ -10,6 +10,8 @@
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/keys.h"
 #include "libjaco/io/fs.h"
+#include "libjaco/model/manifest/yaml/read.h"
+#include "libjaco/wire/records.h"
 
 #define DEADLINE_MS 10000
 #define REPOSITORY  "RESTIC_REPOSITORY"
@@ -150,6 +152,24 @@ void backup_prepare(struct slot *slot, void (*then)(struct slot *slot, const str
 				     DEADLINE_MS, backup_on_storage, slot);
 }
 
+/* schedd writes the record of a run together with its replica. */
+static void backup_mark_hourly(const struct slot *slot, struct jaco_pairs *env,
+			       struct jaco_arena *arena)
+{
+	const struct wire_job_run *run = jaco_records_hourly_run(jaco_keys_find_cron(
+		slot->rt->view,
+		jaco_arena_printf(arena, "%s/%s", slot->deployment, slot->service_name)));
+	struct jaco_pairs all = {.n = 0};
+
+	if (!run || !jaco_str_eq(run->replica, slot->id))
+		return;
+	for (size_t i = 0; i < env->n; i++)
+		*JACO_ARENA_APPEND(arena, all.items, all.n) = env->items[i];
+	*JACO_ARENA_APPEND(arena, all.items, all.n) = (struct jaco_pair){"HOURLY", "1"};
+	jaco_pairs_sort(&all);
+	*env = all;
+}
+
 const struct jaco_service *backup_mounted(const struct slot *slot, struct jaco_arena *arena)
 {
 	static const char *unlabelled[] = {"label=disable"};
@@ -172,5 +192,6 @@ const struct jaco_service *backup_mounted(const struct slot *slot, struct jaco_a
 	if (repository[0] == '/')
 		own->mounts[own->n_mounts++] = (struct jaco_mount){
 			.type = JACO_MOUNT_BIND, .source = repository, .target = repository};
+	backup_mark_hourly(slot, &own->environment, arena);
 	return own;
 }

@@ -7,6 +7,7 @@
 
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"
+#include "libjaco/model/manifest/service.h"
 
 #define POSITION     "position="
 #define POSITION_MAX 512
@@ -88,13 +89,16 @@ static bool snapshots_read_one(const json_t *item, const char *part, struct jaco
 	const char *time = json_string_value(json_object_get(item, "time"));
 	json_int_t bytes = json_integer_value(
 		json_object_get(json_object_get(item, "summary"), "total_bytes_processed"));
+	const char *path = json_string_value(json_array_get(paths, 0));
 	const char *position = "";
 
 	*out = (struct snapshot){
 		.kind = SNAPSHOT_KIND_END,
 		.bytes = JACO_MIN((uint64_t)JACO_MAX(bytes, (json_int_t)0), NUMBER_MAX),
+		.is_hourly = jaco_str_eq(json_string_value(json_object_get(item, "hostname")),
+					 JACO_BACKUP_HOURLY_HOST),
 		.is_files = json_array_size(paths) == 1 &&
-			    jaco_str_eq(json_string_value(json_array_get(paths, 0)), "/data")};
+			    (jaco_str_eq(path, "/data") || jaco_str_eq(path, "/copy/data"))};
 	if (!id || strspn(id, "0123456789abcdef") < SNAPSHOTS_ID_DIGITS || !time ||
 	    !jaco_rfc3339_parse(time, &out->time_ms))
 		return false;
@@ -170,7 +174,7 @@ unsigned snapshots_find_shrink(const struct snapshots *all)
 
 		if (one->kind == SNAPSHOT_CONFIRMED)
 			before = last = 0;
-		if (one->kind != SNAPSHOT_BACKUP)
+		if (one->kind != SNAPSHOT_BACKUP || one->is_hourly)
 			continue;
 		if (one->is_files != was_files) /* a dump is far smaller than the files */
 			before = last = 0;

@@ -33,6 +33,7 @@ struct snapshot {
 	enum snapshot_kind kind;
 	int64_t time_ms;
 	uint64_t bytes;
+	bool is_hourly;
 	bool is_files;                     /* of a volume or directory, not a dump */
 	struct snapshot_position position; /* of SNAPSHOT_LOG */
 };
@@ -52,7 +53,8 @@ int snapshots_read(const char *json, size_t n, const char *part, struct jaco_are
 const struct snapshot *snapshots_find(const struct snapshots *all, const char *id);
 
 /* By how many percent the data shrank, if by more than half, and has not grown back; else 0.
- * Backups before the last confirmation do not count. */
+ * Backups before the last confirmation do not count.  Nor do hourly ones: they would split a loss
+ * into small steps. */
 unsigned snapshots_find_shrink(const struct snapshots *all);
 
 /* A prune reads the whole repository under an exclusive lock.  So it is due only once a day, and

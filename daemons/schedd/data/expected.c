@@ -104,3 +104,12 @@ bool expected_is_missing(const struct jaco_view *view, const char *deployment, c
 	       jaco_expected_find(view, deployment, job + strlen(JACO_BACKUP_JOB), &one) &&
 	       jaco_expected_check(&one, &node) == JACO_COPY_MISSING;
 }
+
+bool expected_is_offered(const struct jaco_view *view, const char *deployment, const char *job)
+{
+	struct jaco_expected one;
+
+	return jaco_str_starts(job, JACO_BACKUP_JOB) &&
+	       jaco_expected_find(view, deployment, job + strlen(JACO_BACKUP_JOB), &one) &&
+	       jaco_expected_is_offered(one.record);
+}

@@ -11,3 +11,6 @@ bool expected_build(struct wire_txn *out, const struct jaco_view *view, struct j
 
 /* Is the data of the backup job @job of @deployment missing? */
 bool expected_is_missing(const struct jaco_view *view, const char *deployment, const char *job);
+
+/* Was that data deleted after its last backup, which the user may still want to restore? */
+bool expected_is_offered(const struct jaco_view *view, const char *deployment, const char *job);

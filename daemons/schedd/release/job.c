@@ -12,6 +12,7 @@
 #include "daemons/schedd/pass.h"
 #include "daemons/schedd/place/data.h"
 #include "daemons/schedd/release/drill.h"
+#include "daemons/schedd/release/hourly.h"
 #include "libjaco/base/skew.h"
 #include "libjaco/base/str.h"
 #include "libjaco/base/zone.h"
@@ -143,18 +144,23 @@ static void job_drop_oldest_run(struct world_cron *cron)
 	memmove(cron->runs + i, cron->runs + i + 1, (--cron->n_runs - i) * sizeof(*cron->runs));
 }
 
+static struct world_run job_make_run(const struct jobs *jobs, enum jaco_run_state state)
+{
+	return (struct world_run){.state = state,
+				  .replica = "",
+				  .host = "",
+				  .message = "",
+				  .exit_code = -1,
+				  .started_ms = jobs->pass->world->now_ms};
+}
+
 static struct world_run *job_add_run(struct jobs *jobs, enum jaco_run_state state)
 {
 	struct world_cron *cron = &jobs->cron;
 
 	if (cron->n_runs == WORLD_RUNS_MAX)
 		job_drop_oldest_run(cron);
-	cron->runs[cron->n_runs] = (struct world_run){.state = state,
-						      .replica = "",
-						      .host = "",
-						      .message = "",
-						      .exit_code = -1,
-						      .started_ms = jobs->pass->world->now_ms};
+	cron->runs[cron->n_runs] = job_make_run(jobs, state);
 	jobs->has_changed = true;
 	return &cron->runs[cron->n_runs++];
 }
@@ -164,14 +170,15 @@ static struct world_run *job_find_run(struct jobs *jobs, const char *replica)
 	for (size_t i = jobs->cron.n_runs; i-- > 0;)
 		if (strcmp(jobs->cron.runs[i].replica, replica) == 0)
 			return &jobs->cron.runs[i];
-	return NULL;
+	return hourly_is_run(&jobs->cron, replica) ? &jobs->cron.hourly.run : NULL;
 }
 
 static void job_schedule_retry(struct jobs *jobs, const struct world_run *run)
 {
 	int64_t wait_ms = RETRY_MS << JACO_MIN(run->retry, 10u);
 
-	if (run->state == JACO_RUN_FAILED && run->retry < jobs->job->retries)
+	if (run->state == JACO_RUN_FAILED && run->retry < jobs->job->retries &&
+	    run != &jobs->cron.hourly.run)
 		jobs->cron.retry_ms =
 			jobs->pass->world->now_ms + JACO_MIN(wait_ms, (int64_t)RETRY_MAX_MS);
 }
@@ -181,6 +188,7 @@ static void job_end_run(struct jobs *jobs, size_t i, enum jaco_run_state state, 
 			const char *message)
 {
 	struct world_run *run = job_find_run(jobs, jobs->pass->work[i].id);
+	bool is_hourly = run == &jobs->cron.hourly.run;
 
 	if (run && run->state == JACO_RUN_RUNNING) {
 		run->state = state;
@@ -188,16 +196,17 @@ static void job_end_run(struct jobs *jobs, size_t i, enum jaco_run_state state, 
 		run->host = jobs->pass->work[i].now.host;
 		run->exit_code = exit_code;
 		run->message = plan_text(jobs->pass->plan, message);
-		if (state == JACO_RUN_SUCCEEDED)
+		if (state == JACO_RUN_SUCCEEDED && !is_hourly)
 			jobs->cron.succeeded_ms = run->ended_ms;
 		if (state == JACO_RUN_SUCCEEDED &&
 		    jaco_str_eq(jobs->job->schedule, JACO_CRON_OLDER_DATA))
 			jobs->cron.passed = jobs->cron.asked;
 		job_schedule_retry(jobs, run);
+		hourly_note_end(&jobs->cron, run);
 		jobs->has_changed = true;
 	}
 	scale_leave(jobs->pass, i, jaco_enum_word(&jaco_run_state_enum, (int)state));
-	if (state == JACO_RUN_FAILED) { /* `jaco status` reads the replica record */
+	if (state == JACO_RUN_FAILED && !is_hourly) { /* `jaco status` reads the replica record */
 		jobs->pass->work[i].code = jaco_code_name(JACO_CONTAINER_EXITED);
 		jobs->pass->work[i].message = plan_text(jobs->pass->plan, message);
 	}
@@ -232,15 +241,18 @@ static bool job_has_replica(const struct plan_pass *pass, const char *replica)
 /* Fail runs whose replica was removed by an older scheduler that does not support jobs. */
 static void job_fail_lost_runs(struct jobs *jobs)
 {
-	for (size_t i = 0; i < jobs->cron.n_runs; i++) {
-		struct world_run *run = &jobs->cron.runs[i];
+	for (size_t i = 0; i <= jobs->cron.n_runs; i++) {
+		struct world_run *run =
+			i < jobs->cron.n_runs ? &jobs->cron.runs[i] : &jobs->cron.hourly.run;
 
-		if (run->state != JACO_RUN_RUNNING || job_has_replica(jobs->pass, run->replica))
+		if (!run->replica || run->state != JACO_RUN_RUNNING ||
+		    job_has_replica(jobs->pass, run->replica))
 			continue;
 		run->state = JACO_RUN_FAILED;
 		run->ended_ms = jobs->pass->world->now_ms;
 		run->message = "it was stopped before it finished";
 		job_schedule_retry(jobs, run);
+		hourly_note_end(&jobs->cron, run);
 		jobs->has_changed = true;
 	}
 }
@@ -260,11 +272,20 @@ static void job_end_cramped_drill(struct jobs *jobs, size_t i, const char *messa
 static void job_place_run(struct jobs *jobs, size_t i)
 {
 	struct plan_pass *pass = jobs->pass;
-	const char *host = drill_choose_node(pass->world, pass->service, &jobs->cron);
+	const char *host = hourly_is_run(&jobs->cron, pass->work[i].id)
+				   ? hourly_find_sleeper(pass->world, pass->service)
+				   : drill_choose_node(pass->world, pass->service, &jobs->cron);
 
 	if (host)
 		placement_set_owner(pass->placement, host);
 	scale_place(pass, i);
+}
+
+/* A retry is a regular run, which may stop writers.  So an hourly one waits for the next hour. */
+static void job_repeat_run(struct jobs *jobs, size_t i, int64_t wait_ms)
+{
+	if (!hourly_is_run(&jobs->cron, jobs->pass->work[i].id))
+		jobs->cron.retry_ms = jobs->pass->world->now_ms + wait_ms;
 }
 
 /* Update a started run from the observed state of its replica. */
@@ -273,6 +294,7 @@ static void job_update_run(struct jobs *jobs, size_t i)
 	struct plan_pass *pass = jobs->pass;
 	struct world_replica *replica = &pass->work[i];
 	const struct world_observed *seen = world_seen(pass->world, replica);
+	bool is_hourly = hourly_is_run(&jobs->cron, replica->id);
 
 	if (!job_find_run(jobs, replica->id)) /* from before the service became a job */
 		scale_leave(pass, i, "it has become a job");
@@ -287,10 +309,13 @@ static void job_update_run(struct jobs *jobs, size_t i)
 		   seen->exit_code == JACO_BACKUP_NO_ROOM && drill_is_of_database(pass->service)) {
 		job_end_cramped_drill(jobs, i, seen->message);
 	} else if (seen && seen->state == JACO_REPLICA_FAILED &&
+		   seen->exit_code == JACO_BACKUP_SKIPPED && is_hourly) {
+		job_end_run(jobs, i, JACO_RUN_SKIPPED, seen->exit_code, seen->message);
+	} else if (seen && seen->state == JACO_REPLICA_FAILED &&
 		   seen->exit_code == JACO_BACKUP_INTERRUPTED && jobs->job->retries > 0 &&
 		   (jobs->job->is_backup || drill_is_of_database(pass->service))) {
 		job_end_run(jobs, i, JACO_RUN_STOPPED, seen->exit_code, seen->message);
-		jobs->cron.retry_ms = pass->world->now_ms + RETRY_MS;
+		job_repeat_run(jobs, i, RETRY_MS);
 	} else if (seen && seen->state == JACO_REPLICA_FAILED) {
 		job_end_run(jobs, i,
 			    jobs->job->is_backup && seen->exit_code == JACO_BACKUP_SHRANK
@@ -300,14 +325,17 @@ static void job_update_run(struct jobs *jobs, size_t i)
 	} else if (replica->now.generation && data_is_gone_from(pass->placement, &replica->now)) {
 		job_end_run(jobs, i, JACO_RUN_STOPPED, -1,
 			    "its data was moved: it runs again there");
-		jobs->cron.retry_ms = pass->world->now_ms;
+		job_repeat_run(jobs, i, 0);
 	} else if (jobs->job->is_backup &&
 		   (pass->service->lacks_data ||
 		    (seen && strcmp(seen->code, JACO_REPLICA_DATA_MISSING) == 0))) {
 		job_end_run(jobs, i, JACO_RUN_STOPPED, -1, JACO_RUN_DATA_MISSING);
 	} else if (data_is_replaced(pass->service, &replica->now)) {
 		job_end_run(jobs, i, JACO_RUN_STOPPED, -1, "its data was replaced: it runs again");
-		jobs->cron.retry_ms = pass->world->now_ms;
+		job_repeat_run(jobs, i, 0);
+	} else if (is_hourly &&
+		   hourly_must_yield(pass->plan, pass->world, pass->service, &jobs->cron)) {
+		job_end_run(jobs, i, JACO_RUN_STOPPED, -1, "other work was waiting for it");
 	} else if (job_cannot_start(pass, seen)) {
 		job_end_run(jobs, i, JACO_RUN_FAILED, -1, seen->message);
 	} else if (job_has_timed_out(jobs, replica)) {
@@ -335,6 +363,19 @@ static void job_start_run(struct jobs *jobs, int64_t due_ms, unsigned retry)
 					     jobs->pass->service, jobs->cron.tested);
 }
 
+static void job_start_hourly(struct jobs *jobs)
+{
+	size_t i = scale_add(jobs->pass);
+	struct world_run *run = &jobs->cron.hourly.run;
+
+	*run = job_make_run(jobs, JACO_RUN_RUNNING);
+	run->replica = jobs->active = jobs->pass->work[i].id;
+	run->due_ms = jobs->cron.hourly.next_ms;
+	job_place_run(jobs, i);
+	run->host = jobs->pass->work[i].now.host;
+	jobs->has_changed = true;
+}
+
 /* --- starting runs --- */
 
 static void job_skip_run(struct jobs *jobs, const char *why)
@@ -351,6 +392,8 @@ static bool job_resolve_overlap(struct jobs *jobs)
 {
 	struct plan_pass *pass = jobs->pass;
 
+	if (hourly_is_run(&jobs->cron, jobs->active))
+		return false;
 	switch (jobs->job->overlap) {
 	case JACO_OVERLAP_SKIP:
 	case JACO_OVERLAP_END:
@@ -490,6 +533,9 @@ static void job_start_due_runs(struct jobs *jobs)
 	if (!jobs->active &&
 	    drill_is_due(jobs->pass->plan, jobs->pass->world, jobs->pass->service, cron->tested))
 		job_start_run(jobs, now_ms, 0);
+	if (!jobs->active && !cron->retry_ms && cron->hourly.next_ms &&
+	    plan_is_due(jobs->pass->plan, jobs->pass->world, cron->hourly.next_ms))
+		job_start_hourly(jobs);
 	if (cron->next_ms > now_ms)
 		plan_wake(jobs->pass->plan, cron->next_ms);
 	if (cron->retry_ms > now_ms)
@@ -512,7 +558,8 @@ static void job_prune_containers(struct jobs *jobs)
 
 	for (size_t i = pass->n_work; i-- > 0;) {
 		const struct world_run *run = job_find_run(jobs, pass->work[i].id);
-		bool is_failure = run && run->state == JACO_RUN_FAILED;
+		bool is_failure =
+			run && run != &jobs->cron.hourly.run && run->state == JACO_RUN_FAILED;
 
 		if (pass->is_dropped[i] || !pass->work[i].is_done)
 			continue;
@@ -542,6 +589,7 @@ void job_pass(struct plan_pass *pass)
 		if (!pass->is_dropped[i])
 			job_update_run(&jobs, i);
 	job_fail_lost_runs(&jobs);
+	jobs.has_changed |= hourly_plan(pass->world, pass->service, &jobs.cron.hourly);
 	if (!operation_delays_job(pass->world, pass->service) &&
 	    !sleep_delays_job(pass->world, pass->service))
 		job_start_due_runs(&jobs);
@@ -560,7 +608,7 @@ static void job_suspend(struct plan *plan, const struct world_cron *cron)
 	if (jaco_str_starts(cron->clock, JACO_CRON_OLDER_DATA)) /* its service still waits */
 		stopped.asked = cron->passed;
 	stopped.clock = "";
-	stopped.next_ms = stopped.retry_ms = 0;
+	stopped.next_ms = stopped.retry_ms = stopped.hourly.next_ms = 0;
 	plan_op(plan, PLAN_PUT_CRON, "deployment stopped")->cron = stopped;
 }
 

@@ -11,6 +11,7 @@
 
 #include "daemons/schedd/pass.h"
 #include "daemons/schedd/place/data.h"
+#include "daemons/schedd/release/hourly.h"
 #include "libjaco/base/str.h"
 
 /* Since when all replicas have been settled and running; 0 if any is not. */
@@ -53,7 +54,9 @@ static bool sleep_is_finished(const struct world *world, const struct world_serv
 	if (service->job ? sleep_is_job_due(world, service) : n == 0)
 		return false;
 	for (size_t i = 0; i < n; i++)
-		if (!replicas[i].is_done)
+		if (!replicas[i].is_done &&
+		    !hourly_is_run(world_cron(world, service->deployment, service->name),
+				   replicas[i].id))
 			return false;
 	return true;
 }

@@ -56,6 +56,12 @@ static void clock_visit_runs(struct clock *clock, struct world *world, clock_vis
 		for (size_t k = 0; k < world->crons[i].n_runs; k++)
 			if (world->crons[i].runs[k].state == JACO_RUN_RUNNING)
 				visit(clock, world->now_ms, &world->crons[i].runs[k].started_ms);
+	for (size_t i = 0; i < world->n_crons; i++) {
+		struct world_run *run = &world->crons[i].hourly.run;
+
+		if (run->replica && run->state == JACO_RUN_RUNNING)
+			visit(clock, world->now_ms, &run->started_ms);
+	}
 }
 
 static void clock_visit_previews(struct clock *clock, struct world *world, clock_visit_fn *visit)

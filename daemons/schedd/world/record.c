@@ -106,6 +106,7 @@ static const struct world_job *job_of(const struct wire_job *job, struct jaco_ar
 		.retries = job->retries,
 		.asked = job->asked,
 		.is_backup = job->backup,
+		.is_hourly = job->hourly,
 		.roams = job->roams,
 		.needs = job->needs.v,
 		.n_needs = job->needs.n,
@@ -370,6 +371,19 @@ static struct world_run run_of(const struct wire_job_run *run)
 	};
 }
 
+static struct world_hourly record_hourly(const struct wire_hourly *hourly)
+{
+	struct world_hourly out = {.next_ms = record_ms(hourly->next),
+				   .succeeded_ms = record_ms(hourly->succeeded),
+				   .failures = hourly->failures,
+				   .is_slow = hourly->slow,
+				   .is_paused = hourly->paused};
+
+	if (hourly->run)
+		out.run = run_of(hourly->run);
+	return out;
+}
+
 struct world_cron record_cron(const struct wire_cron *cron, uint64_t mod, struct jaco_arena *arena)
 {
 	struct world_cron out = {
@@ -389,6 +403,8 @@ struct world_cron record_cron(const struct wire_cron *cron, uint64_t mod, struct
 
 	for (; out.n_runs < JACO_MIN(cron->runs.n, (size_t)WORLD_RUNS_MAX); out.n_runs++)
 		out.runs[out.n_runs] = run_of(&cron->runs.v[out.n_runs]);
+	if (cron->hourly)
+		out.hourly = record_hourly(cron->hourly);
 	return out;
 }
 
@@ -552,6 +568,39 @@ struct wire_sleep record_from_sleep(const struct world_sleep *sleep, struct jaco
 	return out;
 }
 
+static void record_from_run(const struct world_run *run, struct wire_job_run *to)
+{
+	*to = (struct wire_job_run){
+		.state = run->state,
+		.replica = given(run->replica),
+		.due = (uint64_t)run->due_ms,
+		.started = (uint64_t)run->started_ms,
+		.ended = (uint64_t)run->ended_ms,
+		.host = given(run->host),
+		.retry = run->retry,
+		.message = given(run->message),
+	};
+	if (run->exit_code >= 0)
+		JACO_SET(to, job_run, exit_code, run->exit_code);
+}
+
+static struct wire_hourly *record_from_hourly(const struct world_hourly *hourly,
+					      struct jaco_arena *arena)
+{
+	struct wire_hourly out = {.next = (uint64_t)hourly->next_ms,
+				  .succeeded = (uint64_t)hourly->succeeded_ms,
+				  .failures = hourly->failures,
+				  .slow = hourly->is_slow,
+				  .paused = hourly->is_paused};
+
+	if (hourly->run.replica) {
+		out.run = jaco_arena_alloc(arena, sizeof(*out.run));
+		record_from_run(&hourly->run, out.run);
+	}
+	return out.next || out.run || out.paused ? jaco_arena_memdup(arena, &out, sizeof(out))
+						 : NULL;
+}
+
 struct wire_cron record_from_cron(const struct world_cron *cron, struct jaco_arena *arena)
 {
 	struct wire_cron out = {
@@ -568,23 +617,9 @@ struct wire_cron record_from_cron(const struct world_cron *cron, struct jaco_are
 	};
 
 	out.runs.v = jaco_arena_alloc_n(arena, cron->n_runs + 1, sizeof(*out.runs.v));
-	for (; out.runs.n < cron->n_runs; out.runs.n++) {
-		const struct world_run *run = &cron->runs[out.runs.n];
-		struct wire_job_run *to = &out.runs.v[out.runs.n];
-
-		*to = (struct wire_job_run){
-			.state = run->state,
-			.replica = given(run->replica),
-			.due = (uint64_t)run->due_ms,
-			.started = (uint64_t)run->started_ms,
-			.ended = (uint64_t)run->ended_ms,
-			.host = given(run->host),
-			.retry = run->retry,
-			.message = given(run->message),
-		};
-		if (run->exit_code >= 0)
-			JACO_SET(to, job_run, exit_code, run->exit_code);
-	}
+	for (; out.runs.n < cron->n_runs; out.runs.n++)
+		record_from_run(&cron->runs[out.runs.n], &out.runs.v[out.runs.n]);
+	out.hourly = record_from_hourly(&cron->hourly, arena);
 	return out;
 }
 

@@ -73,6 +73,7 @@ struct world_job {
 	unsigned retries;
 	uint64_t asked; /* moves with `jaco run` */
 	bool is_backup;
+	bool is_hourly; /* release/hourly.h */
 	bool roams; /* a drill that may run on another node than its database */
 	const char *const *needs; /* services that a run wakes, and waits for if they have idle */
 	size_t n_needs;
@@ -174,6 +175,7 @@ struct world_service {
 	size_t n_unwritten;
 	int64_t surveyed_ms;  /* until then, nodes may still report a new path of its deployment */
 	uint64_t switched_in; /* the last revision that switched one of them; 0: none */
+	bool offers_backup;   /* a backup job whose data was deleted after its last backup */
 	bool lacks_data;      /* a backup job whose data is missing */
 };
 
@@ -286,6 +288,15 @@ struct world_run {
 
 #define WORLD_RUNS_MAX 20
 
+struct world_hourly {
+	int64_t next_ms;      /* 0: none is planned */
+	struct world_run run; /* the latest; its replica is NULL if there is none */
+	int64_t succeeded_ms;
+	unsigned failures; /* since the last backup */
+	bool is_slow;      /* the last backup */
+	bool is_paused;
+};
+
 struct world_cron {
 	const char *deployment, *service;
 	const char *clock; /* "30 3 * * * Europe/Berlin": next_ms follows from it */
@@ -297,6 +308,7 @@ struct world_cron {
 	size_t n_runs;
 	int64_t succeeded_ms; /* end of the last successful run; 0: none */
 	const char *tested;   /* see drill.h; NULL: it has tested no backup */
+	struct world_hourly hourly;
 	uint64_t mod;
 };
 
@@ -412,6 +424,7 @@ struct world {
 	int64_t now_ms;
 	int64_t reschedule_after_ms; /* < 0: off */
 	int64_t changed_ms;          /* of the last change of a deployment that this leader saw */
+	bool can_save_hourly;        /* all nodes support world_job.is_hourly */
 	bool can_roam;               /* all nodes support world_job.roams */
 	int64_t connected_ms;        /* no former member was reachable after this time */
 	struct world_node *nodes;    /* by name */

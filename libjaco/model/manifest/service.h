@@ -369,6 +369,7 @@ struct jaco_job {
 	const char *timezone; /* "UTC" unless written */
 	enum jaco_overlap overlap;
 	bool skips_missed;
+	bool is_hourly;     /* a backup that also runs every hour, while that is cheap */
 	int64_t timeout_ms; /* 0: none */
 	uint32_t retries;
 	struct jaco_pos pos, timezone_pos;
@@ -409,6 +410,8 @@ struct jaco_backup {
 #define JACO_BACKUP_SHRANK 80 /* exit status: complete, but old backups were not removed */
 #define JACO_BACKUP_NO_ROOM 82 /* exit status of a drill: its node lacks disk space */
 #define JACO_BACKUP_INTERRUPTED 83 /* exit status: runtimed was restarted during the run */
+#define JACO_BACKUP_SKIPPED     84 /* exit status of an hourly run: it would cost too much */
+#define JACO_BACKUP_HOURLY_HOST "jaco-hourly" /* restic's host for the snapshots of such runs */
 #define JACO_BACKUP_IMAGE "restic/restic:0.18.1"
 #define JACO_BACKUP_DEPLOYMENT "jaco-backup" /* saves the cluster's state */
 

@@ -12,9 +12,12 @@
 #include "libjaco/rules/archive.h"
 #include "libjaco/status/explain/explain_chain.h"
 #include "libjaco/status/legacy.h"
+#include "libjaco/wire/records.h"
 
 #define LATE_MS (60 * 60 * 1000)      /* after this, a run that has not started is late */
 #define LONG_MS (24 * 60 * 60 * 1000) /* after this, a failed run counts despite retries */
+
+#define HOURLY_FAILURES 3 /* in a row are an alarm */
 
 /* Returns why the container of @replica is not running, or NULL if it is. */
 static const char *backup_find_obstacle(const struct jaco_conditions *list,
@@ -88,6 +91,22 @@ static const char *backup_find_reason(const struct jaco_conditions *list,
 	return reason;
 }
 
+/* The same for hourly runs.  The reason stays during the next one, so it is a single alarm. */
+static const char *backup_find_hourly_reason(const struct jaco_conditions *list,
+					     const struct wire_cron *cron)
+{
+	const struct wire_job_run *run = jaco_records_hourly_run(cron);
+
+	if (!run || !run->replica || !cron->hourly->next)
+		return NULL;
+	if (cron->hourly->failures >= HOURLY_FAILURES)
+		return "its hourly runs keep failing";
+	if (run->state == JACO_RUN_STOPPED && cron->next && run->ended >= cron->next &&
+	    jaco_time_wall_ms() - (int64_t)run->ended > LATE_MS)
+		return "an earlier run has not finished";
+	return run->state == JACO_RUN_RUNNING ? backup_run_failure(list, cron, run, false) : NULL;
+}
+
 static const char *backup_format_since(const struct jaco_conditions *list, uint64_t complete)
 {
 	char time[JACO_RFC3339_BYTES];
@@ -119,14 +138,16 @@ static void backup_check_runs(struct jaco_conditions *list, const struct wire_cr
 			      const char *part)
 {
 	const char *reason = backup_find_reason(list, cron);
+	uint64_t since = reason ? cron->succeeded : jaco_records_last_backup(cron);
 	struct jaco_conditions_item *one;
 
+	reason = reason ? reason : backup_find_hourly_reason(list, cron);
 	if (!reason)
 		return;
 	one = jaco_conditions_item_add(list, JACO_CONDITIONS_BACKUP_MISSING, NULL, part, NULL,
-				       cron->succeeded);
+				       since);
 	one->effect = jaco_arena_printf(list->arena, "%s%s", one->effect,
-					backup_format_since(list, cron->succeeded));
+					backup_format_since(list, since));
 	one->cause = reason;
 	one->output = jaco_legacy_output(reason);
 	one->deployment = cron->deployment;

@@ -6,11 +6,18 @@
 #include "libjaco/base/str.h"
 #include "libjaco/model/manifest/service.h"
 #include "libjaco/status/report/report.h"
+#include "libjaco/wire/records.h"
 
 const char *jaco_report_backup_part(const char *deployment, const char *job,
 				    struct jaco_arena *arena)
 {
 	return jaco_arena_printf(arena, "%s/%s", deployment, job + strlen(JACO_BACKUP_JOB));
+}
+
+static uint64_t report_next_backup(const struct wire_cron *cron)
+{
+	return cron->hourly && cron->hourly->next ? JACO_MIN(cron->next, cron->hourly->next)
+						  : cron->next;
 }
 
 struct wire_backup_row *jaco_report_backups(const struct jaco_view *view, const char *deployment,
@@ -30,8 +37,8 @@ struct wire_backup_row *jaco_report_backups(const struct jaco_view *view, const 
 				continue;
 			*JACO_ARENA_APPEND(arena, rows, *out_n) = (struct wire_backup_row){
 				.part = jaco_report_backup_part(record->name, service->name, arena),
-				.complete = cron ? cron->succeeded : 0,
-				.next = cron ? cron->next : 0};
+				.complete = jaco_records_last_backup(cron),
+				.next = cron ? report_next_backup(cron) : 0};
 		}
 	}
 	return rows;

@@ -72,6 +72,18 @@ static void ingress_knock(const struct backend *one, uint32_t port, struct jaco_
 					       .unreachable = (uint64_t)sim_number(closed, key)};
 }
 
+void ingress_report_quiet(void)
+{
+	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
+	struct wire_obs_ingress report = {.has = 0};
+
+	JACO_VIEW_FOREACH_RECORD(&proxyd.view, "/route/", wire_route, route)
+		*JACO_ARENA_APPEND(&arena, report.quiet.v, report.quiet.n) = (struct wire_quiet){
+			.deployment = route->deployment, .service = route->service, .since = 1};
+	for (size_t i = 0; i < SIM_NODES; i++)
+		control_report(sim_nodes[i].name, "ingress", &wire_obs_ingress_desc, &report);
+}
+
 static void ingress_report(const struct sim_node *node)
 {
 	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;

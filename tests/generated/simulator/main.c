@@ -173,6 +173,11 @@ static int sim_obey(const json_t *words)
 	else if (jaco_str_eq(verb, "write"))
 		for (size_t i = 0; i < SIM_NODES; i++)
 			program_write_all(&sim_nodes[i]);
+	else if (jaco_str_eq(verb, "backups"))
+		program_set_backups(json_integer_value(json_array_get(words, 1)),
+				    1000 * json_integer_value(json_array_get(words, 2)));
+	else if (jaco_str_eq(verb, "quiet"))
+		ingress_report_quiet();
 	else if (jaco_str_eq(verb, "push"))
 		image_model_push();
 	else if (jaco_str_eq(verb, "files") && node && word)

@@ -166,6 +166,21 @@ void program_cut_power(struct sim_node *node)
 	json_object_foreach(node->containers, id, container) program_end(node, container, 255);
 }
 
+static int64_t backup_status, backup_ms = TASK_MS;
+
+void program_set_backups(int64_t status, int64_t ms)
+{
+	backup_status = status;
+	backup_ms = ms;
+}
+
+static void program_on_saved(struct request *request)
+{
+	json_t *container = request_container(request);
+
+	program_end(request->node, container, (int)sim_number(container, "result"));
+}
+
 /* The shortest time that it runs; 0: until it is stopped. */
 static int64_t program_life_ms(const json_t *container)
 {
@@ -197,6 +212,15 @@ static struct request *program_schedule(struct sim_node *node, const json_t *con
 					       NULL, NULL);
 }
 
+static void program_start_backup(struct sim_node *node, json_t *container)
+{
+	bool is_files = json_object_get(json_object_get(container, "mounts"), JACO_BACKUP_DATA);
+
+	sim_set(container, "result", is_files ? backup_status : 0);
+	jaco_timer_arm(&program_schedule(node, container, 1, program_on_saved)->timer,
+		       is_files ? backup_ms : TASK_MS);
+}
+
 void program_start(struct sim_node *node, json_t *container)
 {
 	int64_t delay_ms = program_setting(container, "START_DELAY_MS");
@@ -211,7 +235,10 @@ void program_start(struct sim_node *node, json_t *container)
 	if (delay_ms)
 		jaco_timer_arm(&program_schedule(node, container, 1, program_on_ready)->timer,
 			       delay_ms);
-	if (!program_has_role(container, "server"))
+	if (jaco_str_starts(sim_text(json_object_get(container, "labels"), "jaco.service"),
+			    JACO_BACKUP_JOB))
+		program_start_backup(node, container);
+	else if (!program_has_role(container, "server"))
 		(void)program_schedule(node, container, life_ms, program_on_done);
 	else if (life_ms)
 		jaco_timer_arm(&program_schedule(node, container, 1, program_on_done)->timer,

@@ -93,6 +93,8 @@ bool network_blocks(int fd);
 void ingress_open(void);
 /* Call when a request may have another result than before. */
 void ingress_check(void);
+/* No route has had a request, so services with idle go to sleep. */
+void ingress_report_quiet(void);
 
 /* --- image.c --- */
 
@@ -110,6 +112,8 @@ void program_start(struct sim_node *node, json_t *container);
 /* @container may be NULL, or have ended. */
 void program_end(struct sim_node *node, json_t *container, int status);
 void program_pause(struct sim_node *node, json_t *container, bool on);
+/* Backups of files that start from now on exit with @status after @ms. */
+void program_set_backups(int64_t status, int64_t ms);
 void program_cut_power(struct sim_node *node);
 bool program_is_ready(const json_t *container);
 bool program_listens(const json_t *container, uint32_t port);

@@ -43,11 +43,17 @@ static void add_snapshot(struct jaco_buf *json, const char *word)
 			series, timeline, lsn, (long long)(since * HOUR_MS),
 			(long long)(until * HOUR_MS), group, first, base, from);
 	}
+	if (id[0] == '9') /* an hourly one, from a copy */
+		jaco_buf_add_str(json, "\"hostname\":\"jaco-hourly\",");
 	jaco_rfc3339_render(time, until * HOUR_MS);
 	jaco_buf_printf(json,
 			"\"id\":\"%s" PAD "ffff\",\"time\":\"%s\",\"paths\":[\"/%s\"],"
 			"\"summary\":{\"total_bytes_processed\":%d}}",
-			id, time, id[0] == 'f' ? "data" : "dump", bytes);
+			id, time,
+			id[0] == 'f'   ? "data"
+			: id[0] == '9' ? "copy/data"
+				       : "dump",
+			bytes);
 }
 
 /* Remove every @part from @text. */
@@ -66,6 +72,7 @@ static const struct {
 	{"d1=db,1,5 f2=db,2,7 d3=other,3,9", "find db latest", 0, "f2000000 7 files"},
 	{"d1=db,1,5 f2=db,2,7", "find db d1000000", 0, "d1000000 5 dump"},
 	{"d1=db,1,5 d3=db2,3,9", "find db d3000000", 0, ""},
+	{"f1=db,1,5 92=db,2,7", "find db latest", 0, "92000000 7 files"},
 	{"d1=db,1,5", "find db d1", 0, ""},
 	{WEEK "d1=db:copy,1,5", "find db latest", 0, ""},
 
@@ -75,6 +82,7 @@ static const struct {
 	{"d1=db,1,100 d2=db,2,2 d3=db,3,60", "old db", 3, "0 0"},
 	{"d1=db,1,100 d2=db,2,2 c1=db.confirmed,3,1 d3=db,3,2", "old db", 3, "0 1"},
 	{"f1=db,1,100 d2=db,2,2", "old db", 3, "0 0"},
+	{"f1=db,1,100 92=db,2,60 f3=db,3,40", "old db", 3, "60 0"},
 	/* a prune is due once a day */
 	{"d1=db,1,9 d2=db,24,9", "old db", 24, "0 0"},
 	{"d1=db,1,9 d2=db,25,9", "old db", 25, "0 1"},

@@ -467,6 +467,8 @@ static void add_job(struct canon *canon, const struct jaco_job *job)
 	add(canon, "missed", job->skips_missed ? "skip" : "run");
 	add_number(canon, "timeout", job->timeout_ms);
 	add_number(canon, "retries", job->retries);
+	if (job->is_hourly)
+		add(canon, "hourly", "true");
 }
 
 /* What containers get while they run. */

@@ -60,6 +60,7 @@ struct overlay_backup {
 	struct jaco_backup *parts;
 	size_t n_parts;
 	bool has_state;
+	bool has_schedule; /* a written one */
 	bool is_written;
 };
 

@@ -244,6 +244,7 @@ static const struct jaco_key_row jaco_overlay_backup_rows[] = {
 void jaco_overlay_fill_backup(struct jaco_read *read, const struct jaco_yaml_node *node, void *out)
 {
 	struct overlay_backup *backup = &((struct overlay *)out)->backup;
+	const struct jaco_yaml_node *schedule;
 	bool is_on = false;
 
 	if (jaco_read_is_unset(node))
@@ -261,6 +262,8 @@ void jaco_overlay_fill_backup(struct jaco_read *read, const struct jaco_yaml_nod
 							  .timeout_ms = TIMEOUT_MS}},
 					  .drill = {.job = {.schedule = "@monthly"}}};
 	jaco_read_rows(read, node, jaco_overlay_backup_rows, backup, "backup");
+	schedule = jaco_yaml_get(node, "schedule");
+	backup->has_schedule = schedule && !jaco_read_is_unset(schedule);
 	if (backup->has_state)
 		backup_add_part(read, backup,
 				&(struct jaco_backup){.kind = JACO_BACKUP_STATE,

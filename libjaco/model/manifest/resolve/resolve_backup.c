@@ -156,6 +156,13 @@ static void backup_add_drills(struct jaco_read *read, struct overlay_backup *bac
 	}
 }
 
+static bool backup_is_hourly(const struct overlay *overlay, const struct jaco_backup *part)
+{
+	return overlay->is_protected && !overlay->preview.of && !overlay->backup.has_schedule &&
+	       part->kind == JACO_BACKUP_VOLUME && !part->is_drill &&
+	       (!part->is_still || part->is_auto);
+}
+
 const struct jaco_yaml_node *jaco_backup_add_jobs(struct jaco_read *read, struct overlay *overlay,
 						  const struct jaco_yaml_node *compose)
 {
@@ -198,6 +205,7 @@ const struct jaco_yaml_node *jaco_backup_add_jobs(struct jaco_read *read, struct
 			continue;
 		}
 		job->pos = job->job.pos = part->pos;
+		job->job.is_hourly = backup_is_hourly(overlay, part);
 		jaco_yaml_set(read->arena, services, job->name, part->pos,
 			      backup_make_service(&backups, part));
 		overlay->n_jobs++;
