@@ -76,6 +76,7 @@ def test_offered_time_has_a_file_for_each_row_also_after_new_backups(shop):
         "  web: {image: 'jaco/test:1', entrypoint: [], command: [kit, pause], volumes: ['uploads:/data']}\n"
         "volumes: {data: {}, uploads: {}}"))
     shop.apply(backup="point_in_time: 7d, drill: off, volumes: [uploads]")
+    shop.sql("drop table if exists rows")
     shop.save_now()
     upload()
     expected = shop.tokens()
