@@ -85,7 +85,7 @@ def test_hourly_run_hides_no_alarm(site, status, alarm):
 
 
 def test_nightly_run_follows_an_hourly_one_that_hangs(site):
-    site.deploy()
+    site.deploy(backup="timezone: Etc/GMT+7")   # where the simulator starts two hours before that run
     assert site.runs(HOUR + 100, takes=24 * HOUR) == ["hourly"]
     job, = json.loads(site.jaco("job", "list", "gen", "-o", "json"))
     night, began = map(datetime.datetime.fromisoformat,
