@@ -74,7 +74,8 @@ bool jaco_operation_holds(const struct wire_operation *operation, const char *ho
 bool jaco_operation_pauses(const struct wire_operation *operation)
 {
 	return operation->source == JACO_SOURCE_STANDBY && !operation->abandons &&
-	       operation->phase != JACO_PHASE_DONE && operation->phase != JACO_PHASE_FAILED;
+	       operation->phase != JACO_PHASE_FILL && operation->phase != JACO_PHASE_DONE &&
+	       operation->phase != JACO_PHASE_FAILED;
 }
 
 const char *jaco_operation_previous(const struct wire_operation *operation,

@@ -49,7 +49,7 @@ bool jaco_operation_exchanges(const struct wire_operation *operation);
  * exchanged. */
 bool jaco_operation_holds(const struct wire_operation *operation, const char *host);
 
-/* Is it a planned promotion whose services do not run again yet?  That takes seconds, so the
+/* Is it a planned promotion whose services stop or start again?  That takes seconds, so the
  * ingress delays the deployment's requests instead of letting them fail. */
 bool jaco_operation_pauses(const struct wire_operation *operation);
 

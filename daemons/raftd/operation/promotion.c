@@ -171,7 +171,12 @@ int promotion_draft(const struct api_facts *facts, const struct wire_deployment 
 	operation->volumes.n = standby->volumes.n;
 	operation->logical_slots =
 		promotion_read_report(facts, standby, standby->from_node).logical_slots;
-	return promotion_judge(facts, standby, operation, out_question, err);
+	if (promotion_judge(facts, standby, operation, out_question, err) < 0)
+		return jaco_err_pass(err);
+	if (standby->kind == JACO_STANDBY_COPY && !operation->abandons &&
+	    feature_gate_is_open(facts, JACO_FEATURE_PREPARE))
+		operation->phase = JACO_PHASE_FILL;
+	return 0;
 }
 
 static int promotion_read(const struct api_facts *facts, const struct wire_operation *operation,

@@ -61,6 +61,7 @@ struct sender {
 	struct due due;
 	struct audit audit;
 	unsigned n_misses;
+	bool is_audit_trusted;
 	bool is_obstacle_reported;
 
 	/* send_snapshot() */
@@ -557,6 +558,21 @@ int send_audit(struct sender *sender, struct jaco_err *err)
 	return send_note(sender, RECORD_NOTE_MISSED, path.data, err);
 }
 
+int send_audit_all(struct sender *sender, struct jaco_err *err)
+{
+	sender->audit = (struct audit){.block = 0};
+	do {
+		if (send_audit(sender, err) < 0)
+			return jaco_err_pass(err);
+	} while (sender->audit.at[0] > 0 && !sender->due.is_all);
+	return 0;
+}
+
+void send_trust_audit(struct sender *sender)
+{
+	sender->is_audit_trusted = sender->n_misses == 0;
+}
+
 /* Files get their times from a clock that ticks every few milliseconds.  After its next tick, every
  * change gets a time after @since. */
 static void send_await_tick(struct timespec *since)
@@ -577,7 +593,8 @@ int send_snapshot(struct sender *sender, bool is_frozen, struct jaco_err *err)
 	jaco_buf_reset(&sender->disturbed);
 	sender->is_checking = sender->reader.is_urgent = true;
 	sender->is_holding = is_frozen;
-	sender->due.is_all |= !is_frozen;
+	sender->due.is_all |= !is_frozen && !sender->is_audit_trusted;
+	sender->is_audit_trusted = false;
 	send_await_tick(&sender->since);
 	if (send_walk(sender, err) < 0)
 		return -(int)err->code;

@@ -49,7 +49,13 @@ int send_note(struct sender *sender, enum record_note note, const char *text, st
 /* Continue the search for missed changes.  It reports one as a note, and the next pass sends it. */
 int send_audit(struct sender *sender, struct jaco_err *err);
 
+/* The same search through all files at once, before the writers stop for a switch. */
+int send_audit_all(struct sender *sender, struct jaco_err *err);
+
+/* After that, let the next snapshot visit only what is due, unless a change was ever missed. */
+void send_trust_audit(struct sender *sender);
+
 /* A pass that checks that no file changes meanwhile, and sends the result as a note.  If
  * @is_frozen, the changes stay in memory until that note, so a slow reader cannot delay it.
- * Otherwise it visits every file, since it may be the last pass before a switch. */
+ * Otherwise it visits every file by default, since it may be the last pass before a switch. */
 int send_snapshot(struct sender *sender, bool is_frozen, struct jaco_err *err);

@@ -80,10 +80,11 @@ bool operation_blocks(const struct slot *slot)
 int64_t operation_grace_ms(const struct slot *slot)
 {
 	JACO_VIEW_FOREACH_RECORD(slot->rt->view, "/operation/", wire_operation, operation) {
-		uint64_t left_ms = operation->started + GRACE_MS - (uint64_t)jaco_time_wall_ms();
+		uint64_t left_ms = operation->since + GRACE_MS - (uint64_t)jaco_time_wall_ms();
 
 		if (left_ms <= 2 * GRACE_MS /* else it is over, or a clock is wrong */ &&
-		    jaco_operation_pauses(operation) && operation_blocks(slot))
+		    operation->phase == JACO_PHASE_HOLD && jaco_operation_pauses(operation) &&
+		    operation_blocks(slot))
 			return (int64_t)left_ms;
 	}
 	return 0;

@@ -46,11 +46,12 @@ struct copy_follow {
 	bool is_passing; /* until the receiver has committed it, or it has failed */
 	struct relay_in *stream;
 	uint64_t promotion; /* that asked for it; 0: none */
+	uint64_t prepares;  /* likewise, in phase fill */
 	uint64_t begun_wall_ms;
 	int64_t begun_ms, due_ms; /* monotonic */
 	int64_t frozen_ms;
 
-	uint64_t sealing, abandoning; /* the promotions for which these have begun */
+	uint64_t preparing, sealing, abandoning; /* the promotions for which these have begun */
 };
 
 /* --- the state on disk --- */
@@ -141,6 +142,8 @@ static void follow_fail(struct copy_follow *follow, const struct jaco_err *err)
 		follow->due_ms = now + JACO_MIN(RETRY_MS, SLOW_MS);
 		return;
 	}
+	if (follow->preparing) /* the last pass needs no freeze, so it may still succeed */
+		follow->standby->report.prepared = follow->preparing;
 	if (follow->sealing && follow->is_ready && follow->promotion != follow->sealing)
 		return; /* the writers have stopped, and wait for the last pass */
 	if (follow->sealing)
@@ -195,12 +198,19 @@ static void follow_on_receiver_failure(void *ctx, const struct jaco_err *err)
 	follow_stop_session(follow);
 }
 
-/* The first pass of a session says nothing about the cost of the next one. */
+static bool follow_must_prepare(const struct copy_follow *follow)
+{
+	return follow->preparing && follow->standby->report.prepared != follow->preparing;
+}
+
+/* A pass that visits every file says nothing about the cost of the next one.  After one for a
+ * promotion, the sender stays free for the last pass. */
 static void follow_schedule(struct copy_follow *follow)
 {
 	int64_t took_ms = runtimed_now(follow->standby->rt) - follow->begun_ms;
-	int64_t next_ms = follow->has_passed ? took_ms : 0;
-	int64_t frozen_ms = follow->has_passed ? follow->frozen_ms : 0;
+	bool is_typical = follow->has_passed && !follow->prepares;
+	int64_t next_ms = is_typical ? took_ms : 0;
+	int64_t frozen_ms = is_typical ? follow->frozen_ms : 0;
 	int64_t max_loss_ms =
 		jaco_standby_see(follow->standby->rt->view, follow->standby->record).max_loss_ms;
 	int64_t pace_ms = jaco_standby_pace(next_ms, frozen_ms, &follow->credit_ms);
@@ -208,7 +218,9 @@ static void follow_schedule(struct copy_follow *follow)
 		INTERVAL(JACO_MIN(pace_ms, jaco_standby_longest_interval_ms(next_ms, max_loss_ms)));
 
 	follow->has_passed = true;
-	follow->due_ms = follow->sealing ? 0 : follow->begun_ms + interval_ms;
+	follow->due_ms = follow->begun_ms + interval_ms + (follow->prepares ? took_ms : 0);
+	if (follow->sealing || follow_must_prepare(follow))
+		follow->due_ms = 0;
 	follow->standby->report.lag_ms = (uint64_t)(JACO_MAX(interval_ms, took_ms) + next_ms);
 }
 
@@ -231,6 +243,8 @@ static void follow_on_done(struct copy_follow *follow, const char *origin)
 	}
 	report->complete = follow->is_saved = true;
 	follow->n_failures = 0;
+	if (follow->prepares)
+		report->prepared = follow->prepares;
 	follow_schedule(follow);
 	follow_set_problem(follow, "");
 	jaco_log_debug("standby updated", KV_STR(deployment, follow->standby->record->deployment),
@@ -332,8 +346,11 @@ static void follow_begin_pass(struct copy_follow *follow)
 	static const struct relay_in_ops ops = {.on_data = follow_on_data,
 						.on_end = follow_on_stream_end};
 	const struct wire_standby *record = follow->standby->record;
-	struct wire_standby_pass pass = {
-		.session = follow->session, .offset = follow->offset, .promotion = follow->sealing};
+	struct wire_standby_pass pass = {.session = follow->session,
+					 .offset = follow->offset,
+					 .promotion = follow->sealing,
+					 .prepares = follow_must_prepare(follow) ? follow->preparing
+										 : 0};
 	struct wire_volume_send req = {.node = record->from_node,
 				       .deployment = record->deployment,
 				       .id = record->id,
@@ -341,6 +358,7 @@ static void follow_begin_pass(struct copy_follow *follow)
 
 	follow->is_passing = true;
 	follow->promotion = follow->sealing;
+	follow->prepares = pass.prepares;
 	follow->begun_wall_ms = (uint64_t)jaco_time_wall_ms();
 	follow->begun_ms = runtimed_now(follow->standby->rt);
 	follow->stream = relay_in_begin(follow->standby->rt, &req, follow->receiver, &ops, follow);
@@ -433,6 +451,9 @@ void copy_follow_step(struct standby *standby)
 			follow_stop_session(follow);
 		follow->sealing = 0;
 	}
+	if (standby->preparing && follow->preparing != standby->preparing)
+		follow->due_ms = 0;
+	follow->preparing = standby->preparing;
 	follow_advance(follow);
 }
 

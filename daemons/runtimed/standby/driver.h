@@ -20,6 +20,9 @@ struct standby {
 	/* The promotion that uses it, while that is in phase hold or switch; else NULL.  Valid
 	 * during a call of the driver only. */
 	const struct wire_operation *promotion;
+	/* The id of that promotion while it is in phase fill; else 0.  follow() then does all that
+	 * need not wait for the writers to stop, and sets report.prepared. */
+	uint64_t preparing;
 	void *state; /* the driver's; NULL at first */
 	bool has_helper; /* pg_helper.h has begun or adopted a container */
 	int64_t asked_ms; /* on from_node, monotonic: the last request of the other node */

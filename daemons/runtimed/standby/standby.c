@@ -377,6 +377,8 @@ static const struct wire_operation *standby_find_promotion(struct tracked *one)
 	const struct wire_operation *promotion = entry ? entry->msg : NULL;
 	struct jaco_err err = JACO_ERR_INIT;
 
+	one->standby.preparing =
+		promotion && promotion->phase == JACO_PHASE_FILL ? promotion->id : 0;
 	if (!promotion || !jaco_operation_holds(promotion, record->from_node))
 		return NULL;
 	if (jaco_str_eq(record->from_node, rt->daemon->host) &&
@@ -423,6 +425,8 @@ static void standby_step_copy(struct tracked *one)
 	if (!standby->promotion) {
 		if (standby_keep_volumes(one))
 			one->driver->follow(standby);
+		if (standby->preparing && standby->report.broken)
+			standby->report.failed = standby->preparing;
 		standby_prefetch(one);
 	} else if (standby->promotion->phase == JACO_PHASE_SWITCH) {
 		standby_exchange(one);

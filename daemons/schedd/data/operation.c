@@ -12,6 +12,7 @@
 #include "libjaco/rules/takeover.h"
 
 #define ORPHAN_MS 60000 /* for a command that follows it to learn why it ended */
+#define SIBLING_MS 10000 /* for the other promotions of its deployment to be prepared */
 
 struct step {
 	struct plan *plan;
@@ -277,6 +278,20 @@ static void step_check_primary(struct step *step)
 	}
 }
 
+/* The ingress holds the requests of the whole deployment, so its services pause together. */
+static bool step_awaits_sibling(const struct step *step)
+{
+	for (size_t i = 0; i < step->world->n_operations; i++) {
+		const struct world_operation *other = &step->all[i];
+
+		if (other->source == JACO_SOURCE_STANDBY && other->phase == JACO_PHASE_FILL &&
+		    !other->work.is_finished &&
+		    jaco_str_eq(other->deployment, step->one->deployment))
+			return !step_is_due(step, step->one->since_ms, SIBLING_MS);
+	}
+	return false;
+}
+
 static void step_promote(struct step *step)
 {
 	struct world_operation *one = step->one;
@@ -290,8 +305,10 @@ static void step_promote(struct step *step)
 	} else if (one->phase == JACO_PHASE_SWITCH) {
 		if (one->is_exchanged && node && node->is_reachable)
 			plan_op(step->plan, PLAN_SWITCH, "its node has the data")->operation = *one;
-	} else if (one->work.is_finished) {
+	} else if (one->work.is_finished && one->phase == JACO_PHASE_HOLD) {
 		step_enter(step, JACO_PHASE_SWITCH, "its standby is ready");
+	} else if (one->work.is_finished && !step_awaits_sibling(step)) {
+		step_enter(step, JACO_PHASE_HOLD, "its standby is prepared");
 	} else if (step_is_due(step, one->since_ms, OPERATION_HOLD_MS)) {
 		step_fail(step, "the standby was not ready within 15 minutes");
 	} else if (!one->abandons) {

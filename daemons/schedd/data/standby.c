@@ -623,8 +623,8 @@ bool standby_is_routine(const struct wire_obs_standbys *a, const struct wire_obs
 		    x->cleaned != y->cleaned || x->checked != y->checked ||
 		    x->complete != y->complete || x->foreign != y->foreign ||
 		    x->broken != y->broken || x->sealed != y->sealed ||
-		    x->exchanged != y->exchanged || x->failed != y->failed ||
-		    x->in_sync != y->in_sync || x->stalled != y->stalled)
+		    x->prepared != y->prepared || x->exchanged != y->exchanged ||
+		    x->failed != y->failed || x->in_sync != y->in_sync || x->stalled != y->stalled)
 			return false;
 	}
 	return a->standbys.n == b->standbys.n;

@@ -46,7 +46,8 @@ static void operation_record_add_standby(struct world_operation *out, const stru
 	out->is_synchronous = seen.takeover.is_synchronous;
 	out->is_exchanged =
 		seen.copy.exchanged == record->id || !jaco_standby_has_directory(standby);
-	out->work.is_finished = seen.copy.sealed == record->id;
+	out->work.is_finished = record->id == (record->phase == JACO_PHASE_FILL ? seen.copy.prepared
+										: seen.copy.sealed);
 	if (seen.copy.failed == record->id)
 		out->work.error =
 			seen.copy.problem ? seen.copy.problem : "the standby is not usable";

@@ -82,8 +82,9 @@ const char *jaco_report_operation_step(const struct jaco_view *view,
 			       : "its services are starting on the new data";
 	if (operation->source == JACO_SOURCE_STANDBY)
 		return jaco_arena_printf(arena,
-					 operation->abandons ? "preparing the standby on %s"
-							     : "sending the last changes to %s",
+					 operation->abandons || operation->phase == JACO_PHASE_FILL
+						 ? "preparing the standby on %s"
+						 : "sending the last changes to %s",
 					 operation->node);
 	if (operation->phase == JACO_PHASE_FAILED)
 		return "removing the incomplete data";

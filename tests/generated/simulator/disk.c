@@ -333,6 +333,9 @@ static void standby_follow(struct standby *standby)
 	if (standby->report.complete ? now_ms >= (int64_t)standby->report.copied + interval_ms
 				     : now_ms >= sim_number(state, "began") + FIRST_PASS_MS)
 		(void)standby_copy(standby, state);
+	if (standby->preparing && standby->report.prepared != standby->preparing &&
+	    standby_copy(standby, state))
+		standby->report.prepared = standby->preparing;
 }
 
 static void standby_seal(struct standby *standby)

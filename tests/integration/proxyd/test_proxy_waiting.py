@@ -148,6 +148,8 @@ def test_requests_wait_only_for_a_planned_switch_of_their_own_deployment(node, l
     switch(node.store, "hold", deployment="blog")
     switch(node.store, "hold", abandons=True)
     assert ask_node(node).response()[0] == 200
+    switch(node.store, "fill")
+    assert ask_node(node).response()[0] == 200
     switch(node.store, "hold")
     reader, writer = ask_node(node), ask_node(node, POST)
     switch(node.store, "watch")

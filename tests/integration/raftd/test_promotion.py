@@ -142,6 +142,7 @@ def test_dry_runs_refuse_what_raftd_refuses_and_change_nothing(two):
     plan = shop.plan()
     assert (plan["from_node"], plan["node"], plan.get("abandons", False)) == ("n1", "n2", False)
     assert shop.plan(abandon=True, confirmed=True)["abandons"]
+    assert (plan["phase"], shop.plan(abandon=True)["phase"]) == ("fill", "hold")
     assert drain() == (True, False)
     set_engine("engine_unavailable")
     try:

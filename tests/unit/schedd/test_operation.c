@@ -418,7 +418,33 @@ JT_CASE(a_switch_to_a_synchronous_standby_continues_without_its_lost_primary)
 	JT_TRUE(the.one->abandons && the.one->is_lossless);
 }
 
+static void begin_preparing_two(void)
+{
+	begin_promoting();
+	the.one->phase = JACO_PHASE_FILL;
+	the.one->is_synchronous = false;
+	the.operations[1] = *the.one;
+	the.operations[1].id = the.world.n_operations = 2;
+	JT_EQ(next_phase(), JACO_PHASE_FILL);
+	the.one->work.is_finished = true;
+	JT_EQ(next_phase(), JACO_PHASE_FILL);
+}
+
+JT_CASE(prepared_promotions_hold_together_unless_one_is_slow)
+{
+	begin_preparing_two();
+	the.operations[1].work.is_finished = true;
+	JT_EQ(next_phase(), JACO_PHASE_HOLD);
+	JT_EQ(the.operations[1].phase, JACO_PHASE_HOLD);
+
+	begin_preparing_two();
+	the.world.now_ms = the.plan.next_ms;
+	JT_EQ(next_phase(), JACO_PHASE_HOLD);
+	JT_EQ(the.operations[1].phase, JACO_PHASE_FILL);
+}
+
 JT_MAIN(JT_RUN(a_switch_to_a_synchronous_standby_continues_without_its_lost_primary),
+	JT_RUN(prepared_promotions_hold_together_unless_one_is_slow),
 	JT_RUN(a_hold_that_stalls_fails_the_move),
 	JT_RUN(a_database_is_not_stopped_for_an_exchange_without_its_backup_job),
 	JT_RUN(a_restore_switches_only_after_the_fill),
