@@ -73,6 +73,11 @@ static int passes_run_standby(struct sender *sender, int base, char command, str
 		return send_note(sender,
 				 send_was_quiet(sender) ? RECORD_NOTE_QUIET : RECORD_NOTE_WARM,
 				 send_find_slow_file_system(sender), err);
+	case 'a':
+		return send_audit_all(sender, err);
+	case 't':
+		send_trust_audit(sender);
+		return 0;
 	case 'f':
 	case 'l':
 		return send_snapshot(sender, command == 'f', err);

@@ -11,7 +11,9 @@
 int passes_serve_move(int base, int in, int out, struct jaco_err *err);
 
 /* For a standby.  It first sends the note ORIGIN, reads a description of the copy from @in, and
- * sends the note LOADED.  Each letter is then answered with a note (record.h), except for c:
+ * sends the note LOADED.  Each letter but a, t and c is then answered with a note (record.h):
+ *   a  search all files for missed changes, while the writers run
+ *   t  trust that search in the next l
  *   w  walk while the writers run: QUIET or WARM
  *   f  walk while they are frozen, and send nothing before the note: STILL, DISTURBED or OVERFLOW
  *   l  walk while none runs: STILL or DISTURBED

@@ -43,11 +43,12 @@ struct copy_serve {
 	struct relay_in *description;
 	struct copier *checker;
 	struct freezer freezer;
+	uint64_t audited;   /* the promotion for which the sender has checked every file */
 	uint64_t seen_runs; /* of the writers, at the last look */
 	bool is_doubted;    /* one has started since the origin was read */
 
 	/* the pass */
-	uint64_t promotion;
+	uint64_t promotion, prepares;
 	struct copy_save save;
 	unsigned n_checks;
 };
@@ -159,6 +160,12 @@ static void serve_on_saved(void *ctx)
 /* In a promotion, a server saves as it stops. */
 static void serve_walk(struct copy_serve *serve)
 {
+	if (serve->prepares && serve->audited != serve->prepares) {
+		serve->audited = serve->prepares;
+		copier_write(serve->out.copier, "a", 1);
+	}
+	if (serve->promotion && serve->audited == serve->promotion)
+		copier_write(serve->out.copier, "t", 1);
 	if (!serve->promotion) {
 		serve->stage = SERVE_SAVING;
 		copy_save_begin(&serve->save, serve->standby, serve_on_saved, serve);
@@ -378,6 +385,7 @@ int copy_serve_open(struct standby *standby, struct jaco_call *call,
 	serve->out.call = call;
 	serve->promotion = req->promotion;
 	serve->n_checks = 0;
+	serve->prepares = req->prepares;
 	serve->out.frozen_ms = 0;
 	freezer_reset(&serve->freezer);
 	if (continues)

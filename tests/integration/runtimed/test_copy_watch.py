@@ -211,6 +211,20 @@ def test_slow_scan_reports_and_repairs_missed_changes_and_then_gives_up_fanotify
     assert session.out.remarks.pop()[0] == "unwatched"
 
 
+def test_scan_before_a_switch_finds_a_missed_change_and_the_last_pass_then_visits_every_file(session):
+    for n in range(5000):   # more than two steps
+        os.mkdir(session.at("0/%d" % n))
+    for name in ("1/before", "1/after"):
+        write(session.at(name), b"old")
+    with silent_writer(session.at("1/before")) as before, silent_writer(session.at("1/after")) as after:
+        session.begin()
+        before(b"new")
+        session.out.ask("aw")
+        assert session.out.remarks.pop() == ("missed", "1/before")
+        after(b"new")
+        session.check("tl")
+
+
 @pytest.fixture
 def log(session):
     with open(session.at("0/log"), "wb", buffering=0) as file:
@@ -219,6 +233,25 @@ def log(session):
         file.write(b"first")
         session.check()
         yield file
+
+
+def test_trust_in_a_scan_lasts_for_one_pass(session):
+    write(session.at("1/db"), b"old")
+    with silent_writer(session.at("1/db")) as overwrite:
+        session.begin()
+        assert session.out.ask("atl") == "still"
+        overwrite(b"new")
+        session.check("l")
+
+
+def test_last_pass_after_a_clean_scan_reads_only_what_is_due(session, log):
+    write(session.at("1/db"), bytes(4096))
+    with map_file(session.at("1/db")) as memory:
+        session.settle()
+        session.out.ask("aw")
+        memory[0] = 1
+    write(session.at("1/upload"), b"new")
+    assert session.check("tl") < LOG_BYTES / 8
 
 
 def test_only_the_header_and_the_end_of_a_binary_log_are_read(session, log):
