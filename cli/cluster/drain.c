@@ -12,6 +12,7 @@
 #include "cli/terminal/out.h"
 #include "cli/volume/inventory.h"
 #include "cli/volume/leftover.h"
+#include "cli/volume/pauses.h"
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/keys.h"
 #include "libjaco/rules/delegation.h"
@@ -166,15 +167,17 @@ static void drain_print_moves(FILE *out, const char *host, const struct leftover
 static int begin_drain(struct cli *cli, const struct wire_node_ref *req, struct wire_changed *out,
 		       struct jaco_err *err)
 {
-	struct jaco_view view;
+	jaco_auto(jaco_view) struct jaco_view view = {.n = 0};
 	struct leftover_moves moves;
 	int rc;
 
 	if (cli_view_report(cli, &view, err) < 0)
 		return -(int)err->code;
 	moves = leftover_find_moves(cli, &view, req->host);
-	jaco_view_close(&view);
 	rc = cli_call(cli, &wire_raftd_node_drain, req, out, err);
+	JACO_VIEW_FOREACH_RECORD(&view, "/standby/", wire_standby, standby)
+		if (rc >= 0 && jaco_str_eq(standby->from_node, req->host))
+			(void)pauses_print(cli, &view, standby);
 	if (rc >= 0 || err->code == JACO_CONFLICT)
 		drain_print_moves(stderr, req->host, &moves);
 	return rc;
@@ -262,9 +265,10 @@ static int drain_print_plan(struct cli *cli, const struct wire_node_ref *req, st
 	drain_print_blockers(&blockers);
 	drain_print_moves(stdout, host, &moves);
 	for (size_t i = 0; i < plan.standbys.n; i++)
-		printf("%s/%s is stopped briefly, and its standby on %s takes over.\n",
-		       plan.standbys.v[i].deployment, plan.standbys.v[i].service,
-		       plan.standbys.v[i].node);
+		if (pauses_print(cli, &view, &plan.standbys.v[i]) == 0)
+			printf("%s/%s switches to its standby on %s\n",
+			       plan.standbys.v[i].deployment, plan.standbys.v[i].service,
+			       plan.standbys.v[i].node);
 	if (rc < 0)
 		out_say(cli, "this older JACO cannot tell which standbys would take over");
 	if (plan.refusal && !req->force)

@@ -7,6 +7,7 @@
 #include "cli/cluster/domain.h"
 #include "cli/commands.h"
 #include "cli/follow/await.h"
+#include "cli/volume/pauses.h"
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"
 #include "libjaco/daemon/keys.h"
@@ -76,27 +77,25 @@ static bool handover_keeps_majority(const struct wire_cluster_info *info)
 	return info->members.n == 1 || 2 * n_others > n_voters;
 }
 
-static void handover_print_pauses(const struct jaco_view *view,
-				  const struct wire_deployment *deployment, const char *host,
-				  struct jaco_arena *arena)
+/* jaco server reboot asks all servers before the first one goes down, with --force.  A service may
+ * therefore have switched to @host when its turn comes.  True if it has printed anything. */
+static bool handover_print_pauses(struct cli *cli, const struct jaco_view *view, const char *host)
 {
-	for (size_t i = 0; i < deployment->services.n; i++) {
-		const struct wire_service *service = &deployment->services.v[i];
-		struct jaco_standby_seen seen = jaco_standby_find(view, deployment, service->name);
-		size_t n;
-		const struct wire_replica_row *rows =
-			jaco_report_replicas(view, deployment->name, service->name, arena, &n);
-		bool runs = false;
+	size_t n = 0;
 
-		for (size_t k = 0; k < n; k++)
-			runs |= rows[k].state == JACO_REPLICA_RUNNING ||
-				rows[k].state == JACO_REPLICA_STARTING ||
-				rows[k].state == JACO_REPLICA_DEGRADED;
-		if (runs && !service->job && seen.takeover.serves_drain &&
-		    jaco_str_eq(seen.record->from_node, host))
-			printf("%s/%s will pause while it switches to its standby on %s\n",
-			       deployment->name, service->name, seen.record->node);
+	JACO_VIEW_FOREACH_RECORD(view, "/standby/", wire_standby, standby) {
+		struct wire_strs names;
+
+		if (jaco_str_eq(standby->from_node, host))
+			n += pauses_print(cli, view, standby);
+		if (!jaco_str_eq(standby->node, host) || !cli_opt(cli, "force"))
+			continue;
+		names = pauses_list(view, standby, &cli->arena);
+		for (size_t i = 0; i < names.n; i++, n++)
+			printf("%s/%s pauses again if %s reboots after %s\n", standby->deployment,
+			       names.v[i], host, standby->from_node);
 	}
+	return n > 0;
 }
 
 static int handover_print_cost(struct cli *cli, const struct wire_cluster_info *info,
@@ -106,6 +105,7 @@ static int handover_print_cost(struct cli *cli, const struct wire_cluster_info *
 	jaco_auto(jaco_view) struct jaco_view view = {.n = 0};
 	struct wire_without_answer answer;
 	const char *last = NULL;
+	bool has_pauses;
 
 	if (cli_call(cli, &wire_schedd_without, &query, &answer, err) < 0 ||
 	    cli_view_report(cli, &view, err) < 0)
@@ -122,14 +122,13 @@ static int handover_print_cost(struct cli *cli, const struct wire_cluster_info *
 			last = name;
 		}
 	}
+	has_pauses = handover_print_pauses(cli, &view, info->host);
 	if (!handover_keeps_majority(info))
 		printf("the cluster will have no majority while %s reboots: it accepts no changes, "
 		       "and services with standby or single stop\n",
 		       info->host);
-	else if (!last)
+	else if (!last && !has_pauses)
 		printf("no service will be down while %s reboots\n", info->host);
-	JACO_VIEW_FOREACH_RECORD(&view, "/deployment/", wire_deployment, deployment)
-		handover_print_pauses(&view, deployment, info->host, &cli->arena);
 	return 0;
 }
 

@@ -8,6 +8,7 @@
 #include "cli/follow/wait.h"
 #include "cli/terminal/out.h"
 #include "cli/volume/operation.h"
+#include "cli/volume/pauses.h"
 #include "libjaco/daemon/keys.h"
 #include "libjaco/rules/standby.h"
 #include "libjaco/status/report/standby.h"
@@ -22,6 +23,19 @@ static void promote_say_plan(struct cli *cli, const struct wire_operation_submit
 	if (plan->logical_slots)
 		out_say(cli, "this drops its logical replication slots. Create them again, and "
 			     "resynchronize their consumers");
+}
+
+static void promote_say_pauses(struct cli *cli, const struct wire_operation *plan)
+{
+	jaco_auto(jaco_view) struct jaco_view view = {.n = 0};
+	const struct wire_standby *standby;
+
+	if (plan->abandons || deployment_view_open(cli, &view, plan->deployment, NULL) < 0)
+		return;
+	standby = jaco_view_get(&view,
+				jaco_standby_key(plan->deployment, plan->standby, &cli->arena));
+	if (standby)
+		(void)pauses_print(cli, &view, standby);
 }
 
 /* Without a plan, as from an older raftd, the standby's record names the node. */
@@ -103,6 +117,8 @@ int promote_run(struct cli *cli, struct jaco_err *err)
 		req.node = plan.node;
 	else if (is_dry || promote_find_node(cli, &req, err) < 0)
 		return jaco_err_pass(err);
+	if (has_plan)
+		promote_say_pauses(cli, &plan);
 	if (!is_dry && operation_submit(cli, &req, &record, err) < 0)
 		return jaco_err_pass(err);
 	if (has_plan)

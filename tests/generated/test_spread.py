@@ -83,10 +83,20 @@ def test_unfinished_replacement_can_be_given_up(application):
 
 def test_dry_run_names_each_service_that_pauses(application):
     application.apply({"web": app("files:/data"), "worker": app("files:/data"), "front": app()})
+    home, both = application.node_of("web"), ["gen/web", "gen/worker"]
+
+    def named(words, *command, node=home):
+        plan = "\n".join(application.cluster.jaco(*command, node=node)[1:])
+        assert "pause" not in plan or "no service" not in plan
+        return [line.split()[0] for line in plan.splitlines() if words in line]
+
+    handover = "node", "handover", "--dry-run", "--force"
     for node in NODES:
-        plan = application.cluster.jaco("node", "handover", "--dry-run", node=node)[1]
-        assert [line.split()[0] for line in plan.splitlines() if "will pause" in line] == (
-            ["gen/web", "gen/worker"] if node == application.node_of("web") else [])
+        assert named("will pause", *handover, node=node) == (both if node == home else [])
+    assert [name for node in NODES for name in named("pauses again", *handover, node=node)] == both
+    assert named("will pause", "promote", "gen/web", "--dry-run") == both
+    assert named("will pause", "node", "drain", home, "--dry-run") == both
+    assert named("will pause", "node", "drain", home) == both
 
 
 def test_dry_run_refuses_what_the_handover_refuses(application):

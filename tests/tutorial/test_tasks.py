@@ -316,7 +316,7 @@ def test_a_standby_is_promoted(admin, example):
 
 
 @task("REBOOT SERVERS AND INSTALL SYSTEM UPDATES")
-def test_a_reboot_would_stop_no_service(admin, example):
+def test_a_reboot_names_the_services_that_pause(admin, example):
     admin.follow(example)
 
 

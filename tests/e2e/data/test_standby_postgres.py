@@ -270,7 +270,7 @@ def test_drain_promotes_and_keeps_rows_and_settings_and_archives_a_new_timeline(
         shop.container(standby, is_standby=True), "sh", "-c",
         "cd $PGDATA; grep 7MB jaco_standby/*.auto.conf && grep ^include postgresql.conf && "
         "ls new?key */a.conf empty.conf")[0] == 0)
-    assert "standby on %s takes over" % standby.name in shop.by.do("node", "drain", primary.name, "--dry-run")
+    assert "to its standby on " + standby.name in shop.by.do("node", "drain", primary.name, "--dry-run")
     assert_reused = shop.watch_reuse(primary, standby)
     shop.by.do("node", "drain", primary.name)
     shop.by.do("node", "uncordon", primary.name)
