@@ -18,7 +18,7 @@
  *   jaco-copy follow DIR [ORIGIN]  like receive, see follow.h
  *   jaco-copy describe DIR         writes the names and hashes of a copy, for serve
  *   jaco-copy identify DIR         prints the identity of the volumes, see roots.h
- *   jaco-copy promote DIR NAME NEW KEPT...  like place; or changes nothing, and prints why
+ *   jaco-copy promote DIR NAME NEW KEPT...  after a line on stdin, like place; or prints why not
  *   jaco-copy demote DIR NAME NEW KEPT...   renames the previous original to NEW, see place.h
  *   jaco-copy freeze DIR           stops the writers for a moment, see freeze.h; DIR is not used
  *   jaco-copy mirror DIR TARGET    makes one such copy on the same node, see mirror.h
@@ -117,6 +117,8 @@ static int main_promote(int base, char **names, size_t n, struct jaco_err *err)
 {
 	char text[512];
 
+	if (read(STDIN_FILENO, text, 1) != 1)
+		return 0;
 	for (size_t i = 0; i < n; i++) {
 		jaco_auto(names_fd) int parent = -1;
 		const char *obstacle;

@@ -52,6 +52,7 @@ struct tracked {
 	bool has_volumes, is_lost;
 	uint64_t checked_for; /* the promotion at whose start they were checked */
 	uint64_t exchanging, exchanged;
+	bool is_exchanger_waiting; /* @copier has started, and waits for its line */
 	bool is_released; /* by the driver, after the record was retired */
 	bool is_cleaned;
 
@@ -72,6 +73,7 @@ static void standby_stop_task(struct tracked *one)
 	one->call = NULL;
 	copier_end(one->copier);
 	one->copier = NULL;
+	one->is_exchanger_waiting = false;
 	one->at = 0;
 }
 
@@ -258,6 +260,8 @@ static bool standby_keep_volumes(struct tracked *one)
 		one->has_volumes = false;
 		one->due_ms = 0;
 	}
+	if (promotion && one->exchanging == promotion->id)
+		return one->has_volumes; /* the task is the exchange from now on */
 	if (!one->is_lost && standby_may_start_task(one)) {
 		standby_path(&one->standby, CREATED, path);
 		if (one->standby.record->complete || jaco_fs_exists(path))
@@ -342,9 +346,19 @@ static void standby_on_exchanged(void *ctx, const void *data, size_t n)
 	standby_end_task(one, refusal.code ? &refusal : NULL);
 }
 
+static void standby_on_exchanger_start(void *ctx)
+{
+	struct tracked *one = ctx;
+
+	one->is_exchanger_waiting = true;
+	standby_changed(&one->standby);
+}
+
+/* The helper starts while the writers stop, and changes nothing until phase switch. */
 static void standby_exchange(struct tracked *one)
 {
-	static const struct copier_ops ops = {.on_output = standby_on_exchanged,
+	static const struct copier_ops ops = {.on_start = standby_on_exchanger_start,
+					      .on_output = standby_on_exchanged,
 					      .on_failure = standby_end_task};
 	struct wire_operation promotion = *one->standby.promotion;
 
@@ -353,13 +367,17 @@ static void standby_exchange(struct tracked *one)
 		one->exchanging = promotion.id;
 		one->due_ms = 0;
 	}
+	if (one->is_exchanger_waiting && promotion.phase == JACO_PHASE_SWITCH) {
+		one->is_exchanger_waiting = false;
+		copier_write(one->copier, "\n", 1);
+	}
 	if (one->exchanged == promotion.id || one->standby.report.failed == promotion.id ||
 	    !standby_may_start_task(one))
 		return;
 	promotion.volumes.v = one->standby.record->volumes.v;
 	promotion.volumes.n = one->standby.record->volumes.n;
 	one->copier = directories_begin(one->standby.rt, &promotion, "promote", &ops, one);
-	if (!one->copier)
+	if (!one->copier && promotion.phase == JACO_PHASE_SWITCH)
 		standby_on_exchanged(one, NULL, 0);
 }
 
@@ -423,6 +441,8 @@ static void standby_step_copy(struct tracked *one)
 	struct standby *standby = &one->standby;
 
 	if (!standby->promotion) {
+		if (one->is_exchanger_waiting)
+			standby_stop_task(one);
 		if (standby_keep_volumes(one))
 			one->driver->follow(standby);
 		if (standby->preparing && standby->report.broken)
@@ -432,6 +452,8 @@ static void standby_step_copy(struct tracked *one)
 		standby_exchange(one);
 	} else if (standby_keep_volumes(one)) {
 		one->driver->seal(standby);
+		if (!standby->promotion->abandons)
+			standby_exchange(one);
 	} else if (one->is_lost) {
 		standby->report.failed = standby->promotion->id;
 	}

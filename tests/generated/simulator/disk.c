@@ -159,6 +159,8 @@ struct copier *directories_begin(struct runtimed *rt, const struct wire_operatio
 	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
 	struct sim_node *node = node_of(rt);
 
+	if (jaco_str_eq(task, "promote") && record->phase != JACO_PHASE_SWITCH)
+		return NULL; /* the real helper waits for that phase */
 	for (size_t i = 0; i < record->volumes.n; i++) {
 		const struct wire_operation_volume *one = &record->volumes.v[i];
 

@@ -391,11 +391,12 @@ def test_a_promotion_replaces_all_directories_or_none(tmp_path):
         (tmp_path / parent / "new").mkdir(parents=True)
     (tmp_path / "1/data").symlink_to("elsewhere")
 
-    def promote():
+    def promote(line="\n"):
         return subprocess.run([PROGRAM, "promote", tmp_path] + ["data", "new", "kept"] * 2, check=True,
-                              stdin=subprocess.DEVNULL, capture_output=True, text=True).stdout
+                              input=line, capture_output=True, text=True).stdout
     assert "data is a symbolic link" in promote()
     assert os.listdir(tmp_path / "0") == ["new"]
     (tmp_path / "1/data").unlink()
+    assert promote("") == "" and os.listdir(tmp_path / "0") == ["new"]
     assert promote() == "placed\n"
     assert os.listdir(tmp_path / "0") == os.listdir(tmp_path / "1") == ["data"]
