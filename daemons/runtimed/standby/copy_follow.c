@@ -13,12 +13,14 @@
 #include "libjaco/base/random.h"
 #include "libjaco/base/str.h"
 #include "libjaco/io/fs.h"
+#include "libjaco/rules/operation.h"
 #include "libjaco/rules/standby.h"
 
 #define INTERVAL(ms) CHAOS_NUMBER(standby_interval_ms, ms)
 #define SLOW_MS      INTERVAL(JACO_STANDBY_SLOW_MS)
 #define GUESS_MS     600  /* the freeze of a sender that reports none: one pass a minute */
 #define RETRY_MS     2000 /* while the other node is not available */
+#define YIELD_MS     10000
 /* After so many passes without a commit, the journal is dropped: it grows with each of them. */
 #define FAILURES_MAX 10
 /* The file with "IDENTITY ORIGIN COPIED FOREIGN"; it exists once the copy is complete. */
@@ -429,6 +431,19 @@ static struct copy_follow *follow_get(struct standby *standby)
 	return follow;
 }
 
+/* A new session starts four containers and reads all data on both nodes.  That would slow down the
+ * services that a planned switch is starting. */
+static bool follow_yields_to_switch(const struct standby *standby)
+{
+	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
+	const struct wire_standby *record = standby->record;
+	const struct wire_operation *promotion = jaco_view_get(
+		standby->rt->view, jaco_operation_key(record->deployment, record->reuses, &arena));
+
+	return promotion && jaco_operation_pauses(promotion) &&
+	       imaxabs(jaco_time_wall_ms() - (int64_t)promotion->since) < YIELD_MS;
+}
+
 static void follow_advance(struct copy_follow *follow)
 {
 	const struct standby *standby = follow->standby;
@@ -436,7 +451,7 @@ static void follow_advance(struct copy_follow *follow)
 	if (standby->report.broken || !standby->rt->is_engine_up ||
 	    runtimed_now(standby->rt) < follow->due_ms)
 		return;
-	if (!follow->receiver)
+	if (!follow->receiver && !follow_yields_to_switch(standby))
 		follow_begin_session(follow);
 	else if (follow->is_ready && !follow->is_passing)
 		follow_begin_pass(follow);
