@@ -201,6 +201,10 @@ void health_resume(struct health *h, const struct health_rule *rule, int64_t now
 	}
 }
 
+/* Requests may be waiting for a new container, and a refused connection costs it nothing. */
+#define EAGER_MS       15000
+#define EAGER_PAUSE_MS 250
+
 static void health_schedule(struct health *h, const struct health_rule *rule, int64_t now_ms)
 {
 	int64_t pause = (now_ms - h->started_ms) / HEALTH_PAUSE_SHARE;
@@ -208,6 +212,8 @@ static void health_schedule(struct health *h, const struct health_rule *rule, in
 	if (rule->kind == HEALTH_ENGINE && h->verdict != HEALTH_UNKNOWN && !h->is_overruled)
 		return; /* the engine runs the check from now on */
 	pause = JACO_MAX(JACO_MIN(pause, HEALTH_PAUSE_MAX_MS), HEALTH_PAUSE_MIN_MS);
+	if (rule->kind == HEALTH_TCP && now_ms - h->started_ms < EAGER_MS)
+		pause = JACO_MIN(pause, EAGER_PAUSE_MS);
 	pause = JACO_MAX(pause, h->took_ms);
 	if (rule->start_interval_ms > 0)
 		pause = rule->start_interval_ms;

@@ -108,8 +108,10 @@ JT_CASE(a_start_is_asked_again_after_a_share_of_its_time)
 	JT_TRUE(health_is_probe_due(&h, &rule, 0));
 	health_on_probe(&h, &rule, HEALTH_FAILED, "", 0);
 	JT_EQ(h.next_ms, HEALTH_PAUSE_MIN_MS);
+	health_on_probe(&h, &rule, HEALTH_FAILED, "", 800);
+	JT_EQ(h.next_ms, 1000);
 	health_on_probe(&h, &rule, HEALTH_FAILED, "", 4000);
-	JT_EQ(h.next_ms, 5000);
+	JT_EQ(h.next_ms, 4250);
 	health_on_probe(&h, &rule, HEALTH_FAILED, "", 50000); /* never rarer than once it is well */
 	JT_EQ(h.next_ms, 53000);
 	health_on_probe(&h, &rule, HEALTH_PASSED, "", 53000);
