@@ -4,7 +4,11 @@
 
 One volume has NAMES files and directories: photos, each with a preview eight directories deep, as in Nextcloud.
 Another has a binary log of LOG_MB, and a third a database of that size.  "freeze" is the walk for which the writers
-would be stopped.  Each further PROGRAM is a jaco-copy to compare, such as that of an earlier release.
+would be stopped.  "age" is how old the copy gets, calculated from the busy pass; for rsync, it is that of runs without
+a pause.  Each further PROGRAM is a jaco-copy to compare, such as that of an earlier release.
+
+All programs share one original and one copy.  These are on a loop device, since deleting them would take minutes.  For
+the photos, its ext4 has blocks of 1 KiB.
 
 usage: sudo JACO_BUILD=build tests/bench/standby_pass.py [NAMES [LOG_MB [PROGRAM...]]]"""
 import contextlib
@@ -23,8 +27,8 @@ from trees import write  # noqa: E402
 NAMES, LOG_MB = [int(word) for word in sys.argv[1:3]] + [100_000, 1024][len(sys.argv) - 1:]
 PROGRAMS = [standby_pair.PROGRAM] + sys.argv[3:]
 RSYNC = ["rsync", "-aH", "--delete", "--inplace", "--no-whole-file"]
-ROUNDS = 5
-ROW = "%10s %10s %10s %10s %10s  %s"
+ROUNDS, ROUNDS_S = 5, 10    # no round begins after that time
+ROW = "%10s %10s %10s %10s %10s %10s  %s"
 
 
 @contextlib.contextmanager
@@ -66,6 +70,17 @@ def median(seconds):
     return "%.0f ms" % (1000 * statistics.median(seconds))
 
 
+def repeat(run, *args):
+    end = time.monotonic() + ROUNDS_S
+    return [run(*args) for _ in range(ROUNDS) if time.monotonic() < end]
+
+
+def describe_age(freeze, whole):
+    """With the intervals of libjaco/rules/standby.c, and the default max_loss."""
+    interval = max(7, min(max(min(5 * whole, 60), 100 * freeze), max(16 - whole, 1.5 * whole)))
+    return "no copy" if freeze > 0.95 else "%.1f s" % (interval + whole)
+
+
 def measure_program(source, target, change):
     def commit():
         sender.ask("c")
@@ -81,44 +96,60 @@ def measure_program(source, target, change):
         return freeze, receive, warm + freeze + receive
 
     sender = standby_pair.Sender(source, target)
-    receiver = standby_pair.start("follow", target, sender.origin)
+    receiver = standby_pair.start("follow", target)
     while sender.ask("w") != "quiet":
         time.sleep(1)
     commit()
-    idle = [timed(sender.ask, "w") for _ in range(ROUNDS)]
-    busy = [busy_pass() for _ in range(ROUNDS)]
+    idle = repeat(timed, sender.ask, "w")
+    busy = repeat(busy_pass)
+    freeze, _, whole = map(statistics.median, zip(*busy))
     with open("/proc/%d/status" % sender.process.pid) as status:
         memory = int(next(line for line in status if "VmHWM" in line).split()[1]) * 1024
     sender.close()
     standby_pair.finish(receiver)
-    print(ROW % (median(idle), *map(median, zip(*busy)), "%.0f MB" % (memory / 1e6), standby_pair.PROGRAM),
-          *sender.remarks, flush=True)
+    print(ROW % (median(idle), *map(median, zip(*busy)), describe_age(freeze, whole), "%.0f MB" % (memory / 1e6),
+                 standby_pair.PROGRAM), *sender.remarks, flush=True)
 
 
 def measure_rsync(source, target, change):
-    def run(n_changes):
-        for _ in range(n_changes):
-            change()
-        return timed(subprocess.check_call, RSYNC + [source + "/", target])
+    """One run.  The memory is that of its largest process, and at least that of this script."""
+    for _ in range(21):
+        change()
+    start = time.monotonic()
+    _, status, usage = os.wait4(os.spawnvp(os.P_NOWAIT, "rsync", RSYNC + [source + "/", target]), 0)
+    seconds, kb = time.monotonic() - start, usage.ru_maxrss
+    assert status == 0
+    print(ROW % ("-", "-", "-", median([seconds]), "%.1f s" % (2 * seconds), "%.0f MB" % (kb * 1024 / 1e6), "rsync"),
+          flush=True)
 
-    run(0)
-    os.sync()
-    idle, busy = [median([run(n)]) for n in (0, 21)]    # once each: a million names take minutes
-    print(ROW % (idle, "-", "-", busy, "-", "rsync"), flush=True)
+
+@contextlib.contextmanager
+def file_system(block_bytes):
+    with tempfile.NamedTemporaryFile(dir="/var/tmp") as image, tempfile.TemporaryDirectory(dir="/var/tmp") as top:
+        image.truncate(NAMES * 8192 + ((4 * LOG_MB + 1024) << 20))
+        subprocess.check_call(["mkfs.ext4", "-q", "-b", str(block_bytes), "-N", str(3 * NAMES + 20_000), "-J",
+                               "size=256", image.name])
+        subprocess.check_call(["mount", "-o", "loop,noatime,noinit_itable", image.name, top])
+        try:
+            yield top
+        finally:
+            subprocess.check_call(["umount", "--lazy", top])
 
 
-def measure(title, fill, *args):
-    print("\n%s\n" % title + ROW % ("idle pass", "freeze", "receiver", "busy pass", "sender", ""))
-    with tempfile.TemporaryDirectory(dir="/var/tmp") as top:
-        os.makedirs(top + "/from/0")
+def measure(title, block_bytes, fill, *args):
+    print("\n%s\n" % title + ROW % ("idle pass", "freeze", "receiver", "busy pass", "age", "sender", ""), flush=True)
+    with file_system(block_bytes) as top:
+        for side in "/from/0", "/to/0":
+            os.makedirs(top + side)
         with fill(top + "/from/0", *args) as change:
-            measure_rsync(top + "/from", top + "/to", change)
+            subprocess.check_call(["sync", "-f", top])
             for standby_pair.PROGRAM in PROGRAMS:
                 measure_program(top + "/from", top + "/to", change)
+            measure_rsync(top + "/from", top + "/to", change)
 
 
 if NAMES:
-    measure("%d files and directories" % NAMES, photos)
+    measure("%d files and directories" % NAMES, 1024, photos)
 if LOG_MB:
-    measure("a binary log of %d MiB" % LOG_MB, growing, b"\xfebin")
-    measure("a database of %d MiB" % LOG_MB, growing, b"SQLite format 3\0")
+    measure("a binary log of %d MiB" % LOG_MB, 4096, growing, b"\xfebin")
+    measure("a database of %d MiB" % LOG_MB, 4096, growing, b"SQLite format 3\0")
