@@ -1,9 +1,10 @@
 # SPDX-License-Identifier: Apache-2.0
-"""What users wait for, with default settings on both sides: outages.py and deploy.py, then their timelines."""
+"""What users wait for, with default settings: outages.py, compare_switches.py and deploy.py, with timelines."""
 import pathlib
 import sys
 
 sys.path += [str(pathlib.Path(__file__).parents[1] / name) for name in ("e2e", "integration")]
+import compare_switches  # noqa: E402
 import deploy  # noqa: E402
 import outages  # noqa: E402
 import timeline  # noqa: E402
@@ -11,5 +12,6 @@ import timeline  # noqa: E402
 
 def rows(work, rounds):
     yield from outages.rows(min(rounds, 3))
+    yield from compare_switches.measure(work, min(rounds, 3))
     yield from deploy.rows(rounds)
     yield from timeline.draw()

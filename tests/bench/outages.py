@@ -66,9 +66,9 @@ def has_task(host):
     return any("com.docker.swarm.task" in one["Labels"] for one in host.api.call("GET", "/containers/json"))
 
 
-def wait_standbys(cluster):
-    wait_for("the standbys", lambda: sorted(row["state"] for row in cluster.n3.get("status", "bench")["standbys"])
-             == ["current", "synchronous"], 120)
+def wait_standbys(host, states=("current", "synchronous")):
+    wait_for("the standbys", lambda: sorted(row["state"] for row in host.get("status", "bench")["standbys"])
+             == list(states), 120)
 
 
 def is_on(host):
@@ -81,14 +81,28 @@ def find_steps(timeline, service, host):
         return timeline.find("/operation/bench/", lambda one: one.get("part") == service and one["phase"] == phase)
 
     return {"detection": timeline.find("/obs/node/n1/liveness", lambda seen: seen["state"] == "unreachable"),
-            "takeover decided": find_phase("hold"),
+            "standby prepared" if find_phase("fill") else "takeover decided": find_phase("hold"),
             "standby promoted": find_phase("switch"),
             "replica placed": timeline.find("/replica/bench/%s/" % service, is_on(host)),
             "container healthy": timeline.find("/obs/replica/bench-" + service, lambda seen: seen["host"] == host.name
                                                and any(one.get("healthy") for one in seen["generations"]))}
 
 
-class Scene:
+class Clients:
+    """Each prints the times of its answers to a file in self.directory."""
+
+    def read_times(self, name):
+        return sorted(map(float, pathlib.Path(self.directory, name).read_text().rpartition("\n")[0].split()))
+
+    def find_gap(self, name, since):
+        """(its length, its end), once the client works again."""
+        now = time.time()
+        wait(name + " does not answer", lambda: len([at for at in self.read_times(name) if at > now]) > 3, 180, 0.5)
+        times = [at for at in self.read_times(name) if at > since - 1]
+        return max((b - a, b - since) for a, b in zip(times, times[1:]))
+
+
+class Scene(Clients):
     def __init__(self, cluster, directory):
         self.cluster, self.directory, self.figures = cluster, directory, {}
         lab_databases.make_image(cluster.n1.socket, "postgres")
@@ -100,7 +114,7 @@ class Scene:
         start_swarm(cluster)
         for hosts in ["n1"], ["n1", "n2"]:
             deploy(cluster, hosts)
-        wait_standbys(cluster)
+        wait_standbys(cluster.n3)
         patroni.wait_ready(cluster, cluster.n1, cluster.n2)
         self.inside = {"jaco": ["docker", "-H", "unix://" + cluster.n3.socket, "exec",
                                 cluster.container("bench-client-0")[1]], "patroni": []}
@@ -115,16 +129,6 @@ class Scene:
 
     def run(self, name, *argv):
         return sh(*self.command(name, *argv))
-
-    def read_times(self, name):
-        return sorted(map(float, pathlib.Path(self.directory, name).read_text().rpartition("\n")[0].split()))
-
-    def find_gap(self, name, since):
-        """(its length, its end), once the client works again."""
-        now = time.time()
-        wait(name + " does not answer", lambda: len([at for at in self.read_times(name) if at > now]) > 3, 180, 0.5)
-        times = [at for at in self.read_times(name) if at > since - 1]
-        return max((b - a, b - since) for a, b in zip(times, times[1:]))
 
     @contextlib.contextmanager
     def posting(self):
@@ -163,7 +167,7 @@ class Scene:
             ours, end = self.find_gap("jaco", timeline.began)
             timeline.note("planned switch, " + state, {**find_steps(timeline, "db", new), "last write": end - ours,
                                                        "first write": end})
-        wait_standbys(self.cluster)
+        wait_standbys(self.cluster.n3)
         self.figures["seconds without writes in a planned switch of PostgreSQL, " + state, "Patroni"] = theirs, ours
         self.figures["rows that users posted meanwhile and JACO stored, " + state, "all posts"] = (
             sum(statuses.values()), statuses["200"])
