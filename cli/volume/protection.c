@@ -36,6 +36,7 @@ struct protection {
 	const struct jaco_manifest *manifest;
 	struct jaco_copies copies; /* with the record of @manifest */
 	bool is_plan, has_storage;
+	bool may_copy, may_stop;        /* some backup; the second only if it cannot copy */
 	struct wire_places_seen *looks; /* at the paths that its services need */
 	size_t n_looks;
 	struct wire_protection_row *v;
@@ -79,7 +80,13 @@ static const char *protection_find_pause(const struct protection *p, const struc
 	return hourly && hourly->failures ? "its last hourly backup failed" : NULL;
 }
 
-static void protection_add_backup(const struct protection *p, struct wire_protection_row *row)
+static void protection_add_note(const struct protection *p, struct wire_protection_row *row,
+				const char *note)
+{
+	row->note = row->note ? jaco_arena_printf(&p->cli->arena, "%s; %s", row->note, note) : note;
+}
+
+static void protection_add_backup(struct protection *p, struct wire_protection_row *row)
 {
 	const struct wire_service *job = jaco_copies_find_backup(&p->copies, row->place);
 	const struct jaco_backup *backup =
@@ -97,10 +104,12 @@ static void protection_add_backup(const struct protection *p, struct wire_protec
 
 		row->hourly = !pause;
 		if (pause)
-			row->note = row->note ? jaco_arena_printf(&p->cli->arena, "%s; %s",
-								  row->note, pause)
-					      : pause;
+			protection_add_note(p, row, pause);
 	}
+	p->may_copy |= backup->may_copy;
+	p->may_stop |= backup->may_copy && backup->is_still;
+	if (backup->is_still && !backup->may_copy)
+		protection_add_note(p, row, "its writers stop for each backup");
 	row->backup = !p->has_storage                    ? "no storage"
 		      : backup->log_ms                   ? "dump and log"
 		      : backup->kind == JACO_BACKUP_DUMP ? "dump"
@@ -320,6 +329,10 @@ static int protection_print(struct protection *p, struct jaco_err *err)
 		puts("");
 	if (!p->is_plan || p->n)
 		out_rows(p->cli, &wire_protection_row_desc, p->v, p->n, columns);
+	if (p->is_plan && p->has_storage && p->may_copy)
+		printf("Backups read a temporary copy of files in use. Without room for it, they "
+		       "read the originals%s.\n",
+		       p->may_stop ? ", and briefly stop SQLite and other known databases" : "");
 	return 0;
 }
 
