@@ -65,7 +65,7 @@ static const char *recipe_find_replica_set(const struct jaco_service *service, c
 {
 	const struct jaco_argv *lines[] = {&service->entrypoint, &service->command};
 
-	*remedy = "list its volume under volumes:, as {name: VOLUME, stop: true}";
+	*remedy = "list its volume under volumes:, as {name: VOLUME, stop: auto}";
 	for (size_t i = 0; i < JACO_ARRAY_SIZE(lines); i++)
 		for (size_t k = 0; k < lines[i]->n; k++)
 			if (strstr(lines[i]->items[k], "--replSet"))
