@@ -8,6 +8,7 @@
 #include "libjaco/base/str.h"
 
 #define NUMBERS_MAX 2
+#define HOURLY_KEPT_MS (48 * INT64_C(3600000))
 
 struct asked {
 	struct jaco_arena *arena;
@@ -39,6 +40,20 @@ static void answer_old(const struct asked *asked, struct jaco_buf *out)
 {
 	jaco_buf_printf(out, "%u %d\n", snapshots_find_shrink(&asked->all),
 			snapshots_is_prune_due(&asked->all, asked->now_ms));
+}
+
+/* Ages count from the latest backup, which therefore stays whatever the clock says. */
+static void answer_hourly_old(const struct asked *asked, struct jaco_buf *out)
+{
+	const struct snapshot *latest = snapshots_find(&asked->all, "latest");
+
+	for (size_t i = 0; latest && i < asked->all.n; i++) {
+		const struct snapshot *one = &asked->all.v[i];
+
+		if (one->is_hourly &&
+		    one->time_ms < JACO_MIN(latest->time_ms, asked->now_ms) - HOURLY_KEPT_MS)
+			jaco_buf_printf(out, "%s\n", one->id);
+	}
 }
 
 static void answer_log_last(const struct asked *asked, struct jaco_buf *out)
@@ -97,7 +112,7 @@ static const struct {
 	{"find", 0, answer_find},         {"old", 0, answer_old},
 	{"log-last", 0, answer_log_last}, {"log-spans", 0, answer_log_spans},
 	{"log-plan", 2, answer_log_plan}, {"log-old", 1, answer_log_old},
-	{"time", 0, answer_time},
+	{"time", 0, answer_time},         {"hourly-old", 0, answer_hourly_old},
 };
 
 static bool answer_read_numbers(char **rest, size_t n, struct asked *asked)

@@ -89,7 +89,8 @@ is_worth_copying() {
 	[ -s /tmp/changed ] && { [ "$is_small" ] || has_changed_database; }
 }
 
-# Have runtimed copy /data to /copy/0.  After a failure, /tmp/obstacle has the reason.
+# Have runtimed copy /data to /copy/0.  It has all that was written before $moment, so a database that is restored to that
+# time lacks no file.  After a failure, /tmp/obstacle has the reason.
 make_copy() {
 	{
 		[ -d /data ] || { echo "it is a single file" >&2 && return 1; }
@@ -100,6 +101,9 @@ make_copy() {
 		fi
 		mkdir /copy/0 || return
 	} 2>/tmp/obstacle
+	second=$(date +%s)
+	while [ "$(date +%s)" = "$second" ]; do sleep 0.1; done # restic takes only whole seconds
+	moment=$(date '+%Y-%m-%d %H:%M:%S')
 	cat /jaco/copy
 	until [ -e /jaco/copy.end ]; do sleep 1; done
 	cp /jaco/copy.end /tmp/obstacle && [ ! -s /tmp/obstacle ]
@@ -120,7 +124,7 @@ save_copy() (
 	ln -sfn /copy/data /copied
 	cd /copy || exit
 	export PWD=/copied/..
-	save_volume --force data
+	save_volume --force --time "$moment" data
 )
 
 skip_if_hourly() {

@@ -268,9 +268,9 @@ remove_old() {
 	group_by=tags
 	[ "$all_names" = "$part" ] || group_by=host # or each former name would keep its last backups for ever
 	tagged '' alone forget --host jaco --group-by $group_by "$@" --keep-last "$recent" || { [ $? = 11 ]; return; }
-	if grep -q '"hostname":"jaco-hourly"' /tmp/list; then
-		tagged '' alone forget --host jaco-hourly --group-by host --keep-within 48h || { [ $? = 11 ]; return; }
-	fi
+	expired=$(ask hourly-old "$all_names")
+	# shellcheck disable=SC2086
+	[ -z "$expired" ] || alone forget $expired || { [ $? = 11 ]; return; }
 	[ "$is_prune_due" = 0 ] ||
 		{ alone prune && alone forget --tag jaco.pruned --unsafe-allow-remove-all && mark jaco.pruned; } || [ $? = 11 ]
 }

@@ -97,8 +97,7 @@ static bool snapshots_read_one(const json_t *item, const char *part, struct jaco
 		.bytes = JACO_MIN((uint64_t)JACO_MAX(bytes, (json_int_t)0), NUMBER_MAX),
 		.is_hourly = jaco_str_eq(json_string_value(json_object_get(item, "hostname")),
 					 JACO_BACKUP_HOURLY_HOST),
-		.is_files = json_array_size(paths) == 1 &&
-			    (jaco_str_eq(path, "/data") || jaco_str_eq(path, "/copy/data"))};
+		.is_files = json_array_size(paths) == 1 && jaco_str_eq(path, "/data")};
 	if (!id || strspn(id, "0123456789abcdef") < SNAPSHOTS_ID_DIGITS || !time ||
 	    !jaco_rfc3339_parse(time, &out->time_ms))
 		return false;

@@ -4,11 +4,13 @@ import glob
 import os
 import subprocess
 import tarfile
+import time
 
 import pytest
 
 import lab
 import lab_backup
+from lab_clock import Clock
 from lab_cluster import Cluster
 
 pytestmark = pytest.mark.newer_engine
@@ -133,3 +135,26 @@ def test_large_volume_needs_a_copy_only_if_a_binary_file_is_rewritten(host):
     host.apply(lab.write_manifest(host, "unknown", uploads % {"path": "/srv"}, OVERLAY % "unknown"))
     lab.wait_for("two uploads", lambda: "new2" in inside(host, "unknown", "ls"))
     assert "warning" not in back_up(host, "unknown")
+
+
+def test_hourly_run_saves_one_moment_and_never_stops_a_database(host, tmp_path):
+    def run_hourly(hours):
+        def list_hourly():
+            return [run for run in host.get("job", "history", "known/backup-files") if run.get("hourly")]
+        before = list_hourly()
+        clock.shift(hours * 3700)
+        return lab.wait_for("an hourly run", lambda: [
+            run["state"] for run in list_hourly() if run not in before and run["state"] != "running"])[0]
+    host.do("delete", "unknown", "--volumes", "--yes", "--wait")
+    clock = Clock(tmp_path)
+    host.stop()
+    host.start("env", *map("=".join, clock.env.items()))
+    at_noon = "timezone: Etc/GMT%+d" % (time.gmtime().tm_hour - 12)
+    host.apply(lab.write_manifest(host, "known", WRITER % {"path": PATHS["known"]},
+                                  (OVERLAY % "known").replace('schedule: "0 0 29 2 *"', at_noon)))
+    assert run_hourly(1) == "succeeded"
+    assert lab_backup.backups(host, "known/files")[0]["hourly"]
+    check_one_moment(host, "known")
+    leave_free(host, 200)
+    assert run_hourly(2) == "skipped"
+    assert count_starts(host, "known") == 2 and not host.condition("backup_missing")

@@ -43,17 +43,13 @@ static void add_snapshot(struct jaco_buf *json, const char *word)
 			series, timeline, lsn, (long long)(since * HOUR_MS),
 			(long long)(until * HOUR_MS), group, first, base, from);
 	}
-	if (id[0] == '9') /* an hourly one, from a copy */
+	if (id[0] == '9') /* an hourly one */
 		jaco_buf_add_str(json, "\"hostname\":\"jaco-hourly\",");
 	jaco_rfc3339_render(time, until * HOUR_MS);
 	jaco_buf_printf(json,
 			"\"id\":\"%s" PAD "ffff\",\"time\":\"%s\",\"paths\":[\"/%s\"],"
 			"\"summary\":{\"total_bytes_processed\":%d}}",
-			id, time,
-			id[0] == 'f'   ? "data"
-			: id[0] == '9' ? "copy/data"
-				       : "dump",
-			bytes);
+			id, time, id[0] == 'f' || id[0] == '9' ? "data" : "dump", bytes);
 }
 
 /* Remove every @part from @text. */
@@ -83,6 +79,9 @@ static const struct {
 	{"d1=db,1,100 d2=db,2,2 c1=db.confirmed,3,1 d3=db,3,2", "old db", 3, "0 1"},
 	{"f1=db,1,100 d2=db,2,2", "old db", 3, "0 0"},
 	{"f1=db,1,100 92=db,2,60 f3=db,3,40", "old db", 3, "60 0"},
+	/* hourly backups go after two days, also if no more are made */
+	{"f1=db,1,9 92=db,2,9 93=db,4,9 f4=db,51,9", "hourly-old db", 51, "92"},
+	{"f1=db,1,9 92=db,2,9", "hourly-old db", 99, ""},
 	/* a prune is due once a day */
 	{"d1=db,1,9 d2=db,24,9", "old db", 24, "0 0"},
 	{"d1=db,1,9 d2=db,25,9", "old db", 25, "0 1"},

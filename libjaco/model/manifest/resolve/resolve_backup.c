@@ -159,8 +159,7 @@ static void backup_add_drills(struct jaco_read *read, struct overlay_backup *bac
 static bool backup_is_hourly(const struct overlay *overlay, const struct jaco_backup *part)
 {
 	return overlay->is_protected && !overlay->preview.of && !overlay->backup.has_schedule &&
-	       part->kind == JACO_BACKUP_VOLUME && !part->is_drill &&
-	       (!part->is_still || part->is_auto);
+	       part->may_copy;
 }
 
 const struct jaco_yaml_node *jaco_backup_add_jobs(struct jaco_read *read, struct overlay *overlay,
