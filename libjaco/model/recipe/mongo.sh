@@ -51,7 +51,7 @@ connect() {
 	await is_ready
 	log_in MONGO MONGODB || log_in MONGODB MONGO || log_in MONGO MONGO ||
 		fail "cannot log in with MONGO_INITDB_ROOT_USERNAME and MONGO_INITDB_ROOT_PASSWORD: $kind"
-	[ "$kind" = single ] || fail "a replica set cannot be restored from a dump. Back up its volume instead"
+	[ "$kind" = single ] || fail "a replica set cannot be restored from a dump. Back up its volume with stop: auto"
 }
 
 dump() {

@@ -24,7 +24,7 @@ image_setting() {
 
 # The first 120 bytes must have the advice.
 fail_without_root() {
-	fail "$1. Back up the volume instead: list it under backup.volumes in jaco.yaml${2:+ ($2)}"
+	fail "$1. Add {name: VOLUME, stop: auto} to backup.volumes in jaco.yaml${2:+ ($2)}"
 }
 
 connect_as_application() {
@@ -129,7 +129,7 @@ remove_definers() {
 load_as_application() {
 	IFS= read -r second || true
 	[ "$second" = "$one_database" ] ||
-		fail "only root can load this dump. Set MYSQL_ROOT_PASSWORD instead of a random, one-time or hashed password"
+		fail "only root can load this dump. Set MYSQL_ROOT_PASSWORD instead of a random or hashed password"
 	prologue=$(sql --database="$database" -e "select $drop_database from (select database() schema_name) own")
 	said=$({ printf '%s\n' "$prologue" && remove_definers; } | sql --comments 2>&1) || case $said in
 	*'ERROR 141'[89]*) fail "cannot load triggers or functions. Add --log-bin-trust-function-creators to command:" ;;

@@ -9,8 +9,6 @@
 #include "libjaco/model/imageref.h"
 #include "libjaco/model/manifest/yaml/read.h"
 
-static bool recipe_has_image(const struct jaco_service *service, const char *names);
-
 /* Is MYSQL_@name or MARIADB_@name set, or one of them with _FILE? */
 static bool recipe_has_mysql_setting(const struct jaco_service *service, const char *name)
 {
@@ -28,13 +26,10 @@ static bool recipe_has_mysql_setting(const struct jaco_service *service, const c
 	return false;
 }
 
-/* A one-time password has expired in each new volume.  MariaDB's image ignores that setting. */
 static bool recipe_lacks_root(const struct jaco_service *service)
 {
 	return recipe_has_mysql_setting(service, "RANDOM_ROOT_PASSWORD") ||
-	       recipe_has_mysql_setting(service, "ROOT_PASSWORD_HASH") ||
-	       (recipe_has_mysql_setting(service, "ONETIME_PASSWORD") &&
-		!recipe_has_image(service, "mariadb"));
+	       recipe_has_mysql_setting(service, "ROOT_PASSWORD_HASH");
 }
 
 static bool recipe_has_own_login(const struct jaco_service *service)

@@ -124,7 +124,7 @@ def test_backups_of_files_are_restored_after_the_change_to_dumps(host, tmp_path,
 
     host.do("exec", name + "/db", "--", "mkdir", "/var/lib/mysql/other")
     done = host.jaco("backup", "run", name)
-    assert done.returncode != 0 and "list it under backup.volumes in jaco.yaml" in done.stdout + done.stderr, done
+    assert done.returncode != 0 and "stop: auto} to backup.volumes in jaco.yaml" in done.stdout + done.stderr, done
     apply(files)
     host.do("backup", "run", name)
     host.delete(name)
