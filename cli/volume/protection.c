@@ -330,8 +330,8 @@ static int protection_print(struct protection *p, struct jaco_err *err)
 	if (!p->is_plan || p->n)
 		out_rows(p->cli, &wire_protection_row_desc, p->v, p->n, columns);
 	if (p->is_plan && p->has_storage && p->may_copy)
-		printf("Backups read a temporary copy of files in use. Without room for it, they "
-		       "read the originals%s.\n",
+		printf("Backups read a temporary copy of files in use. If it fails, as on a full "
+		       "disk, they read the originals%s.\n",
 		       p->may_stop ? ", and briefly stop SQLite and other known databases" : "");
 	return 0;
 }

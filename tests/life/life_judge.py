@@ -178,7 +178,9 @@ def nothing_is_left(company, first_seen):
 
     def left_on(server):
         containers, found, networks = server.run(
-            "docker ps --format '{{or (.Label \"jaco.replica_id\") .Names}}'; echo -; docker volume ls -q; echo -; "
+            "docker ps --format '{{or (.Label \"jaco.replica_id\") .Names}}'; echo -; "
+            # The container of a backup job has an anonymous volume.
+            "docker volume ls -q | grep -vxE '[0-9a-f]{64}'; docker volume ls -qf dangling=true; echo -; "
             "docker network ls -f type=custom --format '{{.Name}}'").split("-\n")
         containers = [name for name in containers.split()
                       if server.name not in standbys or not re.search(OF_PROTECTION, name)]

@@ -8,7 +8,6 @@ small_kb=1048576 small_names=100000 # a volume that is cheap to copy
 
 remove_incomplete() {
 	[ ! -s /tmp/incomplete ] || restic forget "$wait" --quiet "$(cat /tmp/incomplete)" >&2 || true
-	: >/tmp/incomplete
 }
 
 # save_volume [OPTION...] PATH.  Remove a snapshot that lacks files, unless they were deleted during the backup.
@@ -94,7 +93,11 @@ is_worth_copying() {
 make_copy() {
 	{
 		[ -d /data ] || { echo "it is a single file" >&2 && return 1; }
-		ask room $((kb * 1024)) || return
+		while :; do
+			room=$(ask reserve $((kb * 1024))) || return
+			[ "$room" = wait ] || break
+			sleep 2
+		done
 		if [ "$(stat -f -c %c /copy)" != 0 ] && [ "$(stat -f -c %d /copy)" -lt $((2 * names)) ]; then
 			echo "the node lacks inodes for the copy" >&2
 			return 1
@@ -127,49 +130,78 @@ save_copy() (
 	save_volume --force --time "$moment" data
 )
 
+# Save the files where they are, and list those that were written meanwhile.  After a flush, a write through mmap(2)
+# changes a file's time again.
+save_in_place() {
+	began=$(($(date +%s) - 2))
+	sync -f /data || true
+	save_volume /data
+	list_changed $began
+}
+
+# Try to remove the snapshots in $torn.  Append-only storage, or the lock of another job, can prevent that.
+remove_torn() {
+	# shellcheck disable=SC2086
+	[ -z "$torn" ] || { [ -z "${APPEND_ONLY:-}" ] && restic forget "$1" --quiet $torn >/dev/null 2>&1 && torn=; }
+}
+
+# A torn snapshot must not stay the latest one, so the run then continues whatever it costs.
 skip_if_hourly() {
-	[ "${HOURLY:-}" ] || return 0
+	[ "${HOURLY:-}" ] && remove_torn --retry-lock=30s || return 0
 	echo "this backup is left to the schedule: $1" >&2
 	exit 84 # JACO_BACKUP_SKIPPED
 }
 
 save_without_copy() {
 	obstacle=$(cat /tmp/obstacle)
-	if [ -e /jaco/cut ]; then
+	[ -e /jaco/cut ] || skip_if_hourly "$obstacle"
+	if [ -e /jaco/cut ] || [ "${HOURLY:-}" ]; then
 		echo "$obstacle" >&2
 		return 1
 	fi
-	skip_if_hourly "$obstacle"
-	if [ "${STOP:-}" ] && has_changed_database; then
-		echo "warning: the writers of $part stop briefly, since it cannot be copied: $obstacle" >&2
-		save_stopped
-	else
-		echo "warning: $part is read while it changes, since it cannot be copied: $obstacle" >&2
-		save_volume /data
+	if [ -z "${STOP:-}" ] || ! has_changed_database; then
+		save_in_place
+		[ -s /tmp/changed ] || return 0
+		if [ -z "${STOP:-}" ] || ! has_changed_database; then
+			echo "warning: $part was read while it changed, since it cannot be copied: $obstacle" >&2
+			return
+		fi
+		torn="$torn $(newest)"
 	fi
+	echo "warning: the writers of $part stop briefly, since it cannot be copied: $obstacle" >&2
+	save_stopped
 }
 
-# Files that nobody writes are read where they are.  After a flush, a write through mmap(2) changes a file's time again.
+# Files that nobody writes are read where they are.  A short look at a large volume finds a busy database first, and
+# keeps a new file in /tmp/before from looking rewritten.
+needs_copy() {
+	list_changed $(($(date +%s) - 3600))
+	! is_worth_copying || return 0
+	[ -s /tmp/changed ] || return 1
+	began=$(($(date +%s) + 1))
+	sleep 4
+	list_changed $began
+	has_rewritten_binary
+}
+
 save_files() {
+	torn=
 	remove_copy # of a run that was killed
 	measure
-	list_changed $(($(date +%s) - 3600))
-	if ! is_worth_copying; then
-		[ "$is_small" ] || sleep 3 # so that a new file in /tmp/before does not look rewritten
-		began=$(($(date +%s) - 2))
-		sync -f /data || true
-		save_volume /data
-		list_changed $began
+	if ! needs_copy; then
+		save_in_place
 		is_worth_copying || has_rewritten_binary || return 0
-		newest >/tmp/incomplete
-		remove_incomplete
+		torn=$(newest)
+		remove_torn --retry-lock=0s || true
 	fi
 	[ "$is_small" ] || skip_if_hourly "it needs a copy of $((kb / 1024)) MB"
+	is_copied=
 	if make_copy; then
 		save_copy
-		remove_copy
-	else
-		remove_copy
-		save_without_copy
+		is_copied=1
 	fi
+	remove_copy
+	ask reserve 0 >/dev/null 2>&1 || true
+	[ "$is_copied" ] || save_without_copy
+	remove_torn "$wait" || true
 }

@@ -21,6 +21,7 @@
 #define LIST_MAX   (256u << 20) /* about 250,000 snapshots */
 #define READ_BYTES 65536
 #define ROOM       "room "
+#define RESERVE    "reserve "
 
 struct questions {
 	struct jaco_life life;
@@ -50,6 +51,31 @@ static size_t questions_count_other_jobs(const struct slot *slot)
 	return n;
 }
 
+static bool questions_has_container(const struct slot *slot)
+{
+	return !jaco_life_is_over(&slot->life) && slot->has_container &&
+	       engine_container_is_up(&slot->c);
+}
+
+/* All backups begin at the same time.  Those whose copies do not fit together take turns. */
+static int questions_reserve(struct slot *slot, uint64_t bytes, struct jaco_buf *out,
+			     struct jaco_err *err)
+{
+	const struct slot *other;
+	uint64_t taken = 0;
+
+	slot->reserved_bytes = 0;
+	TAILQ_FOREACH(other, &slot->rt->slots, entry)
+		taken += questions_has_container(other) ? other->reserved_bytes : 0;
+	if (disk_check_copy(slot->rt, NULL, taken + bytes, err) == 0)
+		slot->reserved_bytes = bytes;
+	else if (taken == 0)
+		return jaco_err_pass(err);
+	else
+		jaco_buf_add_str(out, "wait\n");
+	return 0;
+}
+
 static int questions_answer(const struct questions *questions, const char *question,
 			    const char *list, struct jaco_buf *out, struct jaco_err *err)
 {
@@ -59,6 +85,9 @@ static int questions_answer(const struct questions *questions, const char *quest
 	if (jaco_str_starts(question, ROOM) &&
 	    jaco_str_to_u64(question + strlen(ROOM), INT64_MAX, &bytes))
 		return disk_check_copy(questions->slot->rt, NULL, bytes, err);
+	if (jaco_str_starts(question, RESERVE) &&
+	    jaco_str_to_u64(question + strlen(RESERVE), INT64_MAX, &bytes))
+		return questions_reserve(questions->slot, bytes, out, err);
 	if (jaco_str_eq(question, "jobs")) {
 		jaco_buf_printf(out, "%zu\n", questions_count_other_jobs(questions->slot));
 		return 0;
@@ -131,12 +160,6 @@ static void questions_on_over(struct jaco_life *life)
 	jaco_fd_close(&questions->fd);
 	jaco_buf_fini(&questions->input);
 	jaco_free(questions);
-}
-
-static bool questions_has_container(const struct slot *slot)
-{
-	return !jaco_life_is_over(&slot->life) && slot->has_container &&
-	       engine_container_is_up(&slot->c);
 }
 
 void questions_check(struct slot *slot)

@@ -135,6 +135,7 @@ struct slot {
 	bool is_group_sought;
 	struct slot_oom oom;
 	uint64_t load_cpu_us; /* of its cgroup at the last sample, telemetry/load.c; 0: none */
+	uint64_t reserved_bytes; /* by a backup job, for its copy */
 	bool is_begun;                /* this process asked the engine to start it */
 	uint64_t drain_until_wall_ms; /* 0: use the service's drain time */
 	int64_t drain_since_ms;       /* monotonic; 0: not draining */

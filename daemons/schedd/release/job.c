@@ -542,11 +542,10 @@ static void job_start_due_runs(struct jobs *jobs)
 		plan_wake(jobs->pass->plan, cron->retry_ms);
 }
 
-/* By SIGKILL, or with its node or engine.  After a takeover, such a run counts as stopped. */
+/* By SIGKILL, with its node or engine, or perhaps after a timeout.  It could not clean up then. */
 static bool job_was_killed(const struct world_run *run)
 {
-	return (run->state == JACO_RUN_STOPPED && run->exit_code < 0) || run->exit_code == 137 ||
-	       run->exit_code == 255;
+	return run->exit_code < 0 || run->exit_code == 137 || run->exit_code == 255;
 }
 
 /* Remove the containers of older runs, and with them their logs. */

@@ -73,6 +73,15 @@ def back_up(host, name):
     return run.stdout + run.stderr
 
 
+def begin_backup(host, name):
+    return subprocess.Popen(host.enter(lab.JACO, "--root", host.root, "run", name + "/backup-files"),
+                            stderr=subprocess.PIPE, text=True)
+
+
+def check_no_warning(run):
+    assert "warning" not in run.communicate(timeout=120)[1] and run.returncode == 0
+
+
 def check_one_moment(host, name):
     path = "%s/%d.tar" % (host.dir, len(glob.glob(host.dir + "/*.tar")))
     host.do("backup", "restore", name + "/files", "--output", path)
@@ -104,20 +113,25 @@ def test_backup_of_a_copy_is_restored_with_its_owners(host):
 
 
 def test_killed_job_starts_again_and_leaves_no_copy(host):
-    run = subprocess.Popen(host.enter(lab.JACO, "--root", host.root, "run", "unknown/backup-files"),
-                           stderr=subprocess.PIPE)
+    run = begin_backup(host, "unknown")
     lab.wait_for("the copy", lambda: list_copies(host))
     job, = (c for c in host.containers(**{"jaco.service": "backup-files"}) if c["State"] == "running")
     host.api.call("POST", "/containers/%s/kill" % job["Id"])
-    assert b"warning" not in run.communicate(timeout=120)[1] and run.returncode == 0
+    check_no_warning(run)
     lab.wait_for("its removal", lambda: not list_copies(host))
 
 
-def test_without_room_only_a_recognized_database_stops(host):
+def test_copies_that_do_not_fit_together_take_turns(host):
     for name in PATHS:
-        inside(host, name, "fallocate -l 200000000 large")
+        inside(host, name, "head -c 200000000 /dev/zero >large")
+    leave_free(host, 430)
+    for run in [begin_backup(host, name) for name in PATHS]:
+        check_no_warning(run)
+
+
+def test_without_room_only_a_recognized_database_stops(host):
     leave_free(host, 200)
-    assert "is read while it changes, since it cannot be copied: n1 lacks" in back_up(host, "unknown")
+    assert "was read while it changed, since it cannot be copied: n1 lacks" in back_up(host, "unknown")
     assert count_starts(host, "unknown") == 2
     assert "stop briefly" in back_up(host, "known")
     assert count_starts(host, "known") == 2

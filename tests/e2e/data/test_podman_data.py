@@ -99,7 +99,8 @@ def test_volumes_and_databases_are_restored_on_podman(cluster):
     def in_each(script):
         return [host.do("exec", "shop/" + name, "--", "sh", "-c", script) for name in names]
     in_each("echo good >/data/rows")
-    host.do("backup", "run", "shop")
+    run = host.jaco("backup", "run", "shop")
+    assert run.returncode == 0 and "cannot be copied" not in run.stderr, run
     in_each("echo bad >/data/rows")
     host.do("backup", "restore", "shop", "--yes", "--wait")
     assert in_each("cat /data/rows") == ["good\n"] * 3
