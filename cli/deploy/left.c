@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "cli/connect/pick.h"
+#include "cli/connect/ssh.h"
 #include "cli/deploy/mounted.h"
 #include "cli/deploy/pushed.h"
 #include "cli/stream/stream.h"
@@ -19,6 +20,9 @@
 #include "libjaco/model/manifest/data/sources.h"
 #include "libjaco/model/manifest/yaml/read.h"
 #include "libjaco/rules/copies.h"
+
+/* jaco cp needs a running container, whose database would overwrite the files. */
+#define FOR_DATABASES " (for a database, use a dump)"
 
 struct left {
 	const struct wire_left_data *data;
@@ -216,10 +220,11 @@ static const char *left_advise_path(struct cli *cli, const struct left *left, co
 			"To take them along, undo this change and mount a volume with "
 			"a new name at %.100s. To start without them, %s --no-adopt",
 			path, how);
-	return jaco_arena_printf(&cli->arena,
-				 "To start without them, %s --no-adopt. To take them along, save "
-				 "them with jaco cp before that, and copy them back afterwards",
-				 how);
+	return jaco_arena_printf(
+		&cli->arena,
+		"To start without them, %s --no-adopt. To take them along, save "
+		"them with jaco cp before that, and copy them back afterwards" FOR_DATABASES,
+		how);
 }
 
 /* The cluster has no record of an absolute path, so it may have files. */
@@ -249,6 +254,18 @@ static const char *left_describe(struct cli *cli, const struct left *left)
 		old, data->node);
 }
 
+/* Nothing writes to the directory by then, and the import replaces the volume as a whole. */
+static const char *left_advise_import(struct cli *cli, const struct left *left)
+{
+	jaco_auto(jaco_buf) struct jaco_buf path = JACO_BUF_INIT;
+
+	ssh_add_quoted(&path, left->data->place);
+	return jaco_arena_printf(
+		&cli->arena,
+		"start empty, then run `tar -C %s -c . | jaco volume import %s/%s` on %s",
+		path.data, left->deployment, left->now.name, left->data->node);
+}
+
 /* A push and the dashboard have no options, and jaco diff lacks these. */
 static const char *left_advise(struct cli *cli, const struct left *left, bool dry_run)
 {
@@ -267,9 +284,12 @@ static const char *left_advise(struct cli *cli, const struct left *left, bool dr
 			how);
 	if (has_options && left_can_take(left))
 		take = jaco_arena_printf(&cli->arena, "%s --adopt", how);
+	else if (!left_needs_copy(left) && !left_is_volume(left) &&
+		 left->now.mount->type == JACO_MOUNT_VOLUME)
+		take = left_advise_import(cli, left);
 	else if (left_needs_copy(left) ||
 		 left_is_volume(left) != (left->now.mount->type == JACO_MOUNT_VOLUME))
-		take = "save it with jaco cp, start empty, and copy it back";
+		take = "save it with jaco cp, start empty, and copy it back" FOR_DATABASES;
 	else if (left_is_volume(left))
 		take = jaco_arena_printf(&cli->arena, "give the volume name: %.100s",
 					 left->data->place);
@@ -278,6 +298,17 @@ static const char *left_advise(struct cli *cli, const struct left *left, bool dr
 			&cli->arena, "stop the deployment and move the data to %.100s on that node",
 			left->now.mount->source);
 	return jaco_arena_printf(&cli->arena, "To take the data along, %s. %s", take, empty);
+}
+
+/* A hint has no room for a long command. */
+static int left_refuse(const char *what, const char *advice, struct jaco_err *err)
+{
+	if (strlen(advice) >= sizeof(err->details->value))
+		return jaco_err_set(err, JACO_VALIDATION_FAILED, "not applied: %s. %s", what,
+				    advice);
+	jaco_err_set(err, JACO_VALIDATION_FAILED, "not applied: %s", what);
+	jaco_err_detail(err, "hint", "%s", advice);
+	return jaco_err_pass(err);
 }
 
 /* Returns 1 to take the data along, 0 to start empty.  An option decides for all data, so after
@@ -310,9 +341,7 @@ static int left_decide(struct cli *cli, const struct left *left, struct adopt_ch
 				"no-adopt", err) > 0)
 			return 0;
 	}
-	jaco_err_set(err, JACO_VALIDATION_FAILED, "not applied: %s", what);
-	jaco_err_detail(err, "hint", "%s", left_advise(cli, left, false));
-	return jaco_err_pass(err);
+	return left_refuse(what, left_advise(cli, left, false), err);
 }
 
 static void left_add_path(struct cli *cli, const char *source, const char *path,

@@ -278,3 +278,16 @@ def test_plan_of_an_application_names_its_data_and_fits_on_one_screen(cluster, n
     plan = show()
     assert all("%s on %s" % pair in plan.partition("unchanged data:")[2] for pair in nodes.items()), plan
     cluster.n1.do("delete", name, "--yes")
+
+
+def test_directory_becomes_a_volume_as_advised(cluster):
+    project = Project(cluster, "grown")
+    project.describe(["./data:/data"])
+    project.apply()
+    project.run("echo row >/data/rows; chown 7 /data/rows")
+    project.describe(["store:/data"])
+    command, node = re.search(r"`(tar .*)` on (\w+)", project.jaco("apply", status=65).stderr).groups()
+    project.apply("--no-adopt")
+    host = getattr(cluster, node)
+    sh(*host.enter("env", "JACO_ROOT=" + host.root, "PATH=%s:/usr/bin" % os.path.dirname(JACO), "sh", "-c", command))
+    wait_for("the rows", lambda: project.run("cat /data/rows; stat -c %u /data/rows") == "row\n7\n")
