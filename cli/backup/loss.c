@@ -13,6 +13,7 @@
 #include "cli/follow/wait.h"
 #include "cli/stream/stream.h"
 #include "cli/terminal/out.h"
+#include "cli/volume/operation.h"
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/keys.h"
 #include "libjaco/io/sock.h"
@@ -97,6 +98,8 @@ static const struct wire_operation *loss_find_takeover(struct cli *cli, struct j
 	if (!last)
 		jaco_err_set(err, JACO_PATH_NOT_FOUND, "no takeover of %s has left an old copy",
 			     cli_arg(cli, 0));
+	if (!last && all.n > 0)
+		(void)operation_hint_return(err);
 	return last;
 }
 

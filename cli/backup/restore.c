@@ -565,6 +565,12 @@ static int restore_choose_undo(struct cli *cli, const char *node, struct restore
 	restore->at = restored_find_undo(&last, &spans);
 	if (restore->at && restore_can_replay(cli, restore, NULL, restore->at))
 		return 0;
+	if (last.when && spans.rows.n == 0) {
+		jaco_err_set(err, JACO_PATH_NOT_FOUND,
+			     "--undo needs the saved log of PostgreSQL, which %s/%s does not have",
+			     part->deployment, part->name);
+		return operation_hint_return(err);
+	}
 	return jaco_err_set(err, JACO_PATH_NOT_FOUND,
 			    "cannot undo a restore of %s/%s: the storage has %s. To see what it "
 			    "has, run: jaco backup list %s/%s",

@@ -296,6 +296,14 @@ void operation_say_previous(struct cli *cli, const struct wire_operation *operat
 	}
 }
 
+int operation_hint_return(struct jaco_err *err)
+{
+	jaco_err_detail(err, "hint",
+			"A restore keeps the previous data; jaco volume list shows it. To return "
+			"to a volume, write its name as name: in the compose file, and apply");
+	return jaco_err_pass(err);
+}
+
 void operation_say_loss(struct cli *cli, const struct wire_operation *operation)
 {
 	if (operation->unrecorded)

@@ -47,3 +47,6 @@ int operation_cancel(struct cli *cli, enum jaco_operation_kind kind, const char 
 
 /* Say what follows from an operation that may have lost writes; nothing for any other. */
 void operation_say_loss(struct cli *cli, const struct wire_operation *operation);
+
+/* Add a hint to @err on how to get back the data that a restore has replaced. */
+int operation_hint_return(struct jaco_err *err);

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """A restore survives the loss of its data, and can be taken back.  The tests share one database, and run in order."""
 import os
+import re
 import subprocess
 
 import pytest
@@ -150,3 +151,14 @@ def test_restore_from_storage_with_an_exclusive_lock_warns_and_is_recorded_later
     remove_locks(shop)
     wait_for("the record", lambda: not shop.by.condition("restore_unrecorded", "still"))
     assert snapshots(shop, "still/data.restored")
+
+
+def test_restore_of_files_is_taken_back_as_advised(shop):
+    shop.by.do("exec", "still/db", "--", "touch", "/data/later")
+    said = shop.by.do("backup", "restore", "still/data", "--yes", "--wait")
+    for command in ("backup", "restore", "--undo", "--yes"), ("loss", "open", "--as", "old"):
+        assert "write its name as name:" in shop.by.jaco(*command, "still/data").stderr
+    kept = re.search(r"jaco volume remove (\S+)", said)[1]
+    compose = (COMPOSE % "data").replace("data: {}", "data: {name: %s}" % kept)
+    shop.by.apply(write_manifest(shop.by, "still", compose, OVERLAY % ("still", "data")))
+    assert "later" in shop.by.do("exec", "still/db", "--", "ls", "/data")
