@@ -38,6 +38,12 @@ static bool primaries_relieve(struct primaries *all, size_t from, size_t below)
 		}
 	if (at == n_queued)
 		return false;
+	/* the emptiest node has usually just handed its primaries over */
+	for (size_t i = at + 1; at > 0 && i < n_queued; i++)
+		if (primaries_node(via[queue[i]]) == from &&
+		    via[queue[i]]->switches == via[queue[at]]->switches &&
+		    all->counts[queue[i]] < all->counts[queue[at]])
+			at = i;
 	all->counts[from]--;
 	all->counts[queue[at]]++;
 	for (struct primaries_pair *pair = via[queue[at]], *next; pair; pair = next) {

@@ -56,9 +56,18 @@ static void test_no_choice_is_more_even_or_has_fewer_switches(void **state)
 		}
 }
 
+static void test_a_primary_returns_to_the_node_that_has_rebooted(void **state)
+{
+	struct primaries_pair pairs[] = {{0, 1, true}, {0, 1, true}, {0, 2, true}, {1, 2, true}};
+
+	assert_true(primaries_spread(pairs, 4, 2));
+	assert_true(pairs[2].switches && !pairs[0].switches && !pairs[1].switches);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(test_a_primary_returns_to_the_node_that_has_rebooted),
 		cmocka_unit_test(test_no_choice_is_more_even_or_has_fewer_switches)};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
