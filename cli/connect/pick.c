@@ -77,6 +77,12 @@ static int pick_best(struct cli *cli, struct jaco_view *view, const struct wante
 				    "restart %s/%s",
 				    wanted->deployment, wanted->service, wanted->deployment,
 				    wanted->service);
+	if (n == 0 && wanted->service)
+		return jaco_err_set(
+			err, JACO_REPLICA_NOT_FOUND,
+			"there is no replica %s. Start it or scale it up. To keep its program from "
+			"running, apply it with entrypoint: [sleep, infinity]",
+			ref);
 	if (!best)
 		return jaco_err_set(err, JACO_REPLICA_NOT_FOUND, "there is no replica %s", ref);
 	if (pick_rank(best) == 0 && !may_be_down)
