@@ -12,7 +12,6 @@
 #include "cli/terminal/out.h"
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/keys.h"
-#include "libjaco/model/manifest/service.h"
 #include "libjaco/status/report/report.h"
 #include "libjaco/wire/records.h"
 
@@ -294,15 +293,16 @@ static void job_read_logs(struct manual *manual)
 		manual->is_unread = manual->n_tries < LOG_TRIES;
 }
 
-/* A drill that lacks disk space continues on another node.  Returns true until it has. */
-static bool job_follow_drill(struct manual *manual)
+/* A run starts again after an interruption, and a drill that lacks disk space continues on another
+ * node.  Returns true until it has. */
+static bool job_follow_rerun(struct manual *manual)
 {
 	const struct wire_cron *cron = job_cron(manual);
 	const struct wire_job_run *run = job_find_run(manual);
 
-	if (!run || run->state != JACO_RUN_STOPPED || run->exit_code != JACO_BACKUP_NO_ROOM)
+	if (!run || run->state != JACO_RUN_STOPPED)
 		return false;
-	if (run + 1 < cron->runs.v + cron->runs.n && run[1].replica) {
+	if (run + 1 < cron->runs.v + cron->runs.n && run[1].replica && !run[1].due) {
 		manual->replica = jaco_arena_strdup(&manual->cli->arena, run[1].replica);
 		manual->query.replica = NULL;
 		manual->logs_start = 0;
@@ -333,7 +333,7 @@ static int job_check(const struct jaco_view *view, void *ctx, struct jaco_err *e
 	}
 	if (manual->is_unread)
 		job_read_logs(manual);
-	return !manual->is_unread && job_has_ended(manual) && !job_follow_drill(manual);
+	return !manual->is_unread && job_has_ended(manual) && !job_follow_rerun(manual);
 }
 
 int job_run(struct cli *cli, const char *ref, struct jaco_err *err)

@@ -379,6 +379,15 @@ static void feed_on_poll(struct jaco_timer *timer, void *ctx)
 		feed->run(feed);
 }
 
+/* A run that fails from now on starts again, without an alarm. */
+static void feed_mark_cut(const struct feed *feed)
+{
+	char path[FILES_PATH_BYTES];
+
+	(void)jaco_str_format(path, sizeof(path), "%s/%s", feed->dir, BACKUP_CUT);
+	(void)jaco_fs_replace(path, "", 0, 0644, &JACO_ERR_INIT);
+}
+
 static struct feed *feed_begin(struct slot *slot, const char *pipe, void (*run)(struct feed *feed))
 {
 	struct feed *feed = jaco_alloc(sizeof(*feed));
@@ -399,8 +408,7 @@ static struct feed *feed_begin(struct slot *slot, const char *pipe, void (*run)(
 	(void)jaco_str_format(path, sizeof(path), "%s/%s", feed->dir, feed->end);
 	(void)unlink(path);  /* left by an earlier run of the same container */
 	if (!slot->is_begun) { /* the job may wait for the end file, or open the pipe later */
-		(void)jaco_str_format(path, sizeof(path), "%s/%s", feed->dir, BACKUP_CUT);
-		(void)jaco_fs_replace(path, "", 0, 0644, &JACO_ERR_INIT); /* else the run fails */
+		feed_mark_cut(feed);
 		feed_close(feed, RESTARTED);
 	}
 	jaco_life_timer(&feed->life, &feed->poll, feed_on_poll, feed);
@@ -605,6 +613,8 @@ void feed_sweep(struct runtimed *rt, bool all)
 
 	for (feed = TAILQ_FIRST(&rt->feeds); feed; feed = next) {
 		next = TAILQ_NEXT(feed, entry);
+		if (all)
+			feed_mark_cut(feed);
 		if (all || jaco_life_is_over(&feed->slot->life) || !feed->slot->has_container ||
 		    !engine_container_is_up(&feed->slot->c))
 			feed_end(feed);

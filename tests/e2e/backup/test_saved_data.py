@@ -4,6 +4,7 @@ import json
 import os
 import pathlib
 import re
+import signal
 import subprocess
 import time
 
@@ -291,6 +292,17 @@ def test_the_writer_is_stopped_while_changes_are_copied(host):
     lab.wait_for("the writer", lambda: state() == "running\n")
     assert backups(host, "writer/files") == before
     host.do("delete", "writer", "--volumes", "--yes")
+
+
+def test_backup_run_follows_a_dump_that_a_restart_of_runtimed_has_cut(host):
+    dump = "echo rows; [ -e /tmp/begun ] || { touch /tmp/begun; sleep 100; }"
+    overlay = OVERLAY.replace("shop", "cut").replace("retries: 0", "drill: off").replace("cat /data/dump", dump, 1)
+    host.apply(lab.write_manifest(host, "cut", APP, overlay))
+    run = subprocess.Popen(host.enter(lab.JACO, "--root", host.root, "backup", "run", "cut/db"))
+    lab.wait_for("the dump", lambda: host.do("exec", "cut/db", "--", "ls", "/tmp/begun"))
+    host.kill("runtimed", signal.SIGTERM)
+    assert run.wait(120) == 0 and len(backups(host, "cut/db")) == 1
+    host.do("delete", "cut", "--volumes", "--yes")
 
 
 def test_runtimed_crash_during_a_dump_creates_no_backup(host):
