@@ -167,6 +167,30 @@ static bool step_can_exchange(const struct step *step)
 	return step->one->is_clone;
 }
 
+static bool operation_is_restore(const struct world_operation *operation)
+{
+	return operation->source == JACO_SOURCE_FILES || operation->source == JACO_SOURCE_DUMP;
+}
+
+/* The promotions of a deployment pause together, since the ingress holds all of its requests.  Its
+ * restores switch together, or a service with newer data would write to one with older data. */
+static bool step_awaits_sibling(const struct step *step)
+{
+	bool is_restore = operation_is_restore(step->one);
+
+	for (size_t i = 0; i < step->world->n_operations; i++) {
+		const struct world_operation *other = &step->all[i];
+
+		if ((is_restore ? operation_is_restore(other)
+				: other->source == JACO_SOURCE_STANDBY) &&
+		    other->phase == JACO_PHASE_FILL && !other->work.is_finished &&
+		    jaco_str_eq(other->deployment, step->one->deployment))
+			return !step_is_due(step, step->one->since_ms,
+					    is_restore ? OPERATION_BACKUP_MS : SIBLING_MS);
+	}
+	return false;
+}
+
 static void step_on_finished(struct step *step)
 {
 	struct world_operation *one = step->one;
@@ -178,6 +202,8 @@ static void step_on_finished(struct step *step)
 	}
 	if (is_filled && step_has_running_backup(step) &&
 	    !step_is_due(step, one->since_ms, OPERATION_BACKUP_MS))
+		return;
+	if (is_filled && operation_is_restore(one) && step_awaits_sibling(step))
 		return;
 	one->bytes = one->work.bytes;
 	one->copied = one->work.copied;
@@ -276,20 +302,6 @@ static void step_check_primary(struct step *step)
 		one->abandons = one->is_lossless = true;
 		step->why = "its primary is gone";
 	}
-}
-
-/* The ingress holds the requests of the whole deployment, so its services pause together. */
-static bool step_awaits_sibling(const struct step *step)
-{
-	for (size_t i = 0; i < step->world->n_operations; i++) {
-		const struct world_operation *other = &step->all[i];
-
-		if (other->source == JACO_SOURCE_STANDBY && other->phase == JACO_PHASE_FILL &&
-		    !other->work.is_finished &&
-		    jaco_str_eq(other->deployment, step->one->deployment))
-			return !step_is_due(step, step->one->since_ms, SIBLING_MS);
-	}
-	return false;
 }
 
 static void step_promote(struct step *step)

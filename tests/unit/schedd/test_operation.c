@@ -443,7 +443,22 @@ JT_CASE(prepared_promotions_hold_together_unless_one_is_slow)
 	JT_EQ(the.operations[1].phase, JACO_PHASE_FILL);
 }
 
-JT_MAIN(JT_RUN(a_switch_to_a_synchronous_standby_continues_without_its_lost_primary),
+JT_CASE(restores_of_a_deployment_switch_together)
+{
+	begin_filling(JACO_SOURCE_FILES);
+	report("a", 1, JACO_PHASE_FILL, false);
+	the.operations[1] = *the.one;
+	the.operations[1].source = JACO_SOURCE_DUMP;
+	the.operations[1].id = the.world.n_operations = 2;
+	the.one->work.is_finished = true;
+	JT_EQ(next_phase(), JACO_PHASE_FILL);
+	the.operations[1].work.is_finished = true;
+	JT_EQ(next_phase(), JACO_PHASE_SWITCH);
+	JT_EQ(the.operations[1].phase, JACO_PHASE_SWITCH);
+}
+
+JT_MAIN(JT_RUN(restores_of_a_deployment_switch_together),
+	JT_RUN(a_switch_to_a_synchronous_standby_continues_without_its_lost_primary),
 	JT_RUN(prepared_promotions_hold_together_unless_one_is_slow),
 	JT_RUN(a_hold_that_stalls_fails_the_move),
 	JT_RUN(a_database_is_not_stopped_for_an_exchange_without_its_backup_job),
