@@ -111,6 +111,16 @@ static bool leftover_is_in_use(const struct jaco_view *view, const char *engine_
 	return jaco_holder_find(view, engine_name).kind != JACO_HOLDER_NONE;
 }
 
+/* Did a restore or an import leave @seen behind, while its deployment continues with another one? */
+static bool leftover_is_superseded(const struct jaco_view *view, const struct wire_obs_volume *seen,
+				   const char *name)
+{
+	const struct wire_deployment *owner = jaco_keys_find_deployment(view, seen->deployment);
+
+	return owner && !owner->deleting &&
+	       JACO_FIND(owner->pieces.v, owner->pieces.n, .name, name);
+}
+
 static void leftover_print_hint(struct cli *cli, const char *volume, const char *node,
 				const char *owner, const char *engine_name)
 {
@@ -146,6 +156,7 @@ void leftover_print(struct cli *cli, const struct jaco_view *view, const struct 
 			    (scope->n == 0 ||
 			     jaco_name_is_in_scope(scope->v, scope->n,
 						   on_node->volumes.v[i].deployment)) &&
+			    !leftover_is_superseded(view, &on_node->volumes.v[i], volume->name) &&
 			    !leftover_is_in_use(view, on_node->volumes.v[i].name))
 				leftover_print_hint(
 					cli, volume->name, seen->v[n].node,
