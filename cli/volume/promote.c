@@ -16,10 +16,11 @@
 static void promote_say_plan(struct cli *cli, const struct wire_operation_submit *req,
 			     const struct wire_operation *plan, bool is_dry)
 {
-	out_say(cli, "%s/%s %s from %s to %s, and %s %s", req->deployment, req->part,
+	out_say(cli, "%s/%s %s from %s to %s, and %s %s%s", req->deployment, req->part,
 		is_dry ? "would move" : "moves", plan->from_node, plan->node,
 		is_dry ? "would lose" : "loses",
-		jaco_standby_loss(!plan->abandons || plan->lossless, plan->copied, &cli->arena));
+		jaco_standby_loss(!plan->abandons || plan->lossless, plan->copied, &cli->arena),
+		plan->abandons ? "" : " that is in its volumes");
 	if (plan->logical_slots)
 		out_say(cli, "this drops its logical replication slots. Create them again, and "
 			     "resynchronize their consumers");

@@ -188,6 +188,7 @@ save_files() {
 	torn=
 	remove_copy # of a run that was killed
 	measure
+	[ "$names" -gt 1 ] || [ ! -d /data ] || echo "$part is empty. If its service has data, it writes that elsewhere" >&2
 	if ! needs_copy; then
 		save_in_place
 		is_worth_copying || has_rewritten_binary || return 0
