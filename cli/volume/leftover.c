@@ -111,7 +111,7 @@ static bool leftover_is_in_use(const struct jaco_view *view, const char *engine_
 	return jaco_holder_find(view, engine_name).kind != JACO_HOLDER_NONE;
 }
 
-/* Did a restore or an import leave @seen behind, while its deployment continues with another one? */
+/* Did a restore or an import leave @seen behind, while its deployment uses another one? */
 static bool leftover_is_superseded(const struct jaco_view *view, const struct wire_obs_volume *seen,
 				   const char *name)
 {

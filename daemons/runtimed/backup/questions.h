@@ -3,8 +3,8 @@
  * questions.h - serves the function `ask` of script.sh, in each container of restic.
  *
  * The script writes a line "NUMBER QUESTION" and a list of snapshots to the pipe BACKUP_ASK.  The
- * file BACKUP_ANSWER then gets a line "NUMBER STATUS", and the answer (answer.h) or an error.  Three
- * questions need no list: "room BYTES" fails unless a copy of that size fits on this node.
+ * file BACKUP_ANSWER then gets a line "NUMBER STATUS", and the answer (answer.h) or an error.
+ * Three questions need no list: "room BYTES" fails unless a copy of that size fits on this node.
  * "reserve BYTES" also keeps that room, or answers "wait" while other jobs have it.
  * "jobs" counts the other backups and drills that run in the cluster. */
 #pragma once
