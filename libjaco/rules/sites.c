@@ -396,17 +396,21 @@ static void sites_join_users(const struct sites *sites, const struct wire_piece 
 	}
 }
 
-/* Services that only read a new volume still get one standby, which needs them on one node. */
+/* Services that only read a volume still get one standby, which needs them on one node.  Those that
+ * are apart already stay so, since they work without it. */
 static void sites_join_readers(const struct sites *sites, const struct wire_piece *piece)
 {
 	const struct wire_service *first = NULL, *service;
+	uint64_t nodes = JACO_SITES_ANYWHERE;
 
 	if (!piece->name || piece->writers.n > 0 ||
 	    jaco_copies_is_recorded(sites->copies, piece->place, false))
 		return;
 	for (size_t i = 0; (service = jaco_records_get_user(sites->deployment, piece, i)); i++) {
-		if (!sites_may_join(service) || !service->standby_of)
+		if (!sites_may_join(service) || !service->standby_of ||
+		    !(nodes & sites_of(sites, service)->nodes))
 			continue;
+		nodes &= sites_of(sites, service)->nodes;
 		first = first ? first : service;
 		sites_join(sites, first, service);
 	}
