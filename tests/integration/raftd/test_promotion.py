@@ -187,7 +187,7 @@ def test_copy_of_a_standby_is_neither_offered_nor_mounted(two, tmp_path):
     (tmp_path / "jaco.yaml").write_text("deployment: staging\n")
     (tmp_path / "compose.yaml").write_bytes(COMPOSE)
     said = jaco(shop.node, "apply", str(tmp_path), "--no-wait")
-    assert old in said and copy not in said
+    assert "volume data" in said and old not in said and copy not in said       # live has newer data than both
 
     def mount(deployment, name):
         shop.node.rpc().call("deploy.apply", jaco=b"deployment: " + deployment,
