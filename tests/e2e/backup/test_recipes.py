@@ -403,7 +403,9 @@ def mongo(host, password, **more):
 
 
 def mongo_shell(server, login, script):
-    return server.sh('mongo --quiet %s shop --eval "$(cat)"' % login, script).decode().split()
+    """The words of the last line.  Despite --quiet, the shell sometimes logs its own start before it."""
+    output = server.sh('mongo --quiet %s shop --eval "$(cat)"' % login, script).decode()
+    return output.strip().rpartition("\n")[2].split()
 
 
 def test_mongo_replaces_documents_and_users(host):
