@@ -13,6 +13,7 @@
 #include <inttypes.h>
 
 #include "libjaco/base/str.h"
+#include "libjaco/model/constraint.h"
 #include "libjaco/model/manifest/data/pieces.h"
 #include "libjaco/wire/records.h"
 
@@ -262,4 +263,29 @@ const char *jaco_needs_describe(const struct jaco_needs_gap *gap, const char *to
 		jaco_str_starts(gap->place, JACO_REPLICA_VOLUME_PREFIX) ? "an anonymous volume"
 									: gap->place,
 		to);
+}
+
+static const char *needs_find_label(const void *ctx, const char *name)
+{
+	return wire_dict_get(&((const struct wire_node *)ctx)->labels, name);
+}
+
+int jaco_needs_check_placement(const struct wire_service *service, const struct wire_node *node,
+			       struct jaco_err *err)
+{
+	struct jaco_constraint_node place = {.name = node->host,
+					     .arch = node->arch ? node->arch : "",
+					     .label = needs_find_label,
+					     .ctx = node};
+
+	if (service->placement == JACO_PLACE_HOSTS && !wire_strs_has(&service->hosts, node->host))
+		return jaco_err_set(err, JACO_CONFLICT,
+				    "%s is pinned to other hosts: add %s to its hosts: first",
+				    service->name, node->host);
+	for (size_t i = 0; i < service->constraints.n; i++)
+		if (!jaco_constraint_holds(service->constraints.v[i], &place))
+			return jaco_err_set(err, JACO_CONFLICT,
+					    "%s cannot move to %s because of the constraint %s",
+					    service->name, node->host, service->constraints.v[i]);
+	return 0;
 }

@@ -32,6 +32,10 @@ bool jaco_needs_has_no_engine(const struct jaco_copies *copies, const struct wir
 const struct wire_need *jaco_needs_find_unmet(const struct jaco_copies *copies,
 					      const struct wire_service *service, const char *host);
 
+/* Check that the hosts and constraints of @service allow @node.  Errors: CONFLICT. */
+int jaco_needs_check_placement(const struct wire_service *service, const struct wire_node *node,
+			       struct jaco_err *err);
+
 /* A change of nodes. */
 struct jaco_needs_move {
 	const char *from, *to;

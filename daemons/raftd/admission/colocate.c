@@ -6,6 +6,7 @@
 #include "daemons/raftd/data/move.h"
 #include "libjaco/base/str.h"
 #include "libjaco/model/manifest/data/pieces.h"
+#include "libjaco/rules/needs.h"
 #include "libjaco/rules/sites.h"
 #include "libjaco/wire/records.h"
 
@@ -125,7 +126,8 @@ static const char *colocate_find_node(const struct jaco_copies *copies,
 {
 	for (size_t i = 0; i < copies->n_members; i++)
 		if ((nodes >> i & 1) &&
-		    (!service || move_check_node(service, copies->members[i].node, NULL) == 0))
+		    (!service ||
+		     jaco_needs_check_placement(service, copies->members[i].node, NULL) == 0))
 			return copies->members[i].node->host;
 	return NULL;
 }

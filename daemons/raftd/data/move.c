@@ -5,7 +5,6 @@
 #include "daemons/raftd/request/deployment.h"
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/keys.h"
-#include "libjaco/model/constraint.h"
 #include "libjaco/model/manifest/data/pieces.h"
 #include "libjaco/rules/needs.h"
 #include "libjaco/wire/records.h"
@@ -48,31 +47,6 @@ static struct wire_strs move_list_hosts(const struct move *move, const char *dep
 	return hosts;
 }
 
-static const char *move_find_label(const void *ctx, const char *name)
-{
-	return wire_dict_get(&((const struct wire_node *)ctx)->labels, name);
-}
-
-int move_check_node(const struct wire_service *service, const struct wire_node *node,
-		    struct jaco_err *err)
-{
-	struct jaco_constraint_node place = {.name = node->host,
-					     .arch = node->arch ? node->arch : "",
-					     .label = move_find_label,
-					     .ctx = node};
-
-	if (service->placement == JACO_PLACE_HOSTS && !wire_strs_has(&service->hosts, node->host))
-		return jaco_err_set(err, JACO_CONFLICT,
-				    "%s is pinned to other hosts: add %s to its hosts: first",
-				    service->name, node->host);
-	for (size_t i = 0; i < service->constraints.n; i++)
-		if (!jaco_constraint_holds(service->constraints.v[i], &place))
-			return jaco_err_set(err, JACO_CONFLICT,
-					    "%s cannot move to %s because of the constraint %s",
-					    service->name, node->host, service->constraints.v[i]);
-	return 0;
-}
-
 static enum jaco_access move_access(const struct move *move, const struct jaco_service *service)
 {
 	return jaco_pieces_access_to_any(move->manifest, service, &move->together);
@@ -105,7 +79,7 @@ static int move_check_service(struct move *move, const struct jaco_service *serv
 				    "%s has several replicas, and each may have its own data; only "
 				    "a single copy can move",
 				    service->name);
-	if (stored && move_check_node(stored, move->target, err) < 0)
+	if (stored && jaco_needs_check_placement(stored, move->target, err) < 0)
 		return -(int)err->code;
 	if (lack && gap.is_fatal)
 		return jaco_err_set(err, JACO_CONFLICT, "%s", lack);

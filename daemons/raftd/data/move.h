@@ -20,10 +20,6 @@ int move_plan(const struct api_facts *facts, const struct wire_operation *move,
 	      const struct wire_deployment *deployment, const struct jaco_manifest *manifest,
 	      struct move_plan *out, struct jaco_err *err);
 
-/* Check that the hosts and constraints of @service allow @node.  Errors: CONFLICT. */
-int move_check_node(const struct wire_service *service, const struct wire_node *node,
-		    struct jaco_err *err);
-
 /* Check that no other deployment uses a path on @operation->node that @operation would put one of
  * its directories at.  Errors: CONFLICT. */
 int move_check_directories(const struct api_facts *facts, const struct wire_operation *operation,
