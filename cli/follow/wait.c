@@ -12,10 +12,13 @@
 #include "cli/terminal/progress.h"
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/keys.h"
+#include "libjaco/rules/needs.h"
 #include "libjaco/status/report/report.h"
+#include "libjaco/wire/records.h"
 
 #define ROLLBACK_PATIENCE_MS 60000
 #define WAKING_MS         30000 /* until the ingress has reported that a service woke */
+#define MOVE_BEGIN_MS        10000 /* for schedd to begin a move, if any node can take the replica */
 
 static bool are_images_known(struct waiter *waiter, const struct jaco_view *view,
 			     const struct wire_deployment *deployment, struct jaco_arena *arena)
@@ -97,6 +100,27 @@ static bool wait_is_waking(struct waiter *waiter, const struct jaco_view *view, 
 	return false;
 }
 
+/* A new placement leaves the containers as they are, so they count as ready until they move. */
+static bool wait_is_move_due(struct waiter *waiter, const struct jaco_view *view,
+			     const struct wire_deployment *deployment,
+			     const struct wire_replica_row *rows, size_t n)
+{
+	if (jaco_time_diff_ms(jaco_time_now(), waiter->busy_at) > MOVE_BEGIN_MS)
+		return false;
+	for (const struct wire_replica_row *row = rows; row < rows + n; row++) {
+		const struct wire_service *service = jaco_records_service(deployment, row->service);
+		const struct wire_node *node = jaco_keys_find_node(view, row->node);
+
+		if (!service || !node || service->stateful || row->state != JACO_REPLICA_RUNNING ||
+		    jaco_needs_check_placement(service, node, NULL) == 0)
+			continue;
+		(void)jaco_str_format(waiter->stuck, sizeof(waiter->stuck),
+				      "%s has yet to leave %s", row->id, row->node);
+		return true;
+	}
+	return false;
+}
+
 static void wait_look(struct waiter *waiter, const struct jaco_view *view)
 {
 	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
@@ -145,6 +169,10 @@ static void wait_look(struct waiter *waiter, const struct jaco_view *view)
 		is_done = is_done && is_ready;
 	}
 	if (waiter->applied && waiter_is_move_blocked(waiter, rows, n))
+		is_done = false;
+	if (!is_done)
+		waiter->busy_at = jaco_time_now();
+	if (is_done && waiter->applied && wait_is_move_due(waiter, view, deployment, rows, n))
 		is_done = false;
 	is_done = is_done && are_images_known(waiter, view, deployment, &arena) &&
 		  wait_are_routes_switched(waiter, view);
@@ -220,7 +248,7 @@ static int run(struct waiter *waiter, int64_t timeout_ms, struct jaco_err *err)
 	jaco_auto(await) struct await await = {
 		.cli = waiter->cli, .what = "the rollout", .deployment = waiter->deployment};
 
-	waiter->began = waiter->rolled_at = waiter->stalled_at = jaco_time_now();
+	waiter->began = waiter->busy_at = waiter->rolled_at = waiter->stalled_at = jaco_time_now();
 	if (await_until(&await, timeout_ms, wait_check, waiter, err) < 0)
 		return jaco_err_pass(err);
 	if (waiter->has_failed)

@@ -23,6 +23,7 @@ struct waiter {
 	bool is_done;
 	bool has_looked;
 	struct jaco_time began;
+	struct jaco_time busy_at;    /* when a replica was last seen not ready */
 	struct jaco_time rolled_at;  /* when a rollout of the deployment was last seen at work */
 	struct jaco_time stalled_at; /* since when a replica fails, and none makes progress */
 	bool has_unchecked;          /* a container runs that may not be ready yet */

@@ -207,3 +207,13 @@ def test_move_asks_only_about_data_that_stays(site, service, left):
         assert "web has data in " + left in refusal(site, *words)
     else:
         site.jaco(*words)
+
+
+def test_apply_waits_for_all_moves_of_a_new_placement(application):  # noqa: F811
+    def pin(node):
+        return {"web": app(deploy={"replicas": 3, "placement": {"constraints": ["node.hostname == " + node]}})}
+    settings = "services: [{name: web, rollout: {monitor: 0s}}]"
+    application.apply(pin("n1"), settings)
+    application.save(pin("n2"), settings)
+    assert "leave the nodes" in application.jaco("apply", "--wait")
+    assert [row["node"] for row in json.loads(application.jaco("get", "replicas", "-o", "json"))] == ["n2"] * 3

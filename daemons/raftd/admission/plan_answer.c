@@ -67,6 +67,15 @@ static bool reloads(const struct jaco_service *service, const struct jaco_change
 	return false;
 }
 
+static bool plan_changes_nodes(const struct jaco_change_item *item)
+{
+	for (size_t i = 0; i < item->n_fields; i++)
+		if (jaco_str_starts(item->fields[i].key, "hosts") ||
+		    jaco_str_starts(item->fields[i].key, "constraints"))
+			return true;
+	return false;
+}
+
 static const struct jaco_network *find_shared(const struct jaco_manifest *manifest,
 					      const char *name)
 {
@@ -140,6 +149,8 @@ static const char *effect_of(const struct plan *plan, const struct jaco_change_i
 		return jaco_arena_printf(plan->arena,
 					 "running containers get the new secrets and %s",
 					 service->reload_signal);
+	if (!item->recreates && plan_changes_nodes(item))
+		return "replicas without data leave the nodes that are no longer allowed";
 	if (!item->recreates)
 		return "containers are not changed";
 	return service && service->rollout.order == JACO_ORDER_STOP_FIRST
