@@ -83,11 +83,20 @@ bool drain_awaits_successor(const struct plan_pass *pass, const struct world_rep
 	       !drain_must_move(pass, replica, &why);
 }
 
+/* Does its new container wait for the old one to stop? */
+static bool drain_is_prepared(const struct world_replica *replica)
+{
+	return replica->old.generation &&
+	       (replica->phase == WORLD_PREPARING || replica->phase == WORLD_STOPPING);
+}
+
 static bool drain_awaits_failover(const struct plan_pass *pass, const struct world_replica *replica)
 {
 	const struct world_node *node = node_of(pass, replica->now.host);
+	bool may_run = replica->phase == WORLD_SETTLED || replica->phase == WORLD_GATING ||
+		       replica->phase == WORLD_MONITORING || drain_is_prepared(replica);
 
-	return node && node->is_down && pass->service->fails_over && !pass->service->job;
+	return may_run && node && node->is_down && pass->service->fails_over && !pass->service->job;
 }
 
 /* Do the replicas stay where their data is, come what may? */
@@ -216,8 +225,15 @@ static void drain_begin_fence(struct plan_pass *pass, size_t i)
 /* The fence runs while the standby waits, so that a takeover need not wait for it again. */
 static void drain_suspend(struct plan_pass *pass, size_t i)
 {
+	struct world_replica *replica = &pass->work[i];
+
+	if (drain_is_prepared(replica)) { /* the release begins again afterwards */
+		replica->last_generation =
+			JACO_MAX(replica->last_generation, replica->now.generation);
+		replica->now = replica->old;
+	}
 	drain_begin_fence(pass, i);
-	pass->work[i].is_suspended = true;
+	replica->is_suspended = true;
 }
 
 static bool drain_is_taking_over(const struct plan_pass *pass)
@@ -278,7 +294,7 @@ static void lose_one(struct plan_pass *pass, size_t i)
 		else if (replica->phase == WORLD_SETTLED && !pass->service->is_single &&
 			 has_lost_engine(pass, replica))
 			(void)reschedule(pass, i, NO_ENGINE);
-		else if (replica->phase == WORLD_SETTLED && drain_awaits_failover(pass, replica))
+		else if (drain_awaits_failover(pass, replica))
 			drain_suspend(pass, i);
 		return;
 	}
