@@ -93,8 +93,9 @@ static int backups_refuse(struct cli *cli, const struct jaco_view *view, const c
 					  deployment, all.items[i].name);
 	if (all.n > 0)
 		return jaco_err_set(err, JACO_PATH_NOT_FOUND,
-				    "%s is not backed up under that name. These are: %s", ref,
-				    names);
+				    "%s is not backed up under that name. These are: %s. For the "
+				    "backups of removed data, first add it to the files again",
+				    ref, names);
 	return jaco_err_set(err, JACO_PATH_NOT_FOUND,
 			    "%s is not backed up. List its databases and volumes under backup: in "
 			    "jaco.yaml, then run: jaco apply",

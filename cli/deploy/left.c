@@ -20,9 +20,12 @@
 #include "libjaco/model/manifest/data/sources.h"
 #include "libjaco/model/manifest/yaml/read.h"
 #include "libjaco/rules/copies.h"
+#include "libjaco/rules/liveness.h"
 
 /* jaco cp needs a running container, whose database would overwrite the files. */
 #define FOR_DATABASES " (for a database, use a dump)"
+
+#define VOLUME_PATH(name) "\"$(%s volume inspect -f {{.Mountpoint}} " name ")\""
 
 struct left {
 	const struct wire_left_data *data;
@@ -254,16 +257,32 @@ static const char *left_describe(struct cli *cli, const struct left *left)
 		old, data->node);
 }
 
-/* Nothing writes to the directory by then, and the import replaces the volume as a whole. */
-static const char *left_advise_import(struct cli *cli, const struct left *left)
+/* Between a volume and a directory.  The service must not start before its files are in place: many
+ * applications would offer their installer to the public. */
+static const char *left_advise_copy(struct cli *cli, const struct left *left)
 {
 	jaco_auto(jaco_buf) struct jaco_buf path = JACO_BUF_INIT;
+	jaco_auto(jaco_view) struct jaco_view view = {.n = 0};
+	const struct wire_left_data *data = left->data;
+	const struct wire_obs_engine *seen =
+		cli_view(cli, &view, inventory_prefixes, NULL) < 0
+			? NULL
+			: jaco_liveness_topic(&view, data->node, "engine");
+	const char *engine = seen && jaco_str_eq(seen->kind, "podman") ? "podman" : "docker";
+	const char *copy;
 
-	ssh_add_quoted(&path, left->data->place);
-	return jaco_arena_printf(
-		&cli->arena,
-		"start empty, then run `tar -C %s -c . | jaco volume import %s/%s` on %s",
-		path.data, left->deployment, left->now.name, left->data->node);
+	ssh_add_quoted(&path, left_is_volume(left) ? left->now.place : data->place);
+	if (left_is_volume(left))
+		copy = jaco_arena_printf(
+			&cli->arena, "d=%s; mkdir -p \"$d\" && cp -aT " VOLUME_PATH("%s") " \"$d\"",
+			path.data, engine, data->place);
+	else
+		copy = jaco_arena_printf(&cli->arena,
+					 "cp -aHT %s " VOLUME_PATH("$(%s volume create %s)"),
+					 path.data, engine, engine, left->now.place);
+	return jaco_arena_printf(&cli->arena,
+				 "run `jaco stop %s --wait`, then on %s `%s`, and apply again",
+				 left->deployment, data->node, copy);
 }
 
 /* A push and the dashboard have no options, and jaco diff lacks these. */
@@ -278,18 +297,21 @@ static const char *left_advise(struct cli *cli, const struct left *left, bool dr
 		return left_advise_path(cli, left, has_options ? how : "run jaco apply");
 	if (!has_options)
 		empty = "To start empty, first deploy once without that mount";
-	else if (!left_is_volume(left))
+	else if (!left_is_volume(left) ||
+		 (!left_needs_copy(left) && left->now.mount->type != JACO_MOUNT_VOLUME))
 		empty = jaco_arena_printf(
 			&cli->arena, "To start empty, or if you have moved the data, %s --no-adopt",
 			how);
 	if (has_options && left_can_take(left))
 		take = jaco_arena_printf(&cli->arena, "%s --adopt", how);
-	else if (!left_needs_copy(left) && !left_is_volume(left) &&
-		 left->now.mount->type == JACO_MOUNT_VOLUME)
-		take = left_advise_import(cli, left);
-	else if (left_needs_copy(left) ||
-		 left_is_volume(left) != (left->now.mount->type == JACO_MOUNT_VOLUME))
+	else if (left_is_anonymous(left->data->place) && !left->data->former)
+		take = jaco_arena_printf(&cli->arena,
+					 "first apply with a new named volume at %.100s",
+					 left->data->target);
+	else if (left_needs_copy(left))
 		take = "save it with jaco cp, start empty, and copy it back" FOR_DATABASES;
+	else if (left_is_volume(left) != (left->now.mount->type == JACO_MOUNT_VOLUME))
+		take = left_advise_copy(cli, left);
 	else if (left_is_volume(left))
 		take = jaco_arena_printf(&cli->arena, "give the volume name: %.100s",
 					 left->data->place);

@@ -220,6 +220,22 @@ def test_mount_inside_a_volume_is_refused_only_if_it_hides_files(cluster):
     cluster.n1.delete("wiki")
 
 
+def test_advice_copies_between_a_directory_and_a_volume_before_the_service_starts(cluster):
+    project = Project(cluster, "forge")
+    keys = {"command": ["sh", "-c", "echo start >>/data/starts; exec sleep 999"], "entrypoint": []}
+    project.describe(["./data:/data"], **keys)
+    project.apply()
+    for starts, mount, options in (2, "files:/data", []), (3, "./new/data:/data", ["--no-adopt"]):
+        project.describe([mount], **keys)
+        stop, node, copy = re.search(r"`jaco (.*)`, then on (\w+) `(.*)`",
+                                     project.jaco("apply", status=65).stderr).groups()
+        project.jaco(*stop.split())
+        sh("env", "DOCKER_HOST=unix://" + getattr(cluster, node).socket, "sh", "-c", copy)
+        project.apply(*options)
+        wait_for("all starts", lambda: project.run("cat /data/starts") == "start\n" * starts)
+    cluster.n1.delete("forge")
+
+
 def test_terminal_offers_to_take_the_data_along(cluster):
     """On the node itself, which also sees whether a directory has anything to lose."""
     project = Project(cluster, "blog")
