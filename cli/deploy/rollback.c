@@ -47,11 +47,12 @@ static void rollback_warn_crossed(const struct wire_applied *got)
 		return;
 	jaco_rfc3339_render(before, (int64_t)to->before);
 	fprintf(stderr,
-		"To restore the last backup from before the newer release, run: jaco backup "
-		"restore %s --at %s\n"
+		"To restore the last backup from before the newer release, and lose all later "
+		"writes, run: jaco backup restore %s --at %.19s.%03dZ\n"
 		"If the newer release has returned meanwhile, then run: jaco rollback %s --to "
 		"%llu\n",
-		got->deployment, before, got->deployment, (unsigned long long)to->revision);
+		got->deployment, before, (int)(to->before % 1000), got->deployment,
+		(unsigned long long)to->revision);
 }
 
 int deploy_rollback(struct cli *cli, struct jaco_err *err)
