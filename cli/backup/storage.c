@@ -54,7 +54,7 @@ static const struct wire_apply state_backup = {.jaco = {manifest, sizeof(manifes
 					       .compose = {compose, sizeof(compose) - 1},
 					       .message = "backup setup"};
 
-static const char *const prefixes[] = {"/node/", "/obs/node/", "/deployment/", NULL};
+static const char *const prefixes[] = {"/node/", "/obs/node/", "/deployment/", "/route/", NULL};
 
 /* --- address, keys and password --- */
 
@@ -311,6 +311,42 @@ static int storage_probe_node(struct cli *cli, const char *node, bool create, st
 	return 0;
 }
 
+/* Is @host the server in @repository, as in s3:HOST/BUCKET or rest:https://USER@HOST:PORT/ ? */
+static bool storage_is_at(const char *repository, const char *host)
+{
+	const char *at = strstr(repository, "://") ? strstr(repository, "://") + strlen("://")
+						   : repository + strcspn(repository, ":/");
+	const char *user_end = memrchr(at, '@', strcspn(at, "/"));
+
+	at = user_end ? user_end + 1 : at + (*at == ':');
+	return *host && strncasecmp(at, host, strlen(host)) == 0 && strchr(":/", at[strlen(host)]);
+}
+
+/* Only a warning: such a service may pass the data on to another machine. */
+static void storage_warn_inside(struct cli *cli, const struct jaco_view *view)
+{
+	const char *repository = cli_arg(cli, 0), *owner = NULL;
+
+	JACO_VIEW_FOREACH_RECORD(view, "/route/", wire_route, route)
+		if (storage_is_at(repository, route->domain))
+			owner = route->deployment;
+	JACO_VIEW_FOREACH_RECORD(view, "/node/", wire_node, node) {
+		const char *port = node->peer_addr ? strrchr(node->peer_addr, ':') : NULL;
+
+		if (storage_is_at(repository, node->host) ||
+		    (port && storage_is_at(repository,
+					   jaco_arena_strndup(&cli->arena, node->peer_addr,
+							      (size_t)(port - node->peer_addr)))))
+			owner = node->host;
+	}
+	if (owner)
+		fprintf(stderr,
+			"warning: this storage is part of the cluster (%s), so the backups would "
+			"be "
+			"lost with it. Choose a storage outside the cluster\n",
+			owner);
+}
+
 /* The first node creates the repository; every node must reach it. */
 static int storage_probe_nodes(struct cli *cli, struct jaco_err *err)
 {
@@ -323,6 +359,7 @@ static int storage_probe_nodes(struct cli *cli, struct jaco_err *err)
 	JACO_VIEW_FOREACH_RECORD(&view, "/node/", wire_node, node)
 		if (n < JACO_NODES_MAX && !jaco_liveness_is_lost(&view, node->host))
 			nodes[n++] = jaco_arena_strdup(&cli->arena, node->host);
+	storage_warn_inside(cli, &view);
 	jaco_view_close(&view);
 	for (size_t i = 0; i < n; i++)
 		if (storage_probe_node(cli, nodes[i], i == 0, err) < 0)
@@ -400,7 +437,8 @@ int storage_setup(struct cli *cli, struct jaco_err *err)
 		recovery_file_warn_written(cli, path);
 	if (storage_save_state(cli, err) < 0)
 		return -(int)err->code;
-	out_say(cli, "the state of the cluster is backed up, now and after each change. To back "
-		     "up databases and volumes, add backup: to jaco.yaml");
+	out_say(cli, "the state of the cluster is backed up, now and after each change. %s",
+		before.env.n ? "To back up all data to this storage now, run: jaco backup run"
+			     : "To back up databases and volumes, add backup: to jaco.yaml");
 	return 0;
 }
