@@ -267,6 +267,8 @@ static void probe_on_http_reply(void *ctx, const struct jaco_http_reply *reply,
 	struct probe *probe = ctx;
 	struct slot *slot = probe->slot;
 	char text[ENGINE_TEXT_BYTES] = "";
+	/* the start of an HTML page says nothing */
+	int n_quoted = err || strchr("<", reply->body[strspn(reply->body, " \t\r\n")]) ? 0 : 80;
 	bool is_ok;
 
 	probe->http = NULL;
@@ -277,10 +279,10 @@ static void probe_on_http_reply(void *ctx, const struct jaco_http_reply *reply,
 	if (err)
 		jaco_str_format(text, sizeof(text), "%.250s", err->text);
 	else if (!is_ok) /* read-only tokens see this text, but not the query (reach.def) */
-		jaco_str_format(text, sizeof(text), "GET %.*s: HTTP %d, expected %u-%u: %.80s",
+		jaco_str_format(text, sizeof(text), "GET %.*s: HTTP %d, expected %u-%u%s%.*s",
 				(int)JACO_MIN(strcspn(slot->rule.path, "?"), (size_t)100),
 				slot->rule.path, reply->status, slot->rule.expect_min,
-				slot->rule.expect_max, reply->body);
+				slot->rule.expect_max, n_quoted ? ": " : "", n_quoted, reply->body);
 	probe_finish(slot, is_ok, err && err->code == JACO_TIMEOUT, text);
 }
 

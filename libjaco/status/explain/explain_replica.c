@@ -298,6 +298,20 @@ static bool chain_needs_build(const struct chain *chain, const struct wire_repli
 		!jaco_str_starts(row->image, "docker.io/"));
 }
 
+/* A slow start looks the same as a check that can never pass. */
+static void chain_doubt_start(struct chain *chain, const struct wire_replica_row *row)
+{
+	const struct jaco_conditions list = chain_conditions(chain);
+
+	if (chain->is_passing && jaco_str_eq(chain->code, "starting") && row->message &&
+	    jaco_time_wall_ms() - (int64_t)row->since > WRONG_PORT_MS)
+		chain->remedy = jaco_conditions_item_remedy(
+			&list,
+			"wait if `jaco logs {replica}` shows that it is still starting; "
+			"otherwise correct its health check or port",
+			JACO_VALUES("replica", row->id));
+}
+
 const char *chain_replica(struct chain *chain, const struct wire_replica_row *row)
 {
 	const char *word = jaco_enum_word(&jaco_replica_state_enum, (int)row->state), *next;
@@ -326,6 +340,7 @@ const char *chain_replica(struct chain *chain, const struct wire_replica_row *ro
 	     !jaco_str_eq(row->code, JACO_REPLICA_DATA_IN_USE)))
 		chain_remedy_replica(chain, row, "container_exited");
 	chain_pass(chain, row->code && *row->code ? row->code : word);
+	chain_doubt_start(chain, row);
 	chain->is_passing |= row->failures == 1 && row->state != JACO_REPLICA_FAILED &&
 			     jaco_str_eq(chain->code, "container_exited") &&
 			     llabs(jaco_time_wall_ms() - (int64_t)row->since) < RESTART_MS;
