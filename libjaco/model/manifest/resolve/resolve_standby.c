@@ -160,6 +160,11 @@ static void standby_add_member(struct group *group, struct jaco_service *s)
 	group->standby.fails_over |= !s->job && !s->failover_stay;
 	standby_take_limit(group, s);
 	s->failover_stay = true;
+	if (!s->job && s->rollout.order_is_set && s->rollout.order == JACO_ORDER_START_FIRST)
+		jaco_resolve_warn(
+			group->resolve, group->pos, s->name, "standby",
+			"start-first has no effect: with a standby, the old container stops "
+			"first. For releases without a pause, write standby: false");
 	s->rollout.order = JACO_ORDER_STOP_FIRST;
 	s->standby_of = group->owner->name;
 }
