@@ -209,7 +209,7 @@ static const char *plan_describe_copy(const struct plan *plan)
 	return "a copy of its files";
 }
 
-/* @effect, and the kind of the service's standby if that is new. */
+/* @effect, and the kind of the service's standby if that has changed. */
 static const char *plan_add_standby(const struct plan *plan, const struct jaco_change_item *item,
 				    const char *effect)
 {
@@ -218,8 +218,13 @@ static const char *plan_add_standby(const struct plan *plan, const struct jaco_c
 
 	for (size_t i = 0; i < item->n_fields; i++)
 		is_new |= jaco_str_eq(item->fields[i].key, "standby");
-	if (item->kind != JACO_CHANGE_SERVICE || !service || !service->standby || !is_new)
+	if (item->kind != JACO_CHANGE_SERVICE || !service || !is_new)
 		return effect;
+	if (!service->standby)
+		return item->change == JACO_CHANGE_ADDED || service->standby_of
+			       ? effect
+			       : jaco_arena_printf(plan->arena, "%s; its standby is removed",
+						   effect);
 	return jaco_arena_printf(plan->arena, "%s; standby by %s", effect,
 				 service->standby->kind == JACO_STANDBY_POSTGRES
 					 ? "replication"

@@ -276,7 +276,8 @@ static void mounts_on_kept(struct mount_plan *plan, const struct jaco_use *use,
 	const char *object = mounts_name_object(plan, use), *node;
 
 	if (kept->n == KEPT_MAX || plan_rows_find(plan->rows, object) ||
-	    wire_dict_get(kept, object))
+	    wire_dict_get(kept, object) ||
+	    jaco_str_eq(use->service->name, plan->apply->upgrade.plan.service))
 		return;
 	node = mounts_find_data(plan, use);
 	if (node &&
