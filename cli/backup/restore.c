@@ -220,8 +220,8 @@ static int restore_prepare_clone(struct cli *cli, struct restore *restore, const
 
 	if (restore->backup->path)
 		return jaco_err_set(err, JACO_VALIDATION_FAILED,
-				    "--as is for databases and volumes. Without it, %s is restored "
-				    "next to the current directory",
+				    "--as is for databases and volumes, and %s is a directory. To "
+				    "inspect its backup, download it with --output FILE",
 				    restore->backup->path);
 	if (!restore->service)
 		return jaco_err_set(err, JACO_VALIDATION_FAILED, "no service uses %s/%s",

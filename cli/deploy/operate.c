@@ -249,7 +249,7 @@ int operate_remove_data(struct cli *cli, const char *deployment, bool is_known,
 				     deployment);
 	out_say(cli,
 		is_known ? "%s: volumes removed"
-			 : "there is no deployment %s; its leftover volumes are removed",
+			 : "there is no deployment %s; no volume of it is left",
 		deployment);
 	return 0;
 }
