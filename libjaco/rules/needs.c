@@ -208,15 +208,40 @@ static const char *needs_find_left(const struct jaco_copies *copies,
 	return needs_find_unrecorded(copies, service->name, jaco_copies_member(copies, move->from));
 }
 
+/* @services, and those that move too because they share a namespace. */
+static struct wire_strs needs_list_movers(const struct jaco_copies *copies,
+					  struct wire_strs services)
+{
+	const struct wire_deployment *deployment = copies->deployment;
+	struct wire_strs all = {.n = 0};
+
+	for (size_t i = 0; i < services.n; i++)
+		wire_strs_add(&all, services.v[i], copies->arena);
+	for (size_t i = 0; deployment && i < 2 * deployment->services.n;
+	     i++) { /* then their guests */
+		const struct wire_service *guest =
+			&deployment->services.v[i % deployment->services.n];
+		const struct wire_service *owner = jaco_records_find_owner(deployment, guest);
+
+		if (owner && jaco_records_fits_one_node(owner) &&
+		    wire_strs_has(&all, guest->name) != wire_strs_has(&all, owner->name))
+			wire_strs_add(&all,
+				      wire_strs_has(&all, guest->name) ? owner->name : guest->name,
+				      copies->arena);
+	}
+	return all;
+}
+
 /* A job finds its node at each run. */
 struct jaco_needs_gap jaco_needs_find_gap(const struct jaco_copies *copies,
 					  const struct jaco_needs_move *move)
 {
 	struct jaco_needs_gap gap = {.service = NULL};
+	struct wire_strs movers = needs_list_movers(copies, move->services);
 
-	for (size_t i = 0; i < move->services.n && !gap.is_fatal; i++) {
+	for (size_t i = 0; i < movers.n && !gap.is_fatal; i++) {
 		const struct wire_service *service =
-			jaco_records_service(copies->deployment, move->services.v[i]);
+			jaco_records_service(copies->deployment, movers.v[i]);
 
 		if (!service)
 			continue;

@@ -23,8 +23,6 @@
 #include "libjaco/rules/needs.h"
 #include "libjaco/wire/records.h"
 
-#define GUEST "service:"
-
 struct sites {
 	const struct jaco_copies *copies;
 	const struct wire_deployment *deployment;
@@ -418,13 +416,12 @@ static void sites_join_readers(const struct sites *sites, const struct wire_piec
 
 static void sites_join_owner(const struct sites *sites, const struct wire_service *guest)
 {
-	const char *mode = guest->network_mode ? guest->network_mode : "";
-	const struct wire_service *owner = jaco_records_service(
-		sites->deployment,
-		jaco_str_starts(mode, GUEST) ? mode + strlen(GUEST) : guest->beside);
+	const struct wire_service *owner = jaco_records_find_owner(sites->deployment, guest);
 
-	if (sites_may_join(guest) && sites_may_join(owner))
-		sites_join(sites, owner, guest);
+	if (!sites_may_join(guest) || !sites_may_join(owner))
+		return;
+	sites_join(sites, owner, guest);
+	sites_of(sites, owner)->is_drawn |= sites_of(sites, guest)->moved != 0;
 }
 
 /* The node of @writer among @nodes, if it will stay there; else 0. */

@@ -28,7 +28,7 @@ struct jaco_site {
 	bool is_tied;       /* by files that only one member has, and that no command moves */
 	const struct wire_need *need; /* or by this; may be NULL */
 	bool is_new;        /* it is placed, but has never run, so it has no home */
-	bool is_drawn;      /* to data that others write, and that it has not seen yet */
+	bool is_drawn;      /* to data of others that it has not seen yet, or to its guest */
 	const char *group;  /* a path that it shares with others, who need one node; or NULL */
 	/* It follows @tie.  No node satisfies @conflict as well, unless that has no place. */
 	struct jaco_sites_tie tie, conflict;

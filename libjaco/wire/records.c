@@ -803,3 +803,14 @@ const struct wire_job_run *jaco_records_hourly_run(const struct wire_cron *cron)
 {
 	return cron && cron->hourly ? cron->hourly->run : NULL;
 }
+
+const struct wire_service *jaco_records_find_owner(const struct wire_deployment *deployment,
+						   const struct wire_service *guest)
+{
+	static const char shared[] = "service:";
+	const char *name = guest->network_mode && jaco_str_starts(guest->network_mode, shared)
+				   ? guest->network_mode + strlen(shared)
+				   : guest->beside;
+
+	return name && !guest->job ? jaco_records_service(deployment, name) : NULL;
+}

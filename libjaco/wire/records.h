@@ -98,3 +98,7 @@ uint64_t jaco_records_last_backup(const struct wire_cron *cron);
 
 /* The latest hourly run, or NULL.  @cron may be NULL. */
 const struct wire_job_run *jaco_records_hourly_run(const struct wire_cron *cron);
+
+/* The service whose namespace @guest shares, so that both need one node; or NULL. */
+const struct wire_service *jaco_records_find_owner(const struct wire_deployment *deployment,
+						   const struct wire_service *guest);

@@ -5,8 +5,8 @@ import pathlib
 
 import pytest
 
-from generated_life import NODES, SETTLE_S
-from generated_shapes import app
+from generated_life import LOSS_S, NODES, SETTLE_S
+from generated_shapes import app, postgres
 from test_protect import application  # noqa: F401 - the fixture
 
 STICK, SETTINGS = "/dev/ttyUSB0", "/etc/ntfy"
@@ -217,3 +217,30 @@ def test_apply_waits_for_all_moves_of_a_new_placement(application):  # noqa: F81
     application.save(pin("n2"), settings)
     assert "leave the nodes" in application.jaco("apply", "--wait")
     assert [row["node"] for row in json.loads(application.jaco("get", "replicas", "-o", "json"))] == ["n2"] * 3
+
+
+@pytest.mark.parametrize("vpn, web", [(app(), ["files:/data"]), (app("keys:/keys"), ["files:/data"]),
+                                      (app("keys:/keys"), []), (postgres("keys"), ["files:/data"])])
+def test_services_that_share_a_network_move_together(site, vpn, web):
+    def check_both_left(node):
+        site.wait(LOSS_S)
+        assert site.node_of("vpn") == site.node_of("web") != node
+        return site.node_of("web")
+    site.apply({"vpn": vpn, "web": app(*web, network_mode="service:vpn")})
+    node = site.node_of("web")
+    site.jaco("promote", "gen/web" if web else "gen/vpn", "--yes")
+    node = check_both_left(node)
+    site.jaco("volume", "move", "gen/files" if web else "gen/keys", min(set(NODES) - {node}), "--yes")
+    node = check_both_left(node)
+    site.jaco("node", "drain", node)
+    site.jaco("node", "uncordon", node)
+    node = check_both_left(node)
+    assert "no other node" not in site.jaco("status", "--without", node)
+    assert not site.lose(node)
+
+
+def test_data_does_not_leave_the_pinned_owner_of_its_network(site):
+    site.apply({"vpn": app(), "web": app("files:/data", network_mode="service:vpn")},
+               "protect: true\nservices: [{name: vpn, placement: hosts, hosts: [n1]}]")
+    assert site.rows()["files"].get("standby") not in NODES
+    assert "vpn is pinned" in site.cluster.jaco("volume", "move", "gen/files", "n2", "--yes")[2]

@@ -66,6 +66,8 @@ static int move_check_service(struct move *move, const struct jaco_service *serv
 			      struct jaco_err *err)
 {
 	const struct wire_service *stored = deploy_service(move->deployment, service->name);
+	const struct wire_service *owner =
+		stored ? jaco_records_find_owner(move->deployment, stored) : NULL;
 	struct wire_strs hosts = move_list_hosts(move, move->deployment->name, service->name);
 	const char *from = move->asked->from_node;
 	struct jaco_needs_gap gap = move_find_gap(move, service->name);
@@ -81,6 +83,8 @@ static int move_check_service(struct move *move, const struct jaco_service *serv
 				    service->name);
 	if (stored && jaco_needs_check_placement(stored, move->target, err) < 0)
 		return -(int)err->code;
+	if (owner && jaco_needs_check_placement(owner, move->target, err) < 0)
+		return jaco_err_pass(err);
 	if (lack && gap.is_fatal)
 		return jaco_err_set(err, JACO_CONFLICT, "%s", lack);
 	if (lack)

@@ -630,11 +630,30 @@ bool standby_is_routine(const struct wire_obs_standbys *a, const struct wire_obs
 	return a->standbys.n == b->standbys.n;
 }
 
+/* The standby of @name, or of a service that it follows because they share a namespace. */
+static struct jaco_standby_seen standby_find_followed(const struct jaco_view *view,
+						      const struct wire_deployment *deployment,
+						      const char *name)
+{
+	struct jaco_standby_seen seen = jaco_standby_find(view, deployment, name);
+
+	for (size_t i = 0; deployment && !seen.record && i < deployment->services.n; i++) {
+		const struct wire_service *guest = &deployment->services.v[i];
+		const struct wire_service *owner = jaco_records_find_owner(deployment, guest);
+
+		if (owner && jaco_records_fits_one_node(owner) && jaco_str_eq(owner->name, name))
+			seen = jaco_standby_find(view, deployment, guest->name);
+		else if (owner && jaco_str_eq(guest->name, name))
+			seen = jaco_standby_find(view, deployment, owner->name);
+	}
+	return seen;
+}
+
 void standby_predict(struct wire_without_row *row, const struct jaco_view *view,
 		     const struct world *world, struct jaco_arena *arena)
 {
 	const struct wire_deployment *deployment = jaco_keys_find_deployment(view, row->deployment);
-	struct jaco_standby_seen seen = jaco_standby_find(view, deployment, row->service);
+	struct jaco_standby_seen seen = standby_find_followed(view, deployment, row->service);
 	const struct wire_service *owner =
 		seen.record ? jaco_records_service(deployment, seen.record->service) : NULL;
 	struct jaco_loss cost;

@@ -47,6 +47,9 @@ static void container_read_request(struct sim_node *node, json_t *container, con
 	char text[PATH_MAX], *rest;
 	size_t i;
 
+	if (jaco_str_starts(sim_text(host, "NetworkMode"), "container:"))
+		json_object_set_new(container, "owner",
+				    json_string(strchr(sim_text(host, "NetworkMode"), ':') + 1));
 	json_array_foreach(json_object_get(body, "Env"), i, item)
 	{
 		(void)jaco_str_copy(rest = text, sizeof(text), json_string_value(item));
@@ -129,6 +132,7 @@ static void container_describe(const json_t *container, struct engine_container 
 		.finished_ms = sim_number(container, "finished")};
 #define COPY(to, from, key) (void)jaco_str_copy(out->to, sizeof(out->to), sim_text(from, key))
 	COPY(id, container, "id");
+	COPY(shares[ENGINE_SHARE_NETWORK], container, "owner");
 	COPY(image, container, "image");
 	COPY(image_id, container, "image_id");
 	COPY(labels.cluster_id, labels, "jaco.cluster_id");

@@ -110,15 +110,48 @@ void jaco_pieces_add_names(struct jaco_strings *names, const struct jaco_service
 	}
 }
 
+const char *jaco_pieces_find_owner(const struct jaco_service *service)
+{
+	if (service->job)
+		return NULL;
+	return service->network_service ? service->network_service : service->beside;
+}
+
+static const char *pieces_name_namespace(const struct jaco_service *service)
+{
+	return jaco_pieces_find_owner(service) ? jaco_pieces_find_owner(service) : service->name;
+}
+
+/* Add the data of the services that must run on the node of @service, and could move with it. */
+static void pieces_add_mates(struct jaco_strings *names, const struct jaco_manifest *manifest,
+			     const struct jaco_service *service, struct jaco_arena *arena)
+{
+	for (size_t i = 0; i < manifest->n_services; i++) {
+		const struct jaco_service *s = &manifest->services[i];
+
+		if (s == service ||
+		    (jaco_str_eq(pieces_name_namespace(s), pieces_name_namespace(service)) &&
+		     s->placement != JACO_PLACE_GLOBAL && s->replicas <= 1 && !s->per_host &&
+		     s->hosts.n != 1))
+			jaco_pieces_add_names(names, s, arena);
+	}
+}
+
 void jaco_pieces_join(struct jaco_strings *names, const struct jaco_manifest *manifest, size_t max,
 		      struct jaco_arena *arena)
 {
+	bool *is_added = jaco_arena_alloc_n(arena, manifest->n_services + 1, sizeof(*is_added));
+
 	for (size_t next = 0; next < names->n && names->n <= max; next++) {
 		const char *name = names->items[next];
 
-		for (size_t i = 0; i < manifest->n_services; i++)
-			if (jaco_pieces_access_to_any(manifest, &manifest->services[i],
-						      &(struct jaco_strings){&name, 1}))
-				jaco_pieces_add_names(names, &manifest->services[i], arena);
+		for (size_t i = 0; i < manifest->n_services; i++) {
+			if (is_added[i] ||
+			    !jaco_pieces_access_to_any(manifest, &manifest->services[i],
+						       &(struct jaco_strings){&name, 1}))
+				continue;
+			is_added[i] = true;
+			pieces_add_mates(names, manifest, &manifest->services[i], arena);
+		}
 	}
 }

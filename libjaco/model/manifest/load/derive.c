@@ -207,11 +207,17 @@ static void protect_add_member(const struct protect *p, struct protect_group *gr
 {
 	const struct jaco_yaml_node *written = protect_get_own(p, s->name, "standby");
 	const struct jaco_yaml_node *failover = protect_get_own(p, s->name, "failover");
+	const struct jaco_service *host =
+		jaco_pieces_find_owner(s)
+			? jaco_manifest_service(p->manifest, jaco_pieces_find_owner(s))
+			: NULL;
 	struct jaco_arena *arena = p->in->arena;
 
 	group->n_services += !s->job;
 	group->stays |= failover && jaco_str_eq(failover->text, "stay");
 	group->obstacle = group->obstacle ? group->obstacle : jaco_protect_find_obstacle(s, arena);
+	if (!group->obstacle && host && host->placement != JACO_PLACE_GLOBAL)
+		group->obstacle = jaco_protect_find_obstacle(host, arena);
 	if (jaco_strings_has(&p->in->scaled, s->name))
 		group->obstacle = jaco_arena_printf(arena, "%s has several replicas", s->name);
 	if (jaco_read_is_off(written))

@@ -32,6 +32,7 @@ static const char *standby_find_obstacle(const struct group *group, const char *
 {
 	const struct jaco_manifest *manifest = group->resolve->manifest;
 	const struct jaco_service *owner = group->owner;
+	struct jaco_strings joined = {.n = 0};
 
 	*out_name = NULL;
 	for (size_t i = 0; i < owner->n_mounts; i++) {
@@ -48,6 +49,12 @@ static const char *standby_find_obstacle(const struct group *group, const char *
 			return jaco_arena_printf(group->resolve->read->arena,
 						 "it shares a volume with %s", other->name);
 	}
+	jaco_pieces_add_names(&joined, owner, group->resolve->read->arena);
+	jaco_pieces_join(&joined, manifest, JACO_STANDBY_DATA_MAX, group->resolve->read->arena);
+	for (size_t i = 0; i < manifest->n_services; i++)
+		if (jaco_str_eq(jaco_pieces_find_owner(&manifest->services[i]), owner->name) &&
+		    jaco_pieces_access_to_any(manifest, &manifest->services[i], &joined))
+			return "a service with data shares its namespace";
 	if (owner->network_mode != JACO_NETMODE_NETWORKS)
 		return "it has a network_mode";
 	return *out_name ? NULL : "its data is not in a volume";
