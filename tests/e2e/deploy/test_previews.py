@@ -88,7 +88,7 @@ def test_a_database_file_is_a_file_in_a_preview_and_is_not_left_behind_on_the_on
 
 
 def test_a_preview_and_a_deleted_deployment_of_its_name_keep_their_data_apart(host, tmp_path):
-    compose = "services: {web: {image: 'jaco/hello:1', volumes: ['data:/data', /own]}}\nvolumes: {data: }\n"
+    compose = "services: {web: {image: 'jaco/test:1', volumes: ['data:/data', /own]}}\nvolumes: {data: }\n"
     (tmp_path / "compose.yaml").write_text(compose)
     (tmp_path / "jaco.yaml").write_text("deployment: shop-pr-3\n")
     host.do("apply", str(tmp_path), "--wait")
@@ -99,8 +99,15 @@ def test_a_preview_and_a_deleted_deployment_of_its_name_keep_their_data_apart(ho
     host.do("apply", str(tmp_path), "--preview", "pr-3", "--wait")
     assert len(volumes(host)) == 5, volumes(host)
     r = subprocess.run(host.enter(lab.JACO, "--root", host.root, "volume", "import", "shop-pr-3/data", "--wait"),
-                       input=b"\0" * 10240, capture_output=True, timeout=120)  # an empty archive
+                       input=subprocess.check_output(["tar", "-C", tmp_path, "-c", "jaco.yaml"]),
+                       capture_output=True, timeout=120)
     assert r.returncode == 0 and len(volumes(host)) == 6, (r, volumes(host))
+    host.do("apply", str(tmp_path), "--preview", "pr-3", "--wait")
+    assert "jaco.yaml" in host.do("exec", "shop-pr-3/web", "--", "ls", "/data")
+    host.delete("shop-pr-3")
+    lab.wait_for("the data of the preview to go", lambda: volumes(host) == kept)
+    host.do("apply", str(tmp_path), "--preview", "pr-3", "--wait")
+    assert "jaco.yaml" not in host.do("exec", "shop-pr-3/web", "--", "ls", "/data")
     host.do("delete", "shop-pr-3", "--yes")
     lab.wait_for("the data of the preview to go", lambda: len(volumes(host)) <= 3)
     assert volumes(host) == kept

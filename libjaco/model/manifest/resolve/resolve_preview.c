@@ -89,7 +89,9 @@ void jaco_preview_empty(struct jaco_read *read, struct compose_doc *doc)
 		*volume =
 			(struct jaco_volume){.name = volume->name,
 					     .engine_name = jaco_preview_volume(read, volume->name),
+					     .is_undeclared = true,
 					     .pos = volume->pos};
+		jaco_compose_keep_name(doc, volume);
 	}
 }
 
