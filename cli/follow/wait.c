@@ -18,7 +18,7 @@
 
 #define ROLLBACK_PATIENCE_MS 60000
 #define WAKING_MS         30000 /* until the ingress has reported that a service woke */
-#define MOVE_BEGIN_MS        10000 /* for schedd to begin a move, if any node can take the replica */
+#define MOVE_BEGIN_MS        10000 /* for schedd to begin a move, if a node can take it */
 
 static bool are_images_known(struct waiter *waiter, const struct jaco_view *view,
 			     const struct wire_deployment *deployment, struct jaco_arena *arena)
@@ -28,7 +28,10 @@ static bool are_images_known(struct waiter *waiter, const struct jaco_view *view
 					       waiter->service ? "/" : "");
 
 	JACO_VIEW_FOREACH_RECORD(view, prefix, wire_replica, replica) {
-		if (!waiter_is_for(waiter, replica->service) ||
+		const struct wire_service *service =
+			jaco_records_service(deployment, replica->service);
+
+		if (!waiter_is_for(waiter, replica->service) || !service || service->job ||
 		    !rebuilt_is_pending(view, deployment, replica))
 			continue;
 		(void)jaco_str_format(waiter->stuck, sizeof(waiter->stuck),
@@ -138,8 +141,13 @@ static void wait_look(struct waiter *waiter, const struct jaco_view *view)
 	if (waiter->has_failed)
 		return;
 	rows = jaco_report_replicas(view, waiter->deployment, waiter->service, &arena, &n);
-	for (size_t i = 0; i < n && !waiter->progress.cli; i++)
-		wait_tell_replica(waiter->cli, &waiter->shown, view, &rows[i], &arena);
+	for (size_t i = 0; i < n && !waiter->progress.cli; i++) {
+		const struct wire_service *service =
+			jaco_records_service(deployment, rows[i].service);
+
+		if (!service || !service->job)
+			wait_tell_replica(waiter->cli, &waiter->shown, view, &rows[i], &arena);
+	}
 	if (!deployment || deployment->deleting) {
 		waiter->is_done = true;
 		return;
