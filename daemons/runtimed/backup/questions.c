@@ -32,7 +32,8 @@ struct questions {
 	struct jaco_buf input;
 };
 
-static size_t questions_count_other_jobs(const struct slot *slot)
+/* Unless @id is empty, only that replica counts. */
+static size_t questions_count_other_jobs(const struct slot *slot, const char *id)
 {
 	size_t n = 0;
 
@@ -46,7 +47,7 @@ static size_t questions_count_other_jobs(const struct slot *slot)
 
 		n += uses_storage && !replica->done && replica->generations.n > 0 &&
 		     !jaco_liveness_is_lost(slot->rt->view, replica->generations.v[0].host) &&
-		     !jaco_str_eq(replica->id, slot->id);
+		     !jaco_str_eq(replica->id, slot->id) && (!*id || jaco_str_eq(replica->id, id));
 	}
 	return n;
 }
@@ -88,8 +89,11 @@ static int questions_answer(const struct questions *questions, const char *quest
 	if (jaco_str_starts(question, RESERVE) &&
 	    jaco_str_to_u64(question + strlen(RESERVE), INT64_MAX, &bytes))
 		return questions_reserve(questions->slot, bytes, out, err);
-	if (jaco_str_eq(question, "jobs")) {
-		jaco_buf_printf(out, "%zu\n", questions_count_other_jobs(questions->slot));
+	if (jaco_str_starts(question, "jobs")) {
+		const char *id = strchr(question, ' ');
+
+		jaco_buf_printf(out, "%zu\n",
+				questions_count_other_jobs(questions->slot, id ? id + 1 : ""));
 		return 0;
 	}
 	if (input->overflow)

@@ -235,11 +235,15 @@ open_backup() {
 # other jobs are worth minutes of waiting: the lock of a lost server stays for half an hour.  The state's job does not
 # wait, since it may have the next change to save.
 alone() {
-	retry=0s jobs=0
+	retry=0s jobs=0 holders=
 	for _ in $(seq 30); do
 		[ "${part#*/}" = state ] || retry=10s jobs=$(ask jobs) || jobs=0
 		restic "$@" --quiet --retry-lock=$retry 2>/tmp/refused && return
 		[ "$status" = 11 ] || { cat /tmp/refused >&2 && return "$status"; }
+		# Jobs must not wait for each other while a third lock blocks them all.  A job's host name is its replica.
+		holder=$(sed -n 's/.* by PID [0-9]* on \([^ ]*\) .*/\1/p' /tmp/refused | head -n 1)
+		case $holders in *" $holder "*) jobs=$(ask jobs "$holder") || jobs=0 ;; esac
+		holders="$holders $holder "
 		[ "$jobs" != 0 ] || break
 	done
 	return 11

@@ -35,6 +35,10 @@ static const char *report_operation_filling(const struct wire_operation *operati
 		what = "converting the data on";
 	if (work->phase == JACO_PHASE_CHECK)
 		return jaco_arena_printf(arena, "checking the data on %s", operation->node);
+	if (work->finished && operation->phase == JACO_PHASE_FILL)
+		return jaco_arena_printf(arena,
+					 "%s has the data; running backups and restores end first",
+					 operation->node);
 	if (work->finished)
 		return jaco_arena_printf(arena, "%s has the data", operation->node);
 	return jaco_arena_printf(

@@ -338,11 +338,14 @@ def test_stale_lock_does_not_prevent_reading_backups(host, recovery):
 def test_the_lock_of_a_lost_server_does_not_delay_a_backup(host, recovery):
     """A server that fails while it saves its WAL leaves a shared lock.  That only blocks the removal of backups."""
     before = backups(host, "shop/uploads")[0]["id"]
+    host.apply(lab.write_manifest(host, "twin", APP, OVERLAY.replace(": shop", ": twin")))
     leave_lock(host, recovery, 0, exclusive=False)
     try:
-        run = lab.begin(*host.enter(lab.JACO, "--root", host.root, "backup", "run", "shop/uploads"))
-        assert run.wait(lab.WAIT_S) == 0
+        runs = [lab.begin(*host.enter(lab.JACO, "--root", host.root, "backup", "run", part))
+                for part in ("shop/uploads", "twin/uploads")]
+        assert [run.wait(2 * lab.WAIT_S) for run in runs] == [0, 0], "the jobs wait for each other"
     finally:
+        host.delete("twin")
         for name in os.listdir(host.dir + "/storage/locks"):
             os.unlink(host.dir + "/storage/locks/" + name)
     assert backups(host, "shop/uploads")[0]["id"] != before
