@@ -148,7 +148,8 @@ static bool renamed_read(const struct apply *apply, const struct jaco_service *j
 		if (!jaco_str_eq(out->former.v[i], out->part))
 			*JACO_ARENA_APPEND(apply->arena, names.v, names.n) = out->former.v[i];
 	out->former = names;
-	return names.n > 0 && (stored || out->saved);
+	return names.n >
+	       0; /* a run that is under way, or has failed, may have saved a backup too */
 }
 
 void renamed_warn(struct apply *apply)
