@@ -64,3 +64,16 @@ def test_volumes_are_removed_from_the_other_servers(site):
     site.jaco("delete", "gen", "--yes", "--volumes")
     site.wait(10)
     assert not list_nodes()
+
+
+def test_apply_after_a_delete_names_the_server_that_it_waits_for(application):  # noqa: F811
+    application.disposable.add("files")
+    application.apply({"web": app("files:/data")})
+    application.jaco("promote", "gen/web", "--yes")     # the standby now has the name of a new volume
+    application.wait(60)
+    application.cluster.power(application.node_of("web"), False)
+    application.cluster.jaco("delete", "gen", "--volumes", "--yes")
+    application.wait(10)
+    application.jaco(*application.cluster.jaco("apply")[2].partition("run: jaco ")[2].split())
+    application.wait(10)
+    application.jaco("apply", "--wait")
