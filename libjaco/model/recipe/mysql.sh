@@ -72,6 +72,11 @@ require_own_routines() {
 	[ -z "$hidden" ] || fail_without_root "only root can dump all routines" "$hidden"
 }
 
+can_application_log_in() {
+	[ "$(image_setting USER)" ] && MYSQL_PWD=$(image_setting PASSWORD) \
+		"$client" -u"$(image_setting USER)" -hlocalhost --protocol=socket -e 'do 0' >/dev/null 2>&1
+}
+
 dump() {
 	dumper=$(find_program mariadb-dump mysqldump)
 	for option in set-gtid-purged=OFF dump-history; do # of MySQL, and of newer MariaDB
@@ -92,6 +97,7 @@ dump() {
 	fi
 	"$dumper" -u"$user" -hlocalhost --protocol=socket --max-allowed-packet=1G --default-character-set=utf8mb4 \
 		--single-transaction --hex-blob "$@"
+	[ "$own_login" ] || ! can_application_log_in || echo 'SET @jaco_has_login = 1;'
 	echo "SELECT 'end of dump';"
 }
 
@@ -108,6 +114,15 @@ print_epilogue() {
 	echo "DELETE FROM mysql.jaco_kept WHERE User = 'root' AND Host <> 'localhost'
 		AND Host NOT IN (SELECT Host FROM $accounts WHERE User = 'root');"
 	echo "REPLACE INTO $accounts SELECT * FROM mysql.jaco_kept; COMMIT; FLUSH PRIVILEGES;"
+	echo "SELECT 'has login' FROM DUAL WHERE @jaco_has_login;"
+}
+
+# The service's variables were a valid login at the time of the dump, so the application uses those of today.  Otherwise
+# its password was changed only in the database, and the dump is right.
+renew_application_password() {
+	[ "$(image_setting PASSWORD)" ] && ! can_application_log_in || return 0
+	printf "SET sql_log_bin = 0, sql_mode = ''; ALTER USER IF EXISTS '%s'@'%%' IDENTIFIED BY '%s';\n" \
+		"$(image_setting USER | sed "s/['\\]/&&/g")" "$(image_setting PASSWORD | sed "s/['\\]/&&/g")" | sql
 }
 
 # Only root may change the settings that large rows and triggers need.  So the temporary server reads them from files
@@ -156,7 +171,8 @@ load() {
 	sql -e "$permit_load"
 	prologue=$(print_prologue)
 	last=$({ printf '%s\n' "$prologue" "$first" && cat && print_epilogue; } | sql --comments)
-	[ "$first" != "$header" ] || [ "$last" = 'end of dump' ] || fail "the dump is incomplete"
+	[ "$first" != "$header" ] || [ "${last%?has login}" = 'end of dump' ] || fail "the dump is incomplete"
+	[ "${last%has login}" = "$last" ] || renew_application_password
 }
 
 check() {

@@ -317,16 +317,19 @@ def mysql(server, script, password, user="root"):
 @pytest.mark.parametrize("image, variable", [("mariadb", "MARIADB_ROOT_PASSWORD_FILE"),
                                              ("mysql", "MYSQL_ROOT_PASSWORD_FILE")])
 def test_mysql_keeps_all_databases_and_accounts(host, image, variable):
-    old = Server(host, image, {"MYSQL_ROOT_PASSWORD": "old", "MYSQL_DATABASE": "shop"}, files=MY_INIT).wait()
+    old = Server(host, image, {"MYSQL_ROOT_PASSWORD": "old", "MYSQL_DATABASE": "shop", "MYSQL_USER": "web",
+                               "MYSQL_PASSWORD": "old"}, files=MY_INIT).wait()
     mysql(old, MY_DATA, "old")
     dump = old.run("dump")
-    new = Server(host, image, {variable: "/run/password", "MYSQL_DATABASE": "shop"},
+    new = Server(host, image, {variable: "/run/password", "MYSQL_DATABASE": "shop", "MYSQL_USER": "web",
+                               "MYSQL_PASSWORD": "rotated"},
                  files={"/run/password": "new\n", **MY_INIT})
     assert new.restore(dump).startswith("2 databases, 2 tables, ")
     assert mysql(new, "select t, hex(b) from shop.orders; show tables from shop; show databases like 'drop%'; "
                  "select count(*) from mysql.user where user = 'root' and host = '%'", "new") \
         == ["🐘", "00FF0D0A27", "two", "NULL", "orders", "0"]
     assert mysql(new, "select n, other.f() from other.v", "app", "app") == ["7", "8"]
+    assert mysql(new, "select count(*) from shop.orders", "rotated", "web") == ["2"]
 
     # the command that jaco apply used to suggest
     new.run("load", old.sh("MYSQL_PWD=old $(command -v mariadb-dump || echo mysqldump) -uroot --single-transaction "
