@@ -201,6 +201,20 @@ static const char *left_describe_path(struct cli *cli, const struct left *left)
 				 left->deployment, data->service, left_get_path(left), why);
 }
 
+/* An archive keeps the owners, also that of @path itself. */
+static const char *left_advise_archive(struct cli *cli, const struct left *left, const char *path)
+{
+	const struct wire_left_data *data = left->data;
+	const char *name = strrchr(path, '/');
+
+	return jaco_arena_printf(&cli->arena,
+				 "run `jaco cp '%s/%s:%s' - >old.tar` before that, and `jaco cp - "
+				 "'%s/%s:%.*s/' <old.tar` afterwards" FOR_DATABASES,
+				 left->deployment, data->former ? data->former : data->service,
+				 path, left->deployment, data->service,
+				 name ? (int)(name - path) : 0, path);
+}
+
 /* Only a new volume can take over an anonymous one: any other has files of its own. */
 static const char *left_advise_path(struct cli *cli, const struct left *left, const char *how)
 {
@@ -223,11 +237,9 @@ static const char *left_advise_path(struct cli *cli, const struct left *left, co
 			"To take them along, undo this change and mount a volume with "
 			"a new name at %.100s. To start without them, %s --no-adopt",
 			path, how);
-	return jaco_arena_printf(
-		&cli->arena,
-		"To start without them, %s --no-adopt. To take them along, save "
-		"them with jaco cp before that, and copy them back afterwards" FOR_DATABASES,
-		how);
+	return jaco_arena_printf(&cli->arena,
+				 "To start without them, %s --no-adopt. To take them along, %s",
+				 how, left_advise_archive(cli, left, path));
 }
 
 /* The cluster has no record of an absolute path, so it may have files. */
@@ -309,7 +321,8 @@ static const char *left_advise(struct cli *cli, const struct left *left, bool dr
 					 "first apply with a new named volume at %.100s",
 					 left->data->target);
 	else if (left_needs_copy(left))
-		take = "save it with jaco cp, start empty, and copy it back" FOR_DATABASES;
+		take = "save it as a tar archive with jaco cp, start empty, and copy it "
+		       "back" FOR_DATABASES;
 	else if (left_is_volume(left) != (left->now.mount->type == JACO_MOUNT_VOLUME))
 		take = left_advise_copy(cli, left);
 	else if (left_is_volume(left))
@@ -322,9 +335,13 @@ static const char *left_advise(struct cli *cli, const struct left *left, bool dr
 	return jaco_arena_printf(&cli->arena, "To take the data along, %s. %s", take, empty);
 }
 
-/* A hint has no room for a long command. */
-static int left_refuse(const char *what, const char *advice, struct jaco_err *err)
+/* A command must not be cut, and a hint or even an error may be too short for it. */
+static int left_refuse(struct cli *cli, const char *what, const char *advice, struct jaco_err *err)
 {
+	if (strlen(what) + strlen(advice) + sizeof("not applied: . ") > sizeof(err->text)) {
+		fprintf(stderr, "%s.\n", out_printable(&cli->arena, advice));
+		return jaco_err_set(err, JACO_VALIDATION_FAILED, "not applied: %s", what);
+	}
 	if (strlen(advice) >= sizeof(err->details->value))
 		return jaco_err_set(err, JACO_VALIDATION_FAILED, "not applied: %s. %s", what,
 				    advice);
@@ -363,7 +380,7 @@ static int left_decide(struct cli *cli, const struct left *left, struct adopt_ch
 				"no-adopt", err) > 0)
 			return 0;
 	}
-	return left_refuse(what, left_advise(cli, left, false), err);
+	return left_refuse(cli, what, left_advise(cli, left, false), err);
 }
 
 static void left_add_path(struct cli *cli, const char *source, const char *path,

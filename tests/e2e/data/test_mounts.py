@@ -211,11 +211,16 @@ def test_mount_inside_a_volume_is_refused_only_if_it_hides_files(cluster):
     project.describe(harmless)
     assert "will stop" not in project.jaco("diff").stderr
     project.describe(harmless + ["pages:/data/pages"])
-    assert "its files in /data/pages" in project.jaco("apply", "--adopt", status=65).stderr
-    project.jaco("cp", "wiki/app:/data/pages", "saved")
+    project.run("chown -R 33 /data/pages")
+    refusal = project.jaco("apply", "--adopt", status=65).stderr
+    assert "its files in /data/pages" in refusal
+    save, load = (cluster.n1.enter("sh", "-c", "cd %s && %s --root %s %s" % (project.home, JACO, cluster.n1.root, line))
+                  for line in re.findall("`jaco (.*?)`", refusal))
+    sh(*save)
     project.apply("--no-adopt")
     assert not project.answer.get("kept_data")
-    project.jaco("cp", "saved/.", "wiki/app:/data/pages")
+    sh(*load)
+    assert project.run("stat -c %u /data/pages /data/pages/rows").split() == ["33", "33"]
     assert project.run("cat /data/pages/rows") == "row\n"
     cluster.n1.delete("wiki")
 
