@@ -171,6 +171,7 @@ struct manual {
 	struct wire_logs_query query;
 	size_t n_lines, n_printed; /* of this stream; of all streams for this query */
 	bool is_unread;            /* some of the query's lines are missing */
+	bool was_running; /* when they were read: an engine may then end the stream a line early */
 	unsigned n_tries;
 };
 
@@ -253,6 +254,8 @@ static void job_on_log_line(void *ctx, const void *msg)
 	} else if (run && jaco_str_eq(line->host, run->host) && manual->n_tries < LOG_TRIES) {
 		manual->is_unread = true; /* raftd's line about a node that it does not reach */
 		return;
+	} else if (line->host) {
+		fprintf(out, "%s ", line->host);
 	}
 	fprintf(out, "%s\n",
 		isatty(fileno(out)) ? text_log_line(&arena, line->text, manual->cli->has_color)
@@ -286,6 +289,7 @@ static void job_print_notice(const struct manual *manual, const char *what, cons
 static void job_read_logs(struct manual *manual)
 {
 	manual->n_tries += job_has_ended(manual);
+	manual->was_running = !job_has_ended(manual);
 	manual->n_lines = 0;
 	manual->is_unread = false;
 	if (cli_stream(manual->cli, &wire_runtimed_logs_stream, &manual->query, job_on_log_line,
@@ -321,6 +325,7 @@ static int job_check(const struct jaco_view *view, void *ctx, struct jaco_err *e
 			return 0;
 		job_print_notice(manual, "", manual->replica);
 	}
+	manual->is_unread |= manual->was_running && job_has_ended(manual);
 	since = job_running_since(manual);
 	/* a container that is stopped for a copy of its data restarts afterwards */
 	if (job_has_ended(manual) ? !manual->query.replica : since > manual->logs_start) {
