@@ -84,8 +84,10 @@ struct without_row *without_node(struct world *world, const char *host, struct j
 	plan_make(&plan, world, arena);
 	for (size_t i = 0; i < world->n_replicas; i++) {
 		const struct world_replica *replica = &world->replicas[i];
+		const struct world_service *service =
+			world_service(world, replica->deployment, replica->service);
 
-		if (replica->now.generation && !replica->is_done &&
+		if (replica->now.generation && !replica->is_done && !(service && service->job) &&
 		    replica->phase != WORLD_LEAVING && strcmp(replica->now.host, host) == 0)
 			without_fill_row(world, replica, without_find_op(&plan, replica->id),
 					 &rows[(*out_n)++]);
