@@ -601,15 +601,62 @@ static void fold_all(struct folding *folding, const struct jaco_yaml_node *servi
 	}
 }
 
+static const char *fold_read_target(struct jaco_client *client, const struct jaco_yaml_node *item)
+{
+	const char *text =
+		item->kind == JACO_YAML_SCALAR ? item->text : jaco_yaml_text(item, "target");
+
+	if (item->kind == JACO_YAML_SCALAR && strchr(text, ':')) {
+		text = strchr(text, ':') + 1;
+		text = jaco_arena_strndup(client->arena, text, strcspn(text, ":"));
+	}
+	return text && *text == '/' ? jaco_compose_clean_path(client->arena, text) : "";
+}
+
+/* The last mount at a target wins.  An earlier relative source must not count as mounted. */
+static void fold_drop_overridden(struct jaco_client *client, const struct jaco_yaml_entry *service)
+{
+	struct jaco_yaml_node *volumes = jaco_yaml_get(service->value, "volumes");
+	struct jaco_strmap last = {0};
+	size_t n = 0;
+
+	if (!volumes || volumes->kind != JACO_YAML_SEQ || volumes->n < 2)
+		return;
+	for (size_t i = 0; i < volumes->n; i++)
+		jaco_strmap_put(&last, fold_read_target(client, volumes->entries[i].value),
+				volumes->entries[i].value);
+	for (size_t i = 0; i < volumes->n; i++) {
+		struct jaco_yaml_node *item = volumes->entries[i].value;
+		const char *target = fold_read_target(client, item);
+		struct jaco_yaml_node *winner = jaco_strmap_find(&last, target);
+
+		if (!*target || !source_of(item) ||
+		    (source_of(winner) &&
+		     jaco_str_eq(read_source(client, winner).path, read_source(client, item).path)))
+			volumes->entries[n++] = volumes->entries[i];
+		else
+			jaco_findings_warn(
+				client->findings, winner->pos,
+				jaco_arena_printf(client->arena, "services.%.63s.volumes",
+						  service->key),
+				NULL, "two volumes are mounted at %.200s: the last one is used",
+				target);
+	}
+	volumes->n = n;
+	jaco_strmap_fini(&last);
+}
+
 /* What is only read comes first: there is a bound for all. */
 void jaco_client_fold_mounts(struct jaco_client *client, struct jaco_yaml_node *root)
 {
 	const struct jaco_yaml_node *services = jaco_yaml_get(root, "services");
 	struct folding folding = {.client = client,
-				  .written = list_written(client, services),
 				  .told = JACO_VARS_INIT(client->arena),
 				  .obstacles = JACO_VARS_INIT(client->arena)};
 
+	for (size_t i = 0; i < services->n; i++)
+		fold_drop_overridden(client, &services->entries[i]);
+	folding.written = list_written(client, services);
 	fold_all(&folding, services, fold_source);
 	if (client->options->has_no_directory)
 		jaco_client_fold_pasted(client, root, &folding.written);
