@@ -244,3 +244,10 @@ def test_data_does_not_leave_the_pinned_owner_of_its_network(site):
                "protect: true\nservices: [{name: vpn, placement: hosts, hosts: [n1]}]")
     assert site.rows()["files"].get("standby") not in NODES
     assert "vpn is pinned" in site.cluster.jaco("volume", "move", "gen/files", "n2", "--yes")[2]
+
+
+def test_explain_names_the_alarm_of_a_standby(site):
+    site.apply({"web": app("files:/data")})
+    site.cluster.fill_disk(site.rows()["files"]["standby"], True)
+    site.wait(40)
+    assert json.loads(site.cluster.jaco("explain", "gen", "-o", "json")[1])["code"] == "standby_behind"

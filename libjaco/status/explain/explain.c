@@ -85,13 +85,15 @@ static void explain_add_overloaded(const struct query *q)
 	}
 }
 
-static void explain_add_loss(struct chain *chain, const struct wire_deployment *record)
+/* jaco status sends its readers here for any alarm of the deployment. */
+static void explain_add_alarm(struct chain *chain, const struct wire_deployment *record)
 {
 	struct jaco_conditions list = chain_conditions(chain);
 
-	jaco_conditions_loss_add(&list, record);
-	if (list.n && list.v[0].id == JACO_CONDITIONS_WRITES_LOST)
-		chain_condition(chain, &list.v[0]);
+	jaco_conditions_deployment_add(&list, record);
+	for (size_t i = 0; i < list.n && chain->n == 0; i++)
+		if (jaco_conditions_item_needs_action(&list.v[i]))
+			chain_condition(chain, &list.v[i]);
 }
 
 static bool explain_as_deployment(const struct query *q, struct jaco_err *err)
@@ -118,7 +120,7 @@ static bool explain_as_deployment(const struct query *q, struct jaco_err *err)
 		(void)(!service || record->deleting ? chain_deployment(&chain, record)
 						    : chain_service(&chain, name, service));
 	if (!service && chain.n == 0)
-		explain_add_loss(&chain, record);
+		explain_add_alarm(&chain, record);
 	ready = explain_count_ready(q, record, service);
 	*q->out = chain_finish(
 		&chain, jaco_arena_printf(q->arena, "deployment %s", q->name),
