@@ -624,7 +624,8 @@ static int restore_choose(struct cli *cli, const char *node, struct restore *res
 		missing_warn(cli, node, part);
 	restore->id = jaco_str_eq(id, "latest") ? NULL : id;
 	if ((day && restore_parse_time(cli, day, &end_ms, err) < 0) ||
-	    (!id && !is_file && spans_read(cli, node, part, &spans, err) < 0) ||
+	    (!id && !is_file &&
+	     spans_read_until(cli, node, part, day ? end_ms : 0, &spans, err) < 0) ||
 	    ((day || spans.rows.n > 0) && backups_read_rows(cli, node, part, &rows, err) < 0))
 		return jaco_err_pass(err);
 	rc = day || id || is_file ? 0

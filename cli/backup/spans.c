@@ -5,13 +5,16 @@
 
 #include "cli/command/deployment_view.h"
 #include "cli/command/when.h"
+#include "cli/follow/await.h"
 #include "cli/follow/revision.h"
 #include "cli/terminal/out.h"
 #include "libjaco/daemon/keys.h"
 #include "libjaco/model/recipe/major.h"
 #include "libjaco/rules/archive.h"
+#include "libjaco/status/report/report.h"
 
 #define RELEASES_MAX 100 /* see saved_row */
+#define FIRST_SAVE_MS 60000
 
 static bool spans_is_wanted(struct cli *cli, const struct backup_part *part)
 {
@@ -69,6 +72,34 @@ int spans_read(struct cli *cli, const char *node, const struct backup_part *part
 			.until = JACO_MAX(spans_number(json_array_get(list, i), "until"), saved)};
 	json_decref(list);
 	return 0;
+}
+
+static int spans_check_saver(const struct jaco_view *view, void *ctx, struct jaco_err *err)
+{
+	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
+	const struct backup_part *part = ctx;
+	const struct wire_obs_archive *seen = jaco_archive_find(view, part->deployment, part->name);
+	size_t n;
+	const struct wire_replica_row *rows =
+		jaco_report_replicas(view, part->deployment, part->name, &arena, &n);
+
+	return n == 0 || !jaco_report_is_ready(&rows[n - 1]) ||
+	       (seen && (seen->saved || seen->gap || seen->problem));
+}
+
+int spans_read_until(struct cli *cli, const char *node, const struct backup_part *part, uint64_t ms,
+		     struct spans *out, struct jaco_err *err)
+{
+	jaco_auto(await) struct await await = {.cli = cli, .deployment = part->deployment};
+	struct backup_part awaited = *part;
+
+	if (spans_read(cli, node, part, out, err) < 0)
+		return jaco_err_pass(err);
+	if (out->saved || out->rows.n == 0 || out->rows.items[0].until >= ms)
+		return 0;
+	if (await_until(&await, FIRST_SAVE_MS, spans_check_saver, &awaited, err) < 0)
+		return jaco_err_pass(err);
+	return spans_read(cli, node, part, out, err);
 }
 
 uint64_t spans_find_time(const struct spans *spans, uint64_t ms, uint64_t begun_ms)

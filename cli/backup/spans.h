@@ -18,6 +18,11 @@ struct spans {
 int spans_read(struct cli *cli, const char *node, const struct backup_part *part, struct spans *out,
 	       struct jaco_err *err);
 
+/* The same for a restore to @ms.  After a start or a switch, the database has that part of the log,
+ * but has yet to report that it saves it; this waits up to a minute for that. */
+int spans_read_until(struct cli *cli, const char *node, const struct backup_part *part, uint64_t ms,
+		     struct spans *out, struct jaco_err *err);
+
 /* The latest time up to @ms that the log restores; 0: none.  Spans that began after @begun_ms are
  * ignored. */
 uint64_t spans_find_time(const struct spans *spans, uint64_t ms, uint64_t begun_ms);

@@ -52,6 +52,9 @@ def test_state_before_a_dropped_database_is_restored_beside_the_current_one(shop
     expected, before = shop.tokens(), now()
     shop.sql("drop database other")
     shop.write()
+    saved = shop.report()["saved"]
+    shop.by.kill("runtimed")    # as after a switch, the node has yet to report what is saved
+    wait_for("the new report", lambda: (report := shop.report()) and report.get("saved") != saved, PATIENCE_S)
     shop.by.do("backup", "restore", "shop/db", "--at", format_time(before), "--as", "before", "--wait")
     assert shop.tokens("before") == expected < shop.tokens()
     assert shop.run("psql", "-At", "-d", "other", "-c", "table kept", deployment="before") == "42"
