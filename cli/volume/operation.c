@@ -276,8 +276,11 @@ void operation_say_previous(struct cli *cli, const struct wire_operation *operat
 		const char *kept = jaco_operation_previous(operation, one, &cli->arena);
 
 		if (!is_directory && one->from[0] == '/') {
-			out_say(cli, "the previous data is kept in %s on %s", one->from,
-				operation->from_node);
+			out_say(cli,
+				"the previous data is kept in %s on %s; files that arrive there no "
+				"longer reach the service. If %s had files at that path, they are "
+				"in %s",
+				one->from, operation->from_node, operation->node, kept);
 			continue;
 		}
 		if (!is_directory && operation_lacks_volume(cli, operation->from_node, kept))
