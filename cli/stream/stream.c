@@ -14,8 +14,9 @@ int stream_read_stdin(void *ctx, void *out, size_t n, struct jaco_err *err)
 		ssize_t got = read(STDIN_FILENO, at, n);
 
 		if (got == 0)
-			return jaco_err_set(err, JACO_PARSE_FAILED,
-					    "the archive on standard input is incomplete");
+			return jaco_err_set(
+				err, JACO_PARSE_FAILED,
+				"the archive on standard input is incomplete, or needs zcat");
 		if (got < 0 && errno != EINTR)
 			return jaco_err_errno(err, "standard input");
 		at += got > 0 ? got : 0;
