@@ -202,6 +202,10 @@ int64_t jaco_standby_risk_ms(const struct jaco_standby_seen *seen, int64_t now_m
 
 bool jaco_standby_is_behind(const struct jaco_standby_seen *seen, int64_t now_ms)
 {
+	/* A removal erases when the primary was last heard, but not the verdict of that time. */
+	if (seen->facts.primary == JACO_TAKEOVER_REMOVED && seen->record &&
+	    seen->record->takes_over)
+		return false;
 	return jaco_standby_risk_ms(seen, now_ms) > seen->max_loss_ms;
 }
 

@@ -438,3 +438,15 @@ def test_release_at_the_loss_of_its_server_delays_nothing(application, applied_s
     application.wait(30)
     replica, = json.loads(application.jaco("get", "replicas", "-o", "json"))
     assert replica["healthy"] and replica["image"] == "example/app:2" and (replica["node"] == node) == returns
+
+
+@pytest.mark.parametrize("removed_s", [10, 25, 35])
+def test_early_removal_of_a_dead_server_does_not_hold_back_the_takeover(application, removed_s):
+    application.apply({"web": app("files:/data")})
+    node = application.node_of("web")
+    application.cluster.settle(SETTLE_S, None)
+    application.cluster.power(node, False)
+    application.wait(removed_s)
+    application.jaco("node", "remove", node, "--force")
+    application.wait(55 - removed_s)
+    assert application.node_of("web") != node

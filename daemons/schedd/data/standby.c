@@ -508,7 +508,8 @@ static void keeper_check_takeover(const struct keeper *keeper, struct jaco_stand
 	if (verdict.wait_ms == JACO_TAKEOVER_NEVER || !node || !node->is_reachable ||
 	    !node->has_engine || (verdict.loses && keeper_expects(keeper, primary)) ||
 	    (verdict.wait_ms && !since_ms)) {
-		keeper_announce(keeper, record, 0);
+		if (primary || verdict.wait_ms == JACO_TAKEOVER_NEVER)
+			keeper_announce(keeper, record, 0);
 		return;
 	}
 	if (verdict.wait_ms && !keeper_is_due(keeper, since_ms, verdict.wait_ms)) {
