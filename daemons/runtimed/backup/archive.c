@@ -46,6 +46,7 @@ struct archive {
 	int64_t round_ms, success_ms; /* monotonic: when the last round began, and one ended well */
 	bool is_due, is_forced;       /* the next round: at once; even without new log */
 	uint64_t operation;           /* the newest one that has caused a round */
+	uint64_t standby;             /* likewise */
 	struct backoff backoff, base_backoff;
 	struct jaco_timer wake;
 
@@ -343,6 +344,19 @@ static void archive_follow_operations(struct archive *archive)
 	}
 }
 
+/* A new standby lacks the log from before its copy, and could not save that after a switch. */
+static void archive_follow_standby(struct archive *archive)
+{
+	JACO_VIEW_FOREACH_RECORD(archive->rt->view, "/standby/", wire_standby, record) {
+		if (!record->complete || record->retired || record->id == archive->standby ||
+		    !jaco_str_eq(record->deployment, archive->deployment) ||
+		    !jaco_str_eq(record->service, archive->service))
+			continue;
+		archive->is_due = archive->is_forced = true;
+		archive->standby = record->id;
+	}
+}
+
 static void archive_step(struct archive *archive)
 {
 	int64_t now = runtimed_now(archive->rt);
@@ -353,6 +367,7 @@ static void archive_step(struct archive *archive)
 	archive->rt->archives->is_dirty |= is_late != archive->is_late;
 	archive->is_late = is_late;
 	archive_follow_operations(archive);
+	archive_follow_standby(archive);
 	if (archive->stop.slot && now >= archive->stop.deadline_ms)
 		archive_fail(archive, "the storage did not respond before the database's stop");
 	archive->is_due |= archive->stop.slot && archive->stop.n_rounds > 0;
