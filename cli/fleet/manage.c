@@ -229,6 +229,21 @@ static int manage_force_remove(struct cli *cli, const struct fleet *fleet, size_
 	return 0;
 }
 
+/* Only this server has the repositories of jaco server git, and their variables. */
+static int manage_keep_repositories(struct cli *cli, const char *host, bool is_purge,
+				    struct jaco_err *err)
+{
+	const char *script = jaco_arena_printf(
+		&cli->arena,
+		"d=/var/lib/jaco/git; names=$(ls $d 2>/dev/null) && [ \"$names\" ] || exit 0; %s"
+		"echo pushes to $names no longer deploy. To set them up on another server, run "
+		"jaco "
+		"server git. The repositories and their env files are kept in $d",
+		is_purge ? "k=/var/lib/jaco-git-$(date +%s); mv $d $k || exit; d=$k; " : "");
+
+	return ssh_run(host, script, -1, NULL, err);
+}
+
 /* Stop JACO on the server or, with @is_purge, uninstall it. */
 static int manage_stop_jaco(const char *host, bool is_purge, struct jaco_err *err)
 {
@@ -307,7 +322,9 @@ int server_remove(struct cli *cli, struct jaco_err *err)
 		return yes;
 	rc = manage_leave_cluster(cli, &fleet, at, err);
 	if (rc >= 0)
-		rc = manage_stop_jaco(host, is_purge, err);
+		rc = manage_keep_repositories(cli, host, is_purge, err) < 0
+			     ? jaco_err_pass(err)
+			     : manage_stop_jaco(host, is_purge, err);
 	else if (ssh_open(host, false, &ignored) == -JACO_UNAVAILABLE) /* also if it died midway */
 		rc = manage_force_remove(cli, &fleet, at, err);
 	if (rc < 0)

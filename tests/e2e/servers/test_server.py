@@ -4,6 +4,7 @@ build on each other."""
 import contextlib
 import json
 import os
+import re
 import subprocess
 
 import pytest
@@ -249,7 +250,9 @@ def test_daemons_run_again_after_remove_and_install(fleet):
 
 
 def test_removed_server_is_purged_and_its_replicas_are_rescheduled(fleet):
-    fleet.laptop.must("server", "remove", "--purge", "--yes", "m3")
+    fleet.machines[2].run("git init -q --bare /var/lib/jaco/git/site")
+    said = fleet.laptop.must("server", "remove", "--purge", "--yes", "m3")
+    fleet.machines[2].run("git -C %s/site rev-parse" % re.search(r"pushes to site .* kept in (\S+)", said)[1])
     assert fleet.nodes() == {"m1": "ready", "m2": "ready"}
     replicas = json.loads(fleet.laptop.must("get", "replicas", "-o", "json"))
     assert sorted(r["node"] for r in replicas) in (["m1", "m1", "m2"], ["m1", "m2", "m2"])
