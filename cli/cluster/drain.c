@@ -372,7 +372,7 @@ int node_remove(struct cli *cli, struct jaco_err *err)
 	}
 	if (cli_call_print(cli, &wire_raftd_node_remove, &req, NULL, err) < 0)
 		return -(int)err->code;
-	out_say(cli, "%s is removed from the cluster; its containers stop when it reconnects",
+	out_say(cli, "%s is removed from the cluster; its containers stop once it learns that",
 		req.host);
 	tell_labels(cli, &member);
 	if (is_name_server)

@@ -257,8 +257,9 @@ static int ssh_status_to_err(int status, const struct failure *failure, struct j
 				      : "the SSH connection failed; `ssh -v HOST` shows why");
 	else if (code == SUDO_REFUSED && !*message)
 		jaco_err_set(err, JACO_PERMISSION_DENIED,
-			     "this user is not root, and sudo asks for a password. Connect as "
-			     "root@HOST, or set NOPASSWD in sudoers(5)");
+			     "this user is not root, and sudo is missing or asks for a password. "
+			     "Connect as "
+			     "root@HOST, or install sudo and set NOPASSWD in sudoers(5)");
 	else if (*message)
 		jaco_err_set(err, JACO_INTERNAL, "%s", message);
 	else
