@@ -182,7 +182,7 @@ def test_apply_stops_before_a_changed_name_leaves_data_behind(cluster):
     project.describe(["./data-shop:/data", "fresh:/db/18"], service="web")     # the old files would be too deep
     assert "jaco cp" in project.jaco("apply", "--adopt", status=65).stderr
     project.describe(["./data-shop:/data", "./db:/db"], service="web")
-    assert "jaco cp" in project.jaco("apply", "--adopt", status=65).stderr
+    assert "jaco stop shop" in project.jaco("apply", "--adopt", status=65).stderr
     assert project.apply("--no-adopt")["volume store"] == "its data is kept on %s, unused" % home
     assert project.run("ls /db") == ""
     cluster.n1.do("rollback", "shop", "--wait")
@@ -230,6 +230,7 @@ def test_advice_copies_between_a_directory_and_a_volume_before_the_service_start
     keys = {"command": ["sh", "-c", "echo start >>/data/starts; exec sleep 999"], "entrypoint": []}
     project.describe(["./data:/data"], **keys)
     project.apply()
+    project.run("touch /data/starts; chown 7 /data/starts")
     for starts, mount, options in (2, "files:/data", []), (3, "./new/data:/data", ["--no-adopt"]):
         project.describe([mount], **keys)
         stop, node, copy = re.search(r"`jaco (.*)`, then on (\w+) `(.*)`",
@@ -238,6 +239,7 @@ def test_advice_copies_between_a_directory_and_a_volume_before_the_service_start
         sh("env", "DOCKER_HOST=unix://" + getattr(cluster, node).socket, "sh", "-c", copy)
         project.apply(*options)
         wait_for("all starts", lambda: project.run("cat /data/starts") == "start\n" * starts)
+        assert project.run("stat -c %u /data/starts") == "7\n"
     cluster.n1.delete("forge")
 
 
@@ -299,16 +301,3 @@ def test_plan_of_an_application_names_its_data_and_fits_on_one_screen(cluster, n
     plan = show()
     assert all("%s on %s" % pair in plan.partition("unchanged data:")[2] for pair in nodes.items()), plan
     cluster.n1.do("delete", name, "--yes")
-
-
-def test_directory_becomes_a_volume_as_advised(cluster):
-    project = Project(cluster, "grown")
-    project.describe(["./data:/data"])
-    project.apply()
-    project.run("echo row >/data/rows; chown 7 /data/rows")
-    project.describe(["store:/data"])
-    command, node = re.search(r"`(tar .*)` on (\w+)", project.jaco("apply", status=65).stderr).groups()
-    project.apply("--no-adopt")
-    host = getattr(cluster, node)
-    sh(*host.enter("env", "JACO_ROOT=" + host.root, "PATH=%s:/usr/bin" % os.path.dirname(JACO), "sh", "-c", command))
-    wait_for("the rows", lambda: project.run("cat /data/rows; stat -c %u /data/rows") == "row\n7\n")
