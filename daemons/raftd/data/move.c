@@ -270,7 +270,7 @@ int move_plan(const struct api_facts *facts, const struct wire_operation *move,
 	work.copies = jaco_copies_read_current(facts->view, deployment, facts->arena);
 	work.together = (struct jaco_strings){jaco_arena_append(arena, NULL, 0, sizeof(char *)), 1};
 	work.together.items[0] = move->part;
-	jaco_pieces_join(&work.together, manifest, SIZE_MAX, arena);
+	jaco_pieces_join(&work.together, manifest, SIZE_MAX, true, arena);
 	for (size_t i = 0; i < manifest->n_services; i++)
 		if (move_access(&work, &manifest->services[i]) &&
 		    move_check_service(&work, &manifest->services[i], err) < 0)

@@ -117,6 +117,12 @@ const char *jaco_pieces_find_owner(const struct jaco_service *service)
 	return service->network_service ? service->network_service : service->beside;
 }
 
+bool jaco_pieces_can_follow(const struct jaco_service *service)
+{
+	return service->placement != JACO_PLACE_GLOBAL && service->replicas <= 1 &&
+	       !service->per_host && service->hosts.n != 1;
+}
+
 static const char *pieces_name_namespace(const struct jaco_service *service)
 {
 	return jaco_pieces_find_owner(service) ? jaco_pieces_find_owner(service) : service->name;
@@ -129,16 +135,14 @@ static void pieces_add_mates(struct jaco_strings *names, const struct jaco_manif
 	for (size_t i = 0; i < manifest->n_services; i++) {
 		const struct jaco_service *s = &manifest->services[i];
 
-		if (s == service ||
-		    (jaco_str_eq(pieces_name_namespace(s), pieces_name_namespace(service)) &&
-		     s->placement != JACO_PLACE_GLOBAL && s->replicas <= 1 && !s->per_host &&
-		     s->hosts.n != 1))
+		if (jaco_str_eq(pieces_name_namespace(s), pieces_name_namespace(service)) &&
+		    jaco_pieces_can_follow(s))
 			jaco_pieces_add_names(names, s, arena);
 	}
 }
 
 void jaco_pieces_join(struct jaco_strings *names, const struct jaco_manifest *manifest, size_t max,
-		      struct jaco_arena *arena)
+		      bool joins_namespaces, struct jaco_arena *arena)
 {
 	bool *is_added = jaco_arena_alloc_n(arena, manifest->n_services + 1, sizeof(*is_added));
 
@@ -151,7 +155,9 @@ void jaco_pieces_join(struct jaco_strings *names, const struct jaco_manifest *ma
 						       &(struct jaco_strings){&name, 1}))
 				continue;
 			is_added[i] = true;
-			pieces_add_mates(names, manifest, &manifest->services[i], arena);
+			jaco_pieces_add_names(names, &manifest->services[i], arena);
+			if (joins_namespaces)
+				pieces_add_mates(names, manifest, &manifest->services[i], arena);
 		}
 	}
 }

@@ -48,7 +48,10 @@ void jaco_pieces_add_names(struct jaco_strings *names, const struct jaco_service
 /* The service whose network or other namespace @service shares; or NULL. */
 const char *jaco_pieces_find_owner(const struct jaco_service *service);
 
+/* Has @service one replica, and a choice of nodes? */
+bool jaco_pieces_can_follow(const struct jaco_service *service);
+
 /* A service moves with all its data, and so does every service that shares some, or a namespace.
  * Add all that to @names, but stop early once there are more than @max. */
 void jaco_pieces_join(struct jaco_strings *names, const struct jaco_manifest *manifest, size_t max,
-		      struct jaco_arena *arena);
+		      bool joins_namespaces, struct jaco_arena *arena);

@@ -262,7 +262,7 @@ static struct protect_group protect_find_group(struct protect *p, const struct j
 	struct protect_group group = {.owner = NULL};
 
 	jaco_pieces_add_names(&group.data, first, arena);
-	jaco_pieces_join(&group.data, p->manifest, JACO_STANDBY_DATA_MAX, arena);
+	jaco_pieces_join(&group.data, p->manifest, JACO_STANDBY_DATA_MAX, true, arena);
 	for (size_t i = 0; i < p->manifest->n_services; i++) {
 		const struct jaco_service *s = &p->manifest->services[i];
 		enum jaco_access access = jaco_pieces_access_to_any(p->manifest, s, &group.data);

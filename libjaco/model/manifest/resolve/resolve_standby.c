@@ -27,12 +27,40 @@ static enum jaco_access standby_access(const struct group *group, const struct j
 	return jaco_pieces_access_to_any(group->resolve->manifest, s, &group->standby.data);
 }
 
+/* Has protect chosen this standby for more data, that of the services in one namespace?  A revision
+ * in which those have their own standby, or can have none, keeps its meaning. */
+static bool standby_joins_namespaces(const struct group *group)
+{
+	const struct jaco_manifest *manifest = group->resolve->manifest;
+	const struct overlay *overlay = group->resolve->overlay;
+	struct jaco_arena *arena = group->resolve->read->arena;
+	struct jaco_strings own = {.n = 0}, all = {.n = 0};
+
+	if (!overlay->is_protected)
+		return false;
+	jaco_pieces_add_names(&own, group->owner, arena);
+	jaco_pieces_add_names(&all, group->owner, arena);
+	jaco_pieces_join(&own, manifest, JACO_STANDBY_DATA_MAX, false, arena);
+	jaco_pieces_join(&all, manifest, JACO_STANDBY_DATA_MAX, true, arena);
+	if (all.n == own.n || all.n > JACO_STANDBY_DATA_MAX)
+		return false;
+	for (size_t i = 0; i < manifest->n_services; i++) {
+		const struct jaco_service *s = &manifest->services[i];
+		const struct overlay_service *entry =
+			JACO_FIND(overlay->services, overlay->n_services, .name, s->name);
+
+		if (s != group->owner && jaco_pieces_access_to_any(manifest, s, &all) &&
+		    (!jaco_pieces_can_follow(s) || (entry && entry->has_standby)))
+			return false;
+	}
+	return true;
+}
+
 /* Why replication cannot cover the data of this PostgreSQL; NULL if it can, with @out_name. */
 static const char *standby_find_obstacle(const struct group *group, const char **out_name)
 {
 	const struct jaco_manifest *manifest = group->resolve->manifest;
 	const struct jaco_service *owner = group->owner;
-	struct jaco_strings joined = {.n = 0};
 
 	*out_name = NULL;
 	for (size_t i = 0; i < owner->n_mounts; i++) {
@@ -49,12 +77,8 @@ static const char *standby_find_obstacle(const struct group *group, const char *
 			return jaco_arena_printf(group->resolve->read->arena,
 						 "it shares a volume with %s", other->name);
 	}
-	jaco_pieces_add_names(&joined, owner, group->resolve->read->arena);
-	jaco_pieces_join(&joined, manifest, JACO_STANDBY_DATA_MAX, group->resolve->read->arena);
-	for (size_t i = 0; i < manifest->n_services; i++)
-		if (jaco_str_eq(jaco_pieces_find_owner(&manifest->services[i]), owner->name) &&
-		    jaco_pieces_access_to_any(manifest, &manifest->services[i], &joined))
-			return "a service with data shares its namespace";
+	if (standby_joins_namespaces(group))
+		return "a service with data shares its namespace";
 	if (owner->network_mode != JACO_NETMODE_NETWORKS)
 		return "it has a network_mode";
 	return *out_name ? NULL : "its data is not in a volume";
@@ -191,7 +215,7 @@ static void standby_resolve(struct group *group)
 	}
 	if (group->is_copied || !standby_choose_postgres(group))
 		jaco_pieces_join(&standby->data, manifest, JACO_STANDBY_DATA_MAX,
-				 group->resolve->read->arena);
+				 standby_joins_namespaces(group), group->resolve->read->arena);
 	if (standby->data.n > JACO_STANDBY_DATA_MAX) {
 		jaco_resolve_error(group->resolve, JACO_LIMIT_EXCEEDED, group->pos,
 				   group->owner->name, "standby", NULL,
