@@ -208,15 +208,13 @@ static const char *needs_find_left(const struct jaco_copies *copies,
 	return needs_find_unrecorded(copies, service->name, jaco_copies_member(copies, move->from));
 }
 
-/* @services, and those that move too because they share a namespace. */
-static struct wire_strs needs_list_movers(const struct jaco_copies *copies,
-					  struct wire_strs services)
+struct wire_strs jaco_needs_list_movers(const struct wire_deployment *deployment,
+					struct wire_strs services, struct jaco_arena *arena)
 {
-	const struct wire_deployment *deployment = copies->deployment;
 	struct wire_strs all = {.n = 0};
 
 	for (size_t i = 0; i < services.n; i++)
-		wire_strs_add(&all, services.v[i], copies->arena);
+		wire_strs_add(&all, services.v[i], arena);
 	for (size_t i = 0; deployment && i < 2 * deployment->services.n;
 	     i++) { /* then their guests */
 		const struct wire_service *guest =
@@ -227,7 +225,7 @@ static struct wire_strs needs_list_movers(const struct jaco_copies *copies,
 		    wire_strs_has(&all, guest->name) != wire_strs_has(&all, owner->name))
 			wire_strs_add(&all,
 				      wire_strs_has(&all, guest->name) ? owner->name : guest->name,
-				      copies->arena);
+				      arena);
 	}
 	return all;
 }
@@ -237,7 +235,8 @@ struct jaco_needs_gap jaco_needs_find_gap(const struct jaco_copies *copies,
 					  const struct jaco_needs_move *move)
 {
 	struct jaco_needs_gap gap = {.service = NULL};
-	struct wire_strs movers = needs_list_movers(copies, move->services);
+	struct wire_strs movers =
+		jaco_needs_list_movers(copies->deployment, move->services, copies->arena);
 
 	for (size_t i = 0; i < movers.n && !gap.is_fatal; i++) {
 		const struct wire_service *service =

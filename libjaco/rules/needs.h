@@ -36,6 +36,10 @@ const struct wire_need *jaco_needs_find_unmet(const struct jaco_copies *copies,
 int jaco_needs_check_placement(const struct wire_service *service, const struct wire_node *node,
 			       struct jaco_err *err);
 
+/* @services, and those that move with them because they share a namespace. */
+struct wire_strs jaco_needs_list_movers(const struct wire_deployment *deployment,
+					struct wire_strs services, struct jaco_arena *arena);
+
 /* A change of nodes. */
 struct jaco_needs_move {
 	const char *from, *to;

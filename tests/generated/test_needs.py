@@ -251,3 +251,17 @@ def test_explain_names_the_alarm_of_a_standby(site):
     site.cluster.fill_disk(site.rows()["files"]["standby"], True)
     site.wait(40)
     assert json.loads(site.cluster.jaco("explain", "gen", "-o", "json")[1])["code"] == "standby_behind"
+
+
+@pytest.mark.parametrize("barred", NODES)
+def test_standby_avoids_a_node_that_the_owner_of_its_network_may_not_use(site, barred):
+    site.apply({"vpn": app(deploy={"placement": {"constraints": ["node.hostname != " + barred]}}),
+                "web": app("files:/data", network_mode="service:vpn")})
+    assert not site.lose(site.node_of("web"))
+
+
+def test_separate_standbys_in_one_network_refuse_to_part(site):
+    site.apply({"vpn": app("keys:/keys"), "web": app("files:/data", network_mode="service:vpn")},
+               "services: [{name: vpn, standby: true}, {name: web, standby: true}]")
+    assert "keys" in site.cluster.jaco("promote", "gen/web", "--yes")[2]
+    assert site.cluster.jaco("status", "--exit-code")[0] != 0

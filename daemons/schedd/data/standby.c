@@ -120,11 +120,12 @@ static const struct world_node *keeper_choose_source(const struct keeper *keeper
 
 static bool keeper_allows(const struct keeper *keeper, const struct world_node *node)
 {
-	const struct wire_strs *names = &keeper->owner->standby->services;
+	struct wire_strs names = jaco_needs_list_movers(
+		keeper->deployment, keeper->owner->standby->services, keeper->arena);
 
-	for (size_t i = 0; i < names->n; i++) {
+	for (size_t i = 0; i < names.n; i++) {
 		const struct world_service *service =
-			world_service(keeper->world, keeper->deployment->name, names->v[i]);
+			world_service(keeper->world, keeper->deployment->name, names.v[i]);
 
 		if (service && !service->job && !constraint_allows(service, node))
 			return false;
