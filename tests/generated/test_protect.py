@@ -422,17 +422,16 @@ def test_excluded_directory_may_end_with_a_slash(application):
 
 
 @pytest.mark.parametrize("returns", [False, True])
-@pytest.mark.parametrize("applied_s", [-3, -1, 0, 4, 20])
-def test_release_at_the_loss_of_its_server_delays_nothing(application, applied_s, returns):
+@pytest.mark.parametrize("applied_s", [0, 4, 20])
+def test_release_after_the_loss_of_its_server_delays_nothing(application, applied_s, returns):
     application.apply({"web": app("files:/data")})
     cluster, node = application.cluster, application.node_of("web")
     application.save({"web": app("files:/data", image="example/app:2")})
     application.disposable.add("files")
-    steps = [lambda: cluster.power(node, False), lambda: cluster.settle(abs(applied_s), None),
-             lambda: application.jaco("apply")]
-    for step in steps if applied_s >= 0 else reversed(steps):
-        step()
-    application.wait(22 - max(applied_s, 0))
+    cluster.power(node, False)
+    cluster.settle(applied_s, None)
+    application.jaco("apply")
+    application.wait(22 - applied_s)
     if returns:
         cluster.power(node, True)
     application.wait(30)

@@ -93,10 +93,11 @@ static bool drain_is_prepared(const struct world_replica *replica)
 static bool drain_awaits_failover(const struct plan_pass *pass, const struct world_replica *replica)
 {
 	const struct world_node *node = node_of(pass, replica->now.host);
-	bool may_run = replica->phase == WORLD_SETTLED || replica->phase == WORLD_GATING ||
-		       replica->phase == WORLD_MONITORING || drain_is_prepared(replica);
+	/* in the later phases of a release, a node that returns must find the way back */
+	bool can_suspend = replica->phase == WORLD_SETTLED || drain_is_prepared(replica);
 
-	return may_run && node && node->is_down && pass->service->fails_over && !pass->service->job;
+	return can_suspend && node && node->is_down && pass->service->fails_over &&
+	       !pass->service->job;
 }
 
 /* Do the replicas stay where their data is, come what may? */
