@@ -32,7 +32,17 @@ struct questions {
 	struct jaco_buf input;
 };
 
-/* Unless @id is empty, only that replica counts. */
+/* The engine names a container after its id, if that of the replica is no valid host name. */
+static bool questions_has_host_name(const struct jaco_view *view,
+				    const struct wire_replica *replica, const char *name)
+{
+	const struct wire_obs_gen *seen = jaco_view_seen(view, replica->id, replica->generations.v);
+
+	return jaco_str_eq(replica->id, name) ||
+	       (seen && seen->container_id && jaco_str_starts(seen->container_id, name));
+}
+
+/* Unless @id is empty, only the job with that host name counts. */
 static size_t questions_count_other_jobs(const struct slot *slot, const char *id)
 {
 	size_t n = 0;
@@ -47,7 +57,8 @@ static size_t questions_count_other_jobs(const struct slot *slot, const char *id
 
 		n += uses_storage && !replica->done && replica->generations.n > 0 &&
 		     !jaco_liveness_is_lost(slot->rt->view, replica->generations.v[0].host) &&
-		     !jaco_str_eq(replica->id, slot->id) && (!*id || jaco_str_eq(replica->id, id));
+		     !jaco_str_eq(replica->id, slot->id) &&
+		     (!*id || questions_has_host_name(slot->rt->view, replica, id));
 	}
 	return n;
 }

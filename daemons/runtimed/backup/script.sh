@@ -240,7 +240,7 @@ alone() {
 		[ "${part#*/}" = state ] || retry=10s jobs=$(ask jobs) || jobs=0
 		restic "$@" --quiet --retry-lock=$retry 2>/tmp/refused && return
 		[ "$status" = 11 ] || { cat /tmp/refused >&2 && return "$status"; }
-		# Jobs must not wait for each other while a third lock blocks them all.  A job's host name is its replica.
+		# Jobs must not wait for each other while a third lock blocks them all.
 		holder=$(sed -n 's/.* by PID [0-9]* on \([^ ]*\) .*/\1/p' /tmp/refused | head -n 1)
 		case $holders in *" $holder "*) jobs=$(ask jobs "$holder") || jobs=0 ;; esac
 		holders="$holders $holder "
