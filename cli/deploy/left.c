@@ -292,9 +292,10 @@ static const char *left_advise_copy(struct cli *cli, const struct left *left)
 		copy = jaco_arena_printf(&cli->arena,
 					 "cp -aHT %s " VOLUME_PATH("$(%s volume create %s)"),
 					 path.data, engine, engine, left->now.place);
-	return jaco_arena_printf(&cli->arena,
-				 "run `jaco stop %s --wait`, then on %s `%s`, and apply again",
-				 left->deployment, data->node, copy);
+	return jaco_arena_printf(&cli->arena, "run `jaco stop %s --wait`, then on %s `%s`, and %s",
+				 left->deployment, data->node, copy,
+				 left_is_volume(left) ? "run jaco apply --no-adopt"
+						      : "apply again");
 }
 
 /* A push and the dashboard have no options, and jaco diff lacks these. */
@@ -309,8 +310,7 @@ static const char *left_advise(struct cli *cli, const struct left *left, bool dr
 		return left_advise_path(cli, left, has_options ? how : "run jaco apply");
 	if (!has_options)
 		empty = "To start empty, first deploy once without that mount";
-	else if (!left_is_volume(left) ||
-		 (!left_needs_copy(left) && left->now.mount->type != JACO_MOUNT_VOLUME))
+	else if (!left_is_volume(left))
 		empty = jaco_arena_printf(
 			&cli->arena, "To start empty, or if you have moved the data, %s --no-adopt",
 			how);
