@@ -205,8 +205,8 @@ static int apply(struct cli *cli, struct deploy_request *request, struct traffic
 	mounted_look(cli, resolved.manifest, &req);
 	adopt_add_anonymous(cli, &request->anonymous, &req);
 	rc = deploy_keep_data(cli, request, &findings, &resolved, &req, err);
-	if (rc == 0 && !req.no_adopt)
-		rc = readable_check(cli, resolved.manifest, dry_run, err);
+	if (rc == 0)
+		rc = readable_check(cli, resolved.manifest, dry_run || req.no_adopt, err);
 	if (rc == 0)
 		adopt_print_leftovers(cli, &adoption, &req);
 	*out_files = resolved;

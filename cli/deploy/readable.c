@@ -58,7 +58,9 @@ static const struct readable_doubt {
 	const char *effect;
 	const char *cure; /* a command in the container, or NULL */
 } doubts[] = {
-	{readable_has_aof, "/data", "! ls -d *.aof */*.manifest | grep -qv temp-",
+	{readable_has_aof, "/data",
+	 "for f in *.aof */*.manifest; do case $f in temp-*) ;; *) [ ! -s \"$f\" ] || exit; esac; "
+	 "done",
 	 "would start empty: with appendonly, it ignores its dump, and later overwrites it",
 	 "redis-cli config set appendonly yes"},
 	{readable_is_mariadb, "/var/lib/mysql", "[ -e mysql.ibd ]", FOREIGN("MySQL 8", "MariaDB"),
@@ -74,7 +76,8 @@ static bool readable_keeps_data(const struct jaco_service *before, const struct 
 	const struct jaco_mount *old = jaco_recipe_find_mount(before, path);
 	const struct jaco_mount *mount = jaco_recipe_find_mount(now, path);
 
-	return old && mount && jaco_str_eq(old->source, mount->source);
+	/* a first volume takes over that of the image */
+	return mount && (!old || jaco_str_eq(old->source, mount->source));
 }
 
 static bool readable_is_confirmed(struct cli *cli, const char *ref,
@@ -127,20 +130,20 @@ static const char *readable_find_obstacle(struct cli *cli, const char *deploymen
 	return NULL;
 }
 
-int readable_check(struct cli *cli, const struct jaco_manifest *manifest, bool dry_run,
+int readable_check(struct cli *cli, const struct jaco_manifest *manifest, bool only_warns,
 		   struct jaco_err *err)
 {
 	for (size_t i = 0; i < manifest->n_services; i++) {
 		const char *obstacle =
 			readable_find_obstacle(cli, manifest->deployment, &manifest->services[i]);
 
-		if (obstacle && !dry_run)
+		if (obstacle && !only_warns)
 			return jaco_err_set(
 				err, JACO_VALIDATION_FAILED,
 				"not applied: %s. To continue anyway, run jaco apply --no-adopt",
 				obstacle);
 		if (obstacle && !cli->is_quiet && cli->format == CLI_TABLE)
-			fprintf(stderr, "warning: jaco apply will stop: %s\n", obstacle);
+			fprintf(stderr, "warning: %s\n", obstacle);
 	}
 	return 0;
 }

@@ -7,6 +7,6 @@
 #include "libjaco/model/manifest/manifest.h"
 
 /* The files only raise the doubt; the running container is asked.  Without an answer, the apply
- * continues.  A dry run only warns.  Errors: VALIDATION_FAILED. */
-int readable_check(struct cli *cli, const struct jaco_manifest *manifest, bool dry_run,
+ * continues.  Errors: VALIDATION_FAILED. */
+int readable_check(struct cli *cli, const struct jaco_manifest *manifest, bool only_warns,
 		   struct jaco_err *err);
