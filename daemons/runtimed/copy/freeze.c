@@ -47,6 +47,25 @@ static bool freeze_is_member(struct freeze *freeze, pid_t pid)
 	return freeze->flags[pid] & PID_MEMBER;
 }
 
+static bool freeze_has_limit(const char *limits, const char *name, unsigned long long most)
+{
+	const char *line = strstr(limits, name);
+	unsigned long long hard;
+
+	return line && sscanf(line + strlen(name), "%*s %llu", &hard) == 1 && hard <= most;
+}
+
+/* A process that can neither open nor write a file keeps running.  sshd has one for each login,
+ * whose sandbox would kill it when the kernel resumes its sleep with restart_syscall(2). */
+static bool freeze_is_sandboxed(pid_t pid)
+{
+	char limits[PROCESS_TEXT_BYTES];
+
+	process_read(pid, "limits", limits);
+	return freeze_has_limit(limits, "Max file size", 0) &&
+	       freeze_has_limit(limits, "Max open files", 1);
+}
+
 /* --- stopping their threads --- */
 
 static bool freeze_has_ended(pid_t thread)
@@ -83,6 +102,8 @@ static int freeze_attach_process(struct freeze *freeze, pid_t pid, struct jaco_e
 	DIR *threads;
 	int rc = 0;
 
+	if (!(freeze->flags[pid] & PID_ATTACHED) && freeze_is_sandboxed(pid))
+		return 0;
 	(void)jaco_str_format(path, sizeof(path), "/proc/%d/task", pid);
 	threads = opendir(path);
 	if (!threads)

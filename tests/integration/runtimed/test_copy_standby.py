@@ -386,6 +386,28 @@ def test_freeze_ends_whatever_happens_to_the_freezer(contain, freezer, fault):
         assert freezer.stdout.readline() == b"expired\n"
 
 
+def test_freezes_break_no_login_to_an_ssh_server(contain, freezer, tmp_path):
+    """sshd sleeps in its sandbox during each login, and the sandbox forbids the call that resumes a sleep."""
+    container_id, key = os.urandom(32).hex(), tmp_path / "key"
+    container = contain("libpod-" + container_id)
+    container.process.kill()
+    subprocess.run(["ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", key], check=True)
+    os.makedirs("/run/sshd", exist_ok=True)
+    (tmp_path / "config").write_text("HostKey %s\nAuthorizedKeysFile %s.pub\nStrictModes no\n"
+                                     "KexAlgorithms curve25519-sha256\nSubsystem sftp internal-sftp\n" % (key, key))
+    (tmp_path / "batch").write_text("ls %s\n" % tmp_path)
+    server = "echo $$ >%s/cgroup.procs; exec /usr/sbin/sshd -ie -f %s/config" % (container.group, tmp_path)
+    for _ in range(15):
+        with subprocess.Popen(["sftp", "-F", "none", "-i", key, "-o", "ProxyCommand=sh -c '%s'" % server,
+                               "-o", "StrictHostKeyChecking=no", "-o", "UserKnownHostsFile=/dev/null",
+                               "-b", tmp_path / "batch", "server"], stdout=subprocess.PIPE) as client:
+            while client.poll() is None:
+                freeze(freezer, container_id)
+                tell(freezer, b"\n")
+                freezer.stdout.readline()
+            assert b"key.pub" in client.stdout.read()
+
+
 def test_a_promotion_replaces_all_directories_or_none(tmp_path):
     for parent in "01":
         (tmp_path / parent / "new").mkdir(parents=True)
