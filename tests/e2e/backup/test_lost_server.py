@@ -52,8 +52,8 @@ def test_application_is_restored_without_its_source_or_registry(tmp_path):
         recovery = set_up_storage(old.n1, tmp_path)
         build(old.n1, source, old.n1)
         inside(old.n1, "store", "echo done 41 > /data/marker")
-        old.n1.do("backup", "run", "shop")
-        old.n1.do("backup", "run", "shop")     # nothing new
+        lab.wait_for("the state of the first release", lambda: count_images(old.n1, recovery))
+        old.n1.do("backup", "run", "shop")     # no new image
         assert count_images(old.n1, recovery) == 1
         with open(source + "/Dockerfile", "a", encoding="ascii") as file:
             file.write("ENV RELEASE=second\n")
