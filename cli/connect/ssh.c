@@ -25,7 +25,8 @@
 #define NOT_STARTED  127 /* from jaco_proc_run(); a shell would also print an error */
 #define SUDO_REFUSED 77  /* from ssh_wrap_as_root() */
 #define HEAD_START_MS 1500 /* for a host, before ssh_first() also tries the next one */
-#define STDERR_MAX   600
+#define STDERR_MAX    8192
+#define TAIL_MAX      600 /* of that, for the message */
 
 bool ssh_is_host(const char *text)
 {
@@ -197,7 +198,9 @@ void ssh_wrap_as_root(struct jaco_buf *command, const char *script)
 }
 
 struct failure {
-	char text[400]; /* what failed and why, in one line */
+	enum jaco_code code;     /* of the error with which a remote jaco(1) ended the script */
+	char before[STDERR_MAX]; /* the lines before that error, such as commands to run */
+	char text[512];          /* what failed and why, in one line */
 	char hint[160]; /* the hint that a remote jaco(1) printed */
 	char known_hosts[96]; /* the file that has another key for the host */
 };
@@ -225,18 +228,46 @@ static void ssh_stderr_add_line(struct failure *failure, const char *line)
 	}
 }
 
-/* Read the last lines written to @fd, as many as fit in an error message. */
-static void ssh_stderr_read(struct failure *failure, int fd)
+/* If @status is that of a refusal in @text, returns its message; else @text.  Callers take two
+ * codes for faults of the connection. */
+static char *ssh_stderr_find_refusal(struct failure *failure, char *text, int status)
 {
-	char text[STDERR_MAX], *at = text, *save = NULL;
+	char *line = strstr(text, "Error: "), name[32];
+	enum jaco_code code;
+	int n = 0;
+
+	if (!line || sscanf(line, "Error: %31[a-z_]: %n", name, &n) != 1 || n == 0)
+		return text;
+	code = jaco_code_find(name);
+	if (!jaco_str_eq(jaco_code_name(code), name) || code == JACO_UNAVAILABLE ||
+	    code == JACO_PERMISSION_DENIED || !WIFEXITED(status) ||
+	    WEXITSTATUS(status) != jaco_code_exit(code))
+		return text;
+	failure->code = code;
+	(void)jaco_str_format(failure->before, sizeof(failure->before), "%.*s", (int)(line - text),
+			      text);
+	for (char *at = failure->before; *at; at++)
+		if ((unsigned char)*at < ' ' && *at != '\n')
+			*at = ' ';
+	return line + n;
+}
+
+/* Read the last lines written to @fd, as many as fit in an error message. */
+static void ssh_stderr_read(struct failure *failure, int fd, int status)
+{
+	char text[STDERR_MAX], *at, *save = NULL;
 	off_t size = fd >= 0 ? lseek(fd, 0, SEEK_END) : 0;
 	off_t from = JACO_MAX(size - (STDERR_MAX - 1), 0);
 	ssize_t n = size > 0 ? pread(fd, text, STDERR_MAX - 1, from) : 0;
 
 	*failure = (struct failure){.text = ""};
 	text[JACO_MAX(n, 0)] = '\0';
-	if (from > 0 && strchr(text, '\n') && strchr(text, '\n')[1])
-		at = strchr(text, '\n');
+	at = ssh_stderr_find_refusal(failure, text, status);
+	if (!failure->code && n >= TAIL_MAX) {
+		at += n - (TAIL_MAX - 1);
+		if (strchr(at, '\n') && strchr(at, '\n')[1])
+			at = strchr(at, '\n');
+	}
 	for (char *line = strtok_r(at, "\r\n", &save); line; line = strtok_r(NULL, "\r\n", &save))
 		if (line[strspn(line, " \t")])
 			ssh_stderr_add_line(failure, line + strspn(line, " \t"));
@@ -261,7 +292,7 @@ static int ssh_status_to_err(int status, const struct failure *failure, struct j
 			     "Connect as "
 			     "root@HOST, or install sudo and set NOPASSWD in sudoers(5)");
 	else if (*message)
-		jaco_err_set(err, JACO_INTERNAL, "%s", message);
+		jaco_err_set(err, failure->code ? failure->code : JACO_INTERNAL, "%s", message);
 	else
 		jaco_err_set(err, JACO_INTERNAL, "a command on the server exited with status %d",
 			     code);
@@ -292,7 +323,8 @@ static int ssh_execute(const struct ssh_args *args, int in_fd, struct jaco_buf *
 	if (out)
 		out->max = SSH_OUTPUT_MAX;
 	status = jaco_proc_run(&options, out, err);
-	ssh_stderr_read(&failure, stderr_fd);
+	ssh_stderr_read(&failure, stderr_fd, status);
+	fputs(failure.before, stderr);
 	return status < 0 ? status : ssh_status_to_err(status, &failure, err);
 }
 
@@ -362,7 +394,7 @@ static bool ssh_attempt_check(struct ssh_attempt *attempt, struct jaco_err *err)
 	if (!attempt->pid || waitpid(attempt->pid, &status, WNOHANG) != attempt->pid)
 		return false;
 	attempt->pid = 0;
-	ssh_stderr_read(&failure, attempt->err_fd);
+	ssh_stderr_read(&failure, attempt->err_fd, status);
 	if (ssh_status_to_err(status, &failure, &why) >= 0)
 		return true;
 	if (why.code != JACO_UNAVAILABLE || err->code == JACO_UNAVAILABLE)

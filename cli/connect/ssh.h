@@ -63,6 +63,7 @@ int ssh_open(const char *host, bool may_ask, struct jaco_err *err);
  * its standard input (-1: none); its output is appended to @out (NULL: our standard output).
  * With a NULL @host, it runs on this machine as the current user.
  * Errors: UNAVAILABLE - no connection; PERMISSION_DENIED - neither root nor sudo; INTERNAL - the
- * script failed, with the last lines of its stderr and any hint from a remote jaco(1). */
+ * script failed, with the last lines of its stderr and any hint from a remote jaco(1); any other
+ * code - the script ended with that refusal of jaco(1). */
 int ssh_run(const char *host, const char *script, int in_fd, struct jaco_buf *out,
 	    struct jaco_err *err);

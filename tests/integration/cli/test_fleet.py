@@ -118,6 +118,14 @@ def test_failure_shows_the_remote_reason_and_hint(fleet):
                            "no private address: set cluster_addr\nHint: run: systemctl status jaco-raftd\n")
 
 
+def test_remote_refusal_keeps_its_code_and_its_commands(fleet):
+    fleet.use("prod", "a", "b")
+    said = "".join("  jaco volume move shop/data%d n2\n" % i for i in range(30)) + "Error: conflict: n1 has data\n"
+    fleet.machines = {"a": member("n1", 2), "b": {"node remove": {"status": 1, "err": said}}}
+    done = fleet.jaco("server", "remove", "--yes", "a")
+    assert (done.returncode, done.stderr) == (1, said)
+
+
 def test_failed_doctor_shows_its_error(fleet):
     fleet.machines = {"a": {"initialised": {}, **machine(installed="1.9~deb12"), **member("n1"),
                             "doctor": {"out": '{"code": "parse_failed", "message": "jacod.yaml:3: no such key"}'}}}
