@@ -162,6 +162,18 @@ static void drain_print_moves(FILE *out, const char *host, const struct leftover
 		fprintf(out, "  jaco volume move %s %s\n", moves->data[i], moves->target);
 }
 
+static void drain_advise_moves(struct cli *cli, const char *host)
+{
+	jaco_auto(jaco_view) struct jaco_view view = {.n = 0};
+	struct jaco_err ignored = JACO_ERR_INIT;
+	struct leftover_moves moves;
+
+	if (cli_view_report(cli, &view, &ignored) < 0)
+		return;
+	moves = leftover_find_moves(cli, &view, host);
+	drain_print_moves(stderr, host, &moves);
+}
+
 /* Names the commands that take data along, whether it keeps the node from being drained or stays
  * on it. */
 static int begin_drain(struct cli *cli, const struct wire_node_ref *req, struct wire_changed *out,
@@ -370,8 +382,11 @@ int node_remove(struct cli *cli, struct jaco_err *err)
 		out_say(cli, "some replicas could not be moved: %s", err->text);
 		*err = JACO_ERR_INIT;
 	}
-	if (cli_call_print(cli, &wire_raftd_node_remove, &req, NULL, err) < 0)
-		return -(int)err->code;
+	if (cli_call_print(cli, &wire_raftd_node_remove, &req, NULL, err) < 0) {
+		if (err->code == JACO_CONFLICT)
+			drain_advise_moves(cli, req.host);
+		return jaco_err_pass(err);
+	}
 	out_say(cli, "%s is removed from the cluster; its containers stop once it learns that",
 		req.host);
 	tell_labels(cli, &member);

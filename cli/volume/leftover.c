@@ -73,8 +73,8 @@ struct leftover_moves leftover_find_moves(struct cli *cli, const struct jaco_vie
 		const struct wire_deployment *record =
 			jaco_keys_find_deployment(view, rows[i].deployment);
 
-		if (!rows[i].used_by || !jaco_str_eq(rows[i].node, node) || !record ||
-		    !leftover_can_move(view, record, rows[i].volume))
+		if (!(rows[i].used_by || rows[i].data_of) || !jaco_str_eq(rows[i].node, node) ||
+		    !record || !leftover_can_move(view, record, rows[i].volume))
 			continue;
 		revisions[kept] = record->revision;
 		rows[kept].volume = jaco_arena_strdup(&cli->arena, rows[i].volume);

@@ -449,3 +449,16 @@ def test_early_removal_of_a_dead_server_does_not_hold_back_the_takeover(applicat
     application.jaco("node", "remove", node, "--force")
     application.wait(55 - removed_s)
     assert application.node_of("web") != node
+
+
+def test_removal_names_the_move_for_the_data_of_a_stopped_deployment(application):
+    application.apply({"web": app("files:/data")}, "")
+    node = application.node_of("web")
+    application.jaco("stop", "gen", "--wait")
+    application.wait(SETTLE_S)
+    move, = set(re.findall(r"^  jaco (volume move .*)", application.cluster.jaco("node", "remove", node)[2], re.M))
+    application.jaco(*move.split())
+    application.jaco("start", "gen", "--wait")
+    application.wait(SETTLE_S)
+    assert application.node_of("web") != node
+    application.jaco("node", "remove", node)
