@@ -19,6 +19,7 @@
 #include "libjaco/model/manifest/service.h"
 #include "libjaco/model/manifest/yaml/read.h"
 #include "libjaco/rules/copies.h"
+#include "libjaco/rules/standby.h"
 #include "libjaco/wire/pins.h"
 #include "libjaco/wire/records.h"
 
@@ -103,9 +104,14 @@ static struct missing missing_read(struct cli *cli, const struct jaco_view *view
 {
 	struct missing out = {.state = JACO_COPY_PRESENT};
 	struct jaco_expected one;
+	const char *service;
 
 	if (!jaco_expected_find(view, deployment, part, &one))
 		return out;
+	service = jaco_expected_find_on_standby(&one);
+	/* In a restored cluster, only the node's report tells whether the copy still exists. */
+	if (service && jaco_standby_find(view, one.deployment, service).copy.complete)
+		out.promotable = jaco_arena_strdup(&cli->arena, service);
 	out.state = jaco_expected_check(&one, &out.node);
 	out.node = out.node ? jaco_arena_strdup(&cli->arena, out.node) : NULL;
 	out.saved = jaco_expected_saved(&one);
@@ -161,6 +167,11 @@ static int missing_check_part(struct cli *cli, const struct jaco_view *view,
 	struct spans spans;
 
 	missing_offer_earlier(cli, node, part, &known);
+	if (known.promotable && known.state != JACO_COPY_PRESENT) {
+		out_say(cli, "%s/%s: its standby has the data. To use it, run: jaco promote %s/%s",
+			part->deployment, part->name, part->deployment, known.promotable);
+		return 0;
+	}
 	if (known.state == JACO_COPY_AWAY) {
 		out_say(cli,
 			"%s/%s is on %s, which is unreachable. If it is gone for good, first run: "

@@ -20,6 +20,7 @@ int missing_filter(struct cli *cli, struct backup_parts *parts, struct missing_l
 struct missing {
 	enum jaco_copy_state state;
 	const char *node;
+	const char *promotable;            /* a service whose standby has the data; or NULL */
 	uint64_t saved, deleted, accepted; /* wall times; 0: never */
 };
 

@@ -16,6 +16,7 @@
 #include "libjaco/model/ids.h"
 #include "libjaco/model/manifest/service.h"
 #include "libjaco/rules/archive.h"
+#include "libjaco/rules/standby.h"
 #include "libjaco/wire/records.h"
 
 bool jaco_expected_next(const struct jaco_view *view, const struct wire_deployment *deployment,
@@ -78,7 +79,7 @@ uint64_t jaco_expected_saved(const struct jaco_expected *one)
 	return JACO_MAX(JACO_MAX(dump, log), noted);
 }
 
-bool jaco_expected_has(const struct jaco_expected *one, const char *place)
+static bool expected_has_place(const struct jaco_expected *one, const char *place)
 {
 	return jaco_path_is_below_any(place, one->job->job->data.v, one->job->job->data.n);
 }
@@ -93,7 +94,7 @@ enum jaco_copy_state jaco_expected_check(const struct jaco_expected *one, const 
 	for (size_t i = 0; i < copies.n; i++) {
 		const struct wire_copy *copy = &copies.v[i];
 		enum jaco_copy_state state =
-			copy->users.n > 0 && jaco_expected_has(one, copy->place)
+			copy->users.n > 0 && expected_has_place(one, copy->place)
 				? jaco_copies_check(&copies, copy)
 				: JACO_COPY_PRESENT;
 
@@ -123,8 +124,28 @@ bool jaco_expected_update(const struct jaco_expected *one, const struct jaco_cop
 		bool is_known_volume = *copy->place != '/' && copy->node && copy->id;
 		bool has_survived_deletion = is_known_volume && copy->id < out->deleted;
 
-		if (has_survived_deletion && jaco_expected_has(one, copy->place))
+		if (has_survived_deletion && expected_has_place(one, copy->place))
 			out->deleted = 0;
 	}
 	return one->record || (out->saved && one->job->job->data.n > 0);
+}
+
+bool jaco_expected_is_used_by(const struct jaco_expected *one, const struct wire_service *service)
+{
+	for (size_t i = 0; !service->job && i < one->deployment->pieces.n; i++)
+		if (expected_has_place(one, one->deployment->pieces.v[i].place) &&
+		    jaco_records_is_user(&one->deployment->pieces.v[i], service->name))
+			return true;
+	return false;
+}
+
+const char *jaco_expected_find_on_standby(const struct jaco_expected *one)
+{
+	const struct wire_deployment *record = one->deployment;
+
+	for (size_t i = 0; i < record->services.n; i++)
+		if (jaco_expected_is_used_by(one, &record->services.v[i]) &&
+		    jaco_standby_has_last_copy(one->view, record, &record->services.v[i]))
+			return record->services.v[i].name;
+	return NULL;
 }

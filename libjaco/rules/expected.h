@@ -28,8 +28,11 @@ bool jaco_expected_find(const struct jaco_view *view, const char *deployment, co
 /* When its last complete backup ended, or up to when its log is saved; 0: neither is known. */
 uint64_t jaco_expected_saved(const struct jaco_expected *one);
 
-/* Does the part include the data at @place? */
-bool jaco_expected_has(const struct jaco_expected *one, const char *place);
+/* Does @service, which is no job, use data of the part? */
+bool jaco_expected_is_used_by(const struct jaco_expected *one, const struct wire_service *service);
+
+/* A user of the part for which jaco_standby_has_last_copy() holds; or NULL. */
+const char *jaco_expected_find_on_standby(const struct jaco_expected *one);
 
 /* The worst state of its data.  @out_node is where that data was; NULL: on an earlier server. */
 enum jaco_copy_state jaco_expected_check(const struct jaco_expected *one, const char **out_node);

@@ -376,3 +376,13 @@ bool jaco_standby_is_last(const struct jaco_standby_seen *seen)
 	return seen->record && (seen->record->complete || seen->record->reuses) &&
 	       (seen->is_primary_away || seen->takeover.cause == JACO_TAKEOVER_NO_DATA);
 }
+
+bool jaco_standby_has_last_copy(const struct jaco_view *view,
+				const struct wire_deployment *deployment,
+				const struct wire_service *service)
+{
+	struct jaco_standby_seen seen = jaco_standby_find(view, deployment, service->name);
+
+	return (jaco_standby_is_last(&seen) && !seen.takeover.refusal) ||
+	       jaco_standby_find_promotion(view, deployment->name, service->name);
+}

@@ -9,15 +9,6 @@
 #include "libjaco/status/report/report.h"
 #include "libjaco/wire/records.h"
 
-static bool data_is_used_by(const struct jaco_expected *one, const struct wire_service *service)
-{
-	for (size_t i = 0; !service->job && i < one->deployment->pieces.n; i++)
-		if (jaco_expected_has(one, one->deployment->pieces.v[i].place) &&
-		    jaco_records_is_user(&one->deployment->pieces.v[i], service->name))
-			return true;
-	return false;
-}
-
 static const char *data_describe_backup(const struct jaco_conditions *list, uint64_t saved)
 {
 	char age[16];
@@ -107,28 +98,6 @@ static void data_add_missing(struct jaco_conditions *list, const struct jaco_cop
 				    piece && piece->name ? piece->name : part));
 }
 
-/* A standby is newer than any backup, so it is advised instead. */
-static bool data_has_standby(const struct jaco_conditions *list,
-			     const struct wire_deployment *record,
-			     const struct wire_service *service)
-{
-	struct jaco_standby_seen seen = jaco_standby_find(list->view, record, service->name);
-
-	return (jaco_standby_is_last(&seen) && !seen.takeover.refusal) ||
-	       jaco_standby_find_promotion(list->view, record->name, service->name);
-}
-
-static bool data_is_on_standby(const struct jaco_conditions *list, const struct jaco_expected *one)
-{
-	const struct wire_deployment *record = one->deployment;
-
-	for (size_t i = 0; i < record->services.n; i++)
-		if (data_is_used_by(one, &record->services.v[i]) &&
-		    data_has_standby(list, record, &record->services.v[i]))
-			return true;
-	return false;
-}
-
 /* Is there a reason to list @copy, given the names in @listed? */
 static bool data_is_news(const struct jaco_conditions *list, const struct jaco_copies *copies,
 			 const struct wire_copy *copy, const struct wire_strs *listed)
@@ -137,7 +106,7 @@ static bool data_is_news(const struct jaco_conditions *list, const struct jaco_c
 		const struct wire_service *user =
 			jaco_records_service(copies->deployment, copy->users.v[i]);
 
-		if (user && data_has_standby(list, copies->deployment, user))
+		if (user && jaco_standby_has_last_copy(list->view, copies->deployment, user))
 			return false;
 	}
 	return !wire_strs_has(listed, jaco_copies_name(copies, copy));
@@ -204,7 +173,7 @@ static bool data_has_backup(const struct jaco_conditions *list,
 	struct jaco_expected one;
 
 	for (size_t at = 0; jaco_expected_next(list->view, record, &at, &one);)
-		if (data_is_used_by(&one, service) && jaco_expected_saved(&one))
+		if (jaco_expected_is_used_by(&one, service) && jaco_expected_saved(&one))
 			return true;
 	return false;
 }
@@ -216,13 +185,13 @@ static const char *data_find_away(const struct jaco_conditions *list,
 	const struct wire_deployment *record = one->deployment;
 	const char *node;
 
-	if (data_is_on_standby(list, one))
+	if (jaco_expected_find_on_standby(one))
 		return NULL;
 	if (jaco_expected_check(one, &node) == JACO_COPY_AWAY)
 		return node;
 	node = NULL;
 	for (size_t i = 0; !node && i < record->services.n; i++)
-		if (data_is_used_by(one, &record->services.v[i]))
+		if (jaco_expected_is_used_by(one, &record->services.v[i]))
 			node = data_find_lost_home(list, record, &record->services.v[i]);
 	return node;
 }
@@ -250,7 +219,7 @@ void jaco_conditions_away_add(struct jaco_conditions *list, const struct wire_de
 		const char *node = data_find_lost_home(list, record, service);
 
 		if (node && !data_has_backup(list, record, service) &&
-		    !data_has_standby(list, record, service))
+		    !jaco_standby_has_last_copy(list->view, record, service))
 			data_add(list, JACO_CONDITIONS_DATA_AWAY, node, record->name, service->name,
 				 "it has no backup")
 				->remedy = jaco_conditions_item_remedy(
