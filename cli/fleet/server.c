@@ -397,7 +397,9 @@ static void server_print_ready(struct cli *cli, const struct fleet *fleet, size_
 	const char *name = fleet->context.name;
 	const char *servers = n == 1 ? " is" : "s are";
 
-	if (fleet->is_unsaved)
+	if (n == 0)
+		out_say(cli, "\ncluster %s has these servers already, under other addresses", name);
+	else if (fleet->is_unsaved)
 		out_say(cli, "\n%zu server%s ready", n, servers);
 	else if (jaco_str_eq(fleet->contexts.current, name))
 		out_say(cli,
