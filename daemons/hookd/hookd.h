@@ -41,6 +41,7 @@ struct hook {
 	size_t n_queued;
 	struct delivery *delivery;
 	struct jaco_timer retry;
+	struct jaco_time opened;
 	int64_t pause_ms;   /* delay after the next failure */
 	int64_t failing_ms; /* failing since; 0: not failing */
 	char problem[JACO_TEXT_MAX];

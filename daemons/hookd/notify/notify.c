@@ -259,7 +259,14 @@ void notify_queue_due(struct hook *hook, int64_t now_ms, int64_t *next_ms)
 {
 	struct decide_alert *alert;
 	bool is_combined = false;
+	/* Until the nodes have announced a new hook, each takes itself for its only caller. */
+	int64_t wait_ms = hook->decide.settle_ms / PAUSE_PART -
+			  jaco_time_diff_ms(jaco_time_now(), hook->opened);
 
+	if (wait_ms > 0) {
+		*next_ms = JACO_MIN(*next_ms, now_ms + wait_ms);
+		return;
+	}
 	while ((alert = decide_next(&hook->decide, now_ms, next_ms))) {
 		if (hook->n_queued < QUEUE_MAX)
 			notify_enqueue(hook, alert);
@@ -285,6 +292,7 @@ static void notify_add_hook(struct hookd *hookd, const char *name)
 	hookd->n_hooks++;
 	*hook = (struct hook){.hookd = hookd,
 			      .name = name,
+			      .opened = jaco_time_now(),
 			      .decide = {.settle_ms = settle_ms},
 			      .pause_ms = JACO_MAX(settle_ms / PAUSE_PART, 1)};
 	jaco_sha256_text(name, strlen(name), digest);
