@@ -15,7 +15,11 @@ WITH_ENGINES = "tests/tools/with-engines", "trixie"
 SEED_VARIABLE = re.compile(r"\bJACO_\w*SEED\b")
 CORES = len(os.sched_getaffinity(0))
 BACKGROUND_WEIGHT, SMALL_SHARE = 0.1, 0.25
-SET_UP_AND_BUILD = '[ -f "$0/build.ninja" ] || %s || exit; exec ninja -C "$0" "$@"'
+# All checkouts of a machine share ccache's objects, also those that use the precompiled header.
+SET_UP_AND_BUILD = """export CCACHE_BASEDIR="$PWD" CCACHE_NOHASHDIR=1 CCACHE_DEPEND=1
+export CCACHE_SLOPPINESS=pch_defines,time_macros
+[ -f "$0/build.ninja" ] || %s || exit; exec ninja -C "$0" "$@"
+"""
 
 
 class Row(NamedTuple):
@@ -91,7 +95,7 @@ def list_build_jobs(build: str, sanitized: str) -> list[Job]:
     # Sanitizers end a program at its first error.  No fault points, as in a release.  Optimizing the instrumented code
     # would take far longer than all runs of it.  The precompiled header would hide missing includes.
     options = "-Dfuzz=true -Dfaults=false -Doptimization=0 -Db_pch=false"
-    fuzz = ["sh", "-c", SET_UP_AND_BUILD % ('CC=clang meson setup "$0" ' + options), sanitized]
+    fuzz = ["sh", "-c", SET_UP_AND_BUILD % ('CC="ccache clang" meson setup "$0" ' + options), sanitized]
     return [Job("build", Kind.PREPARE, release),
             Job("build-sanitized", Kind.PREPARE, [*fuzz, "-j%d" % CORES, "fuzz-targets", "programs"],
                 is_background=True),
