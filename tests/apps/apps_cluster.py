@@ -30,6 +30,7 @@ class Cluster:
                 lambda: self.world.rent(3), self.install_laptop, lambda: self.publish(images)])[0]
             self.add(self.servers)
             self.jaco("backup setup " + REPOSITORY)
+            self.world.speed_up_backups()
             self.stack = stack.pop_all()
 
     def close(self):

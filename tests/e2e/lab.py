@@ -52,7 +52,7 @@ def wait_for(what, probe, seconds=WAIT_S, is_brief=False):
     """A refusal is none of the probe's answers yet; an assertion of its own fails at once.  What takes long is asked
     for less often: most questions are a process, and another test wants the processors.  What `is_brief` is gone
     again soon, so that its probe, which should be cheap, runs nearly all the time."""
-    pause, longest = (0.005, 0) if is_brief else (0.05, 0.2)
+    pause, longest = (0.005, 0) if is_brief else (0.05, 0.5)
     return waiting.wait_for(what, probe, seconds, pause=pause, longest_pause=longest, not_yet=NOT_YET)
 
 

@@ -23,6 +23,7 @@ import subprocess
 import tarfile
 
 from lab import sh, wait_for
+from lab_backup import lower_key_cost
 from lab_cluster import Wire
 from lab_machine import Laptop, Place
 from lab_server import Server
@@ -174,6 +175,11 @@ class World:
     def alerts(self):
         """The documents that were posted to the chat."""
         return [json.loads(line) for line in self.read("alerts").splitlines() if line]
+
+    def speed_up_backups(self):
+        """Call this right after `jaco backup setup`."""
+        self.write("recovery", self.servers[0].run("jaco backup key /run/keys >&2 && cat /run/keys && rm /run/keys"))
+        lower_key_cost(self.dir + "/storage", self.dir + "/recovery")
 
     # --- DNS ---
 

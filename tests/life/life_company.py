@@ -17,6 +17,7 @@ import time
 
 import life_shop
 from lab import Refused, sh, wait_for
+from lab_backup import lower_key_cost
 from lab_cluster import Wire
 from lab_machine import Laptop, make_key, package, repackage, sign
 from life_clients import Clients, is_good, summarize
@@ -189,6 +190,7 @@ class Company:
         self.away.clear()
         self.say("servers are installed")
         self.do("backup setup rest:http://%s/ --recovery recovery" % STORAGE)
+        lower_key_cost(self.home + "/storage", self.home + "/recovery")
         self.do("apply --no-wait", life_shop.write_site(self.home + "/blog", "blog", "blog"))
         self.do("cert import " + life_shop.write_certificate(self.home, life_shop.MAIL))
         self.do("apply --wait", life_shop.write_shop(self.home + "/r0", "r0", FIRST_HABITS))

@@ -77,7 +77,7 @@ def looks(company):
         elif start > truthful_at + REPORT_S:
             raise Violation(2, str(look))
         yield look
-        time.sleep(1)
+        time.sleep(min(1 + turn / 4, 3))      # each look starts a dozen processes
 
 
 def watch(company, seconds):

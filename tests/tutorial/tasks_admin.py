@@ -120,6 +120,8 @@ class Admin:
         with contextlib.ExitStack() as stack:
             window = self.window if step.prompt == "$" else log_in(stack, self.servers[step.prompt[:-1]])
             output = follow(window, command, step.lines, step.may_wait, may_warn=not step.may_wait)
+        if command.startswith("jaco backup setup"):
+            self.world.speed_up_backups()
         self.warnings += tutorial_page.compare(step.lines, output, step.may_warn)
         return output
 

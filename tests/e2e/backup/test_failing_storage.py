@@ -16,7 +16,7 @@ volumes: {data: {}}
 OVERLAY = """deployment: shop
 acme: off
 services: [{name: db, rollout: {monitor: 0s}}]
-backup: {schedule: "0 0 29 2 *", retries: 0, drill: off, databases: [{service: db, dump: cat /data/rows}]}
+backup: {schedule: "0 0 29 2 *", retries: 0, drill: off, databases: [{service: db, dump: sh /data/dump}]}
 """
 
 
@@ -55,9 +55,9 @@ def test_full_storage_fails_an_endless_dump_and_stays_readable(host, place):
     host.do("backup", "setup", place, "--env-file", env.name, "--recovery", host.dir + "/recovery")
     lab.sh(lab_backup.RESTIC, "--no-cache", "-r", place, "-p", password.name, "cat", "config")
     lab_backup.lower_key_cost(place, host.dir + "/recovery")
-    inside(host, "echo good >/data/rows")
+    inside(host, "echo echo good >/data/dump")
     host.do("backup", "run", "shop")
-    inside(host, "ln -sf /dev/urandom /data/rows")
+    inside(host, "echo 'while head -c 4000000 /dev/urandom; do sleep 0.5; done' >/data/dump")
     assert "no space left" in failed_backup(host)
     subprocess.run(["cp", "/dev/zero", place + "/filler"], capture_output=True)
     assert host.do("backup", "restore", "shop/db", "--output", "-") == "good\n"

@@ -38,8 +38,8 @@ COMPOSE = """services:
       - sh
       - -c
       - |
-        while sleep 0.2; do
-          printf '%%s\\n' "insert into rows default values returning token \\watch 0.05" |
+        while sleep 1; do
+          printf '%%s\\n' "insert into rows default values returning token \\watch 0.2" |
             psql -qAt "host=db dbname=shop user=client connect_timeout=2 tcp_user_timeout=2000 keepalives_idle=1
               keepalives_interval=1" >>/acks/rows
         done 2>/dev/null
