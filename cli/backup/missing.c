@@ -99,21 +99,33 @@ static const char *missing_format_time(struct cli *cli, uint64_t ms)
 	return jaco_arena_printf(&cli->arena, "%.10s %.5s UTC", time, time + 11);
 }
 
+/* In a restored cluster, only the node's report tells whether the copy still exists. */
+static const char *missing_find_promotable(struct cli *cli, const struct jaco_expected *one)
+{
+	const char *service = jaco_expected_find_on_standby(one);
+	struct jaco_standby_seen seen;
+
+	if (!service)
+		return NULL;
+	seen = jaco_standby_find(one->view, one->deployment, service);
+	if (!seen.copy.complete ||
+	    (!seen.takeover.is_synchronous && seen.takeover.copied < jaco_expected_saved(one)))
+		return NULL;
+	return jaco_arena_strdup(&cli->arena, service);
+}
+
 static struct missing missing_read(struct cli *cli, const struct jaco_view *view,
 				   const char *deployment, const char *part)
 {
 	struct missing out = {.state = JACO_COPY_PRESENT};
 	struct jaco_expected one;
-	const char *service;
 
 	if (!jaco_expected_find(view, deployment, part, &one))
 		return out;
-	service = jaco_expected_find_on_standby(&one);
-	/* In a restored cluster, only the node's report tells whether the copy still exists. */
-	if (service && jaco_standby_find(view, one.deployment, service).copy.complete)
-		out.promotable = jaco_arena_strdup(&cli->arena, service);
 	out.state = jaco_expected_check(&one, &out.node);
 	out.node = out.node ? jaco_arena_strdup(&cli->arena, out.node) : NULL;
+	if (out.state != JACO_COPY_PRESENT)
+		out.promotable = missing_find_promotable(cli, &one);
 	out.saved = jaco_expected_saved(&one);
 	out.deleted = one.record ? one.record->deleted : 0;
 	out.accepted = one.record ? one.record->accepted : 0;
@@ -167,7 +179,7 @@ static int missing_check_part(struct cli *cli, const struct jaco_view *view,
 	struct spans spans;
 
 	missing_offer_earlier(cli, node, part, &known);
-	if (known.promotable && known.state != JACO_COPY_PRESENT) {
+	if (known.promotable) {
 		out_say(cli, "%s/%s: its standby has the data. To use it, run: jaco promote %s/%s",
 			part->deployment, part->name, part->deployment, known.promotable);
 		return 0;
@@ -239,7 +251,7 @@ int missing_filter(struct cli *cli, struct backup_parts *parts, struct missing_l
 			return rc;
 		if (rc > 0)
 			parts->items[n++] = *part;
-		else if (known.state == JACO_COPY_AWAY)
+		else if (known.state == JACO_COPY_AWAY || known.promotable)
 			out_left->n_away++;
 		else if (known.state != JACO_COPY_PRESENT)
 			out_left->n_other++;

@@ -8,7 +8,7 @@
 
 /* The numbers of parts that are not known to be present, and cannot be restored now. */
 struct missing_left {
-	size_t n_away;  /* on an unreachable member */
+	size_t n_away;  /* on an unreachable member, or on a standby */
 	size_t n_other; /* without a backup, or a node has not reported */
 };
 
@@ -20,7 +20,7 @@ int missing_filter(struct cli *cli, struct backup_parts *parts, struct missing_l
 struct missing {
 	enum jaco_copy_state state;
 	const char *node;
-	const char *promotable;            /* a service whose standby has the data; or NULL */
+	const char *promotable; /* a service whose standby is newer than the backup; or NULL */
 	uint64_t saved, deleted, accepted; /* wall times; 0: never */
 };
 

@@ -795,7 +795,8 @@ int restore_run(struct cli *cli, struct jaco_err *err)
 	    (cli_opt(cli, "missing") && restore_find_missing(cli, &parts, &left, err) < 0) ||
 	    restore_parts(cli, &parts, ms, err) < 0)
 		return -(int)err->code;
-	return left.n_away ? jaco_err_set(err, JACO_CONFLICT,
-					  "the data on unreachable nodes was not restored")
-			   : 0;
+	return left.n_away
+		       ? jaco_err_set(err, JACO_CONFLICT,
+				      "the data on standbys or unreachable nodes was not restored")
+		       : 0;
 }

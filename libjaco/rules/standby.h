@@ -91,8 +91,7 @@ bool jaco_standby_is_behind(const struct jaco_standby_seen *seen, int64_t now_ms
 /* Is the copy all that is left of the data, as far as anyone can tell? */
 bool jaco_standby_is_last(const struct jaco_standby_seen *seen);
 
-/* Can a promotion bring back the lost data of @service, or is one doing that?  A standby is newer
- * than any backup, so it is advised instead. */
+/* Can a promotion bring back the lost data of @service, or is one doing that? */
 bool jaco_standby_has_last_copy(const struct jaco_view *view,
 				const struct wire_deployment *deployment,
 				const struct wire_service *service);

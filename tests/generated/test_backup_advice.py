@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""A command offers a backup only if one exists, and nothing newer does."""
+"""A restore of missing data takes a backup only if no standby is newer."""
 import pathlib
 import re
 
@@ -10,34 +10,30 @@ from generated_shapes import app
 from test_hourly import site  # noqa: F401 - the fixture
 
 
-def release(site, shape, standby):
-    site.save(shape, "protect: true\nservices: [{name: web, standby: %s}]" % standby)
+def lose_primary(site, is_copy_stuck):
+    site.save({"web": app("files:/data")}, "protect: true\nservices: [{name: web, failover: stay}]")
     path = pathlib.Path(site.cluster.directory, "jaco.yaml")
     path.write_text(path.read_text().replace("backup: off", "backup: {drill: off}"))
     site.jaco("apply", "--wait")
     site.runs(SETTLE_S)
+    standby, = site.status()["standbys"]
+    site.cluster.fill_disk(standby["node"], is_copy_stuck)
+    site.ask_for_run()
+    site.runs(SETTLE_S)
+    site.cluster.power(standby["primary"], False)
+    site.cluster.fill_disk(standby["node"], False)
+    site.runs(LOSS_S)
+    return standby["primary"]
 
 
-@pytest.mark.parametrize("has_backup", [False, True])
-def test_rollback_over_a_migration_advises_a_restore_if_there_is_a_backup(site, has_backup):
-    for image in "example/app:1", "example/app:2":
-        release(site, {"web": app("files:/data", after=["migrate"], image=image),
-                       "migrate": app("files:/data", task=True, image=image)}, "false")
-        if has_backup:
-            site.ask_for_run()
-            site.runs(SETTLE_S)
-    errors = site.cluster.jaco("rollback", "gen")[2]
-    assert "may have migrated" in errors and ("jaco backup restore" in errors) == has_backup
+def test_standby_that_is_older_than_the_backup_is_not_advised(site):
+    lose_primary(site, is_copy_stuck=True)
+    assert "first run: jaco node remove" in site.cluster.jaco("backup", "restore", "gen", "--missing", "--yes")[1]
 
 
 @pytest.mark.parametrize("is_removed", [False, True])
 def test_restore_of_missing_data_points_to_its_standby(site, is_removed):
-    release(site, {"web": app("files:/data")}, "true, failover: stay")
-    site.ask_for_run()
-    site.runs(SETTLE_S)
-    primary = site.status()["standbys"][0]["primary"]
-    site.cluster.power(primary, False)
-    site.runs(LOSS_S)
+    primary = lose_primary(site, is_copy_stuck=False)
     if is_removed:
         site.jaco("node", "remove", primary, "--force")
     status, output, errors = site.cluster.jaco("backup", "restore", "gen", "--missing", "--yes")
