@@ -3,7 +3,6 @@
  * rollback.c - jaco rollback: returns a deployment to an earlier revision. */
 #include <stdio.h>
 
-#include "cli/command/deployment_view.h"
 #include "cli/commands.h"
 #include "cli/deploy/release.h"
 #include "cli/deploy/upgrade.h"
@@ -12,8 +11,6 @@
 #include "cli/follow/wait.h"
 #include "cli/terminal/out.h"
 #include "libjaco/base/str.h"
-#include "libjaco/daemon/keys.h"
-#include "libjaco/rules/expected.h"
 
 /* The cluster chose the revision; one of an older version does not tell which. */
 static const char *rollback_print_choice(struct cli *cli, const struct wire_applied *got)
@@ -28,23 +25,8 @@ static const char *rollback_print_choice(struct cli *cli, const struct wire_appl
 				  : "";
 }
 
-/* If the cluster cannot be asked, the restore itself tells. */
-static bool rollback_has_backup(struct cli *cli, const char *deployment)
-{
-	jaco_auto(jaco_view) struct jaco_view view = {.n = 0};
-	struct jaco_expected one;
-
-	if (deployment_view_open(cli, &view, deployment, NULL) < 0)
-		return true;
-	for (size_t at = 0;
-	     jaco_expected_next(&view, jaco_keys_find_deployment(&view, deployment), &at, &one);)
-		if (jaco_expected_saved(&one))
-			return true;
-	return false;
-}
-
 /* Also with --quiet: the rollback may succeed, and the old code still fail on the data. */
-static void rollback_warn_crossed(struct cli *cli, const struct wire_applied *got)
+static void rollback_warn_crossed(const struct wire_applied *got)
 {
 	const struct wire_rolled_back *to = got->rolled_back;
 	char before[JACO_RFC3339_BYTES];
@@ -61,12 +43,13 @@ static void rollback_warn_crossed(struct cli *cli, const struct wire_applied *go
 			"warning: %s/%s returns to an older version of its database, which may be "
 			"unable to read the data.\n",
 			got->deployment, to->downgraded.v[i]);
-	if (!to->before || !rollback_has_backup(cli, got->deployment))
+	if (!to->before)
 		return;
 	jaco_rfc3339_render(before, (int64_t)to->before);
 	fprintf(stderr,
-		"To restore the last backup from before the newer release, and lose all later "
-		"writes, run: jaco backup restore %s --at %.19s.%03dZ\n"
+		"jaco backup list shows whether there is a backup from before the newer release. "
+		"To restore that, and lose all later writes, run: jaco backup restore %s --at "
+		"%.19s.%03dZ\n"
 		"If the newer release has returned meanwhile, then run: jaco rollback %s --to "
 		"%llu\n",
 		got->deployment, before, (int)(to->before % 1000), got->deployment,
@@ -95,7 +78,7 @@ int deploy_rollback(struct cli *cli, struct jaco_err *err)
 		req.discard = true;
 	}
 	upgrade_say_unused(cli, &got);
-	rollback_warn_crossed(cli, &got);
+	rollback_warn_crossed(&got);
 	choice = rollback_print_choice(cli, &got);
 	out_say(cli, "%s: revision %llu applied%s", got.deployment,
 		(unsigned long long)got.revision, choice);
