@@ -364,6 +364,7 @@ int node_remove(struct cli *cli, struct jaco_err *err)
 				    .force = cli_opt(cli, "force") != NULL};
 	struct wire_member member;
 	bool is_alone = false, has_address = false, is_name_server = false;
+	bool must_drain;
 	int rc;
 
 	if (cli_duration(cli, "drain-timeout", "5m", &req.drain_limit_ms, err) < 0 ||
@@ -374,8 +375,9 @@ int node_remove(struct cli *cli, struct jaco_err *err)
 	if (rc <= 0)
 		return rc < 0 ? rc : 1;
 	/* one that is up and hosts something is drained first */
-	if (!is_alone && (member.replicas > 0 || has_address) &&
-	    member.state != JACO_NODE_UNREACHABLE &&
+	must_drain = !is_alone && (member.replicas > 0 || has_address) &&
+		     member.state != JACO_NODE_UNREACHABLE;
+	if (must_drain &&
 	    (begin_drain(cli, &req, NULL, err) < 0 || follow(cli, req.host, true, err) < 0)) {
 		if (!req.force)
 			return -(int)err->code;
@@ -383,7 +385,7 @@ int node_remove(struct cli *cli, struct jaco_err *err)
 		*err = JACO_ERR_INIT;
 	}
 	if (cli_call_print(cli, &wire_raftd_node_remove, &req, NULL, err) < 0) {
-		if (err->code == JACO_CONFLICT)
+		if (err->code == JACO_CONFLICT && !must_drain)
 			drain_advise_moves(cli, req.host);
 		return jaco_err_pass(err);
 	}

@@ -68,6 +68,14 @@ struct leftover_moves leftover_find_moves(struct cli *cli, const struct jaco_vie
 	struct wire_volume_row *rows = jaco_report_volumes(view, NULL, &cli->arena, &n);
 	uint64_t *revisions = jaco_arena_alloc_n(&cli->arena, n + 1, sizeof(*revisions));
 
+	/* A stopped service has no replica that tells which of several copies it uses. */
+	for (size_t i = 0; i < n; i++) {
+		if (rows[i].used_by || !jaco_str_eq(rows[i].node, node))
+			continue;
+		for (size_t k = 0; k < n && rows[i].data_of; k++)
+			if (k != i && jaco_str_eq(rows[k].volume, rows[i].volume))
+				rows[i].data_of = NULL;
+	}
 	/* reading a revision invalidates the view's records, so copy them first */
 	for (size_t i = 0; i < n; i++) {
 		const struct wire_deployment *record =

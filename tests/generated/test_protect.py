@@ -456,7 +456,7 @@ def test_removal_names_the_move_for_the_data_of_a_stopped_deployment(application
     node = application.node_of("web")
     application.jaco("stop", "gen", "--wait")
     application.wait(SETTLE_S)
-    move, = set(re.findall(r"^  jaco (volume move .*)", application.cluster.jaco("node", "remove", node)[2], re.M))
+    move, = re.findall(r"^  jaco (volume move .*)", application.cluster.jaco("node", "remove", node)[2], re.M)
     application.jaco(*move.split())
     application.jaco("start", "gen", "--wait")
     application.wait(SETTLE_S)
