@@ -232,11 +232,13 @@ static void ssh_stderr_add_line(struct failure *failure, const char *line)
  * codes for faults of the connection. */
 static char *ssh_stderr_find_refusal(struct failure *failure, char *text, int status)
 {
-	char *line = strstr(text, "Error: "), name[32];
+	char *line = text, *next, name[32];
 	enum jaco_code code;
 	int n = 0;
 
-	if (!line || sscanf(line, "Error: %31[a-z_]: %n", name, &n) != 1 || n == 0)
+	while ((next = strstr(line, "\nError: ")))
+		line = next + 1;
+	if (sscanf(line, "Error: %31[a-z_]: %n", name, &n) != 1 || n == 0)
 		return text;
 	code = jaco_code_find(name);
 	if (!jaco_str_eq(jaco_code_name(code), name) || code == JACO_UNAVAILABLE ||
@@ -252,7 +254,8 @@ static char *ssh_stderr_find_refusal(struct failure *failure, char *text, int st
 	return line + n;
 }
 
-/* Read the last lines written to @fd, as many as fit in an error message. */
+/* Read the last lines written to @fd, as many as fit in an error message.  A @status of 0 matches
+ * no refusal. */
 static void ssh_stderr_read(struct failure *failure, int fd, int status)
 {
 	char text[STDERR_MAX], *at, *save = NULL;
@@ -394,7 +397,7 @@ static bool ssh_attempt_check(struct ssh_attempt *attempt, struct jaco_err *err)
 	if (!attempt->pid || waitpid(attempt->pid, &status, WNOHANG) != attempt->pid)
 		return false;
 	attempt->pid = 0;
-	ssh_stderr_read(&failure, attempt->err_fd, status);
+	ssh_stderr_read(&failure, attempt->err_fd, 0);
 	if (ssh_status_to_err(status, &failure, &why) >= 0)
 		return true;
 	if (why.code != JACO_UNAVAILABLE || err->code == JACO_UNAVAILABLE)

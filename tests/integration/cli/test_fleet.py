@@ -120,7 +120,8 @@ def test_failure_shows_the_remote_reason_and_hint(fleet):
 
 def test_remote_refusal_keeps_its_code_and_its_commands(fleet):
     fleet.use("prod", "a", "b")
-    said = "".join("  jaco volume move shop/data%d n2\n" % i for i in range(30)) + "Error: conflict: n1 has data\n"
+    moves = "".join("  jaco volume move shop/data%d n2\n" % i for i in range(30))
+    said = "Error: unavailable: the first try\n" + moves + "Error: conflict: n1 has data\n"
     fleet.machines = {"a": member("n1", 2), "b": {"node remove": {"status": 1, "err": said}}}
     done = fleet.jaco("server", "remove", "--yes", "a")
     assert (done.returncode, done.stderr) == (1, said)
