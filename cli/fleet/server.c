@@ -397,9 +397,7 @@ static void server_print_ready(struct cli *cli, const struct fleet *fleet, size_
 	const char *name = fleet->context.name;
 	const char *servers = n == 1 ? " is" : "s are";
 
-	if (n == 0)
-		out_say(cli, "\ncluster %s has these servers already, under other addresses", name);
-	else if (fleet->is_unsaved)
+	if (fleet->is_unsaved)
 		out_say(cli, "\n%zu server%s ready", n, servers);
 	else if (jaco_str_eq(fleet->contexts.current, name))
 		out_say(cli,
@@ -453,7 +451,7 @@ int server_gather(struct cli *cli, struct fleet *fleet, const char *const *hosts
 				    "%d of %zu servers failed: fix the errors above and run the "
 				    "same command again",
 				    n_failed, n_own);
-	server_print_ready(cli, fleet, n_own);
+	server_print_ready(cli, fleet, n_own ? n_own : fleet->context.n_servers);
 	return 0;
 }
 
