@@ -123,10 +123,12 @@ log_adopt_base() {
 	base=$new_base base_from=$new_from base_end=$lsn base_time=$new_time gap=0
 }
 
-# The daily prune frees the space.
+# The daily prune frees the space.  A server that fails meanwhile leaves a lock that blocks all backups, so the few
+# snapshots that a switch or a restart has made needless wait for the next hour.
 log_forget() {
 	limit="timeout 5m"
 	old=$(log_ask old "$1") || exit
+	[ -e /tmp/forgot ] || [ "$(echo "$old" | wc -w)" -ge 30 ] || return 0
 	# shellcheck disable=SC2086
 	[ -z "$old" ] || log_restic forget --quiet $old
 }
