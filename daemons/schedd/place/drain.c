@@ -522,6 +522,8 @@ static const char *why_left(const struct world *world, const struct world_node *
 		return "bound to it";
 	if (replica->phase != WORLD_SETTLED)
 		return "its successor is not ready";
+	if (service && service->job)
+		return "its run has not ended";
 	return service && service->is_single && !node->has_engine ? NO_ENGINE
 								  : "no other node can take it";
 }
