@@ -215,16 +215,20 @@ def test_shutdown_stops_a_vpn_after_the_handover(fleet):
 
 
 def advice_for_lost_node(fleet, start):
-    """It comes after five minutes.  Without hookd, the command makes the report, by its own clock."""
+    """It comes after five minutes.  Without hookd, the command makes the report, by its own clock.  That also skips
+    the seconds in which the mesh still hears the node."""
+    def find_silent():
+        row = find(sh(*fleet.laptop.enter("LD_PRELOAD=%s/tests/tools/libclock-shift.so" % BUILD, "SHIFT=" + shift, JACO,
+                                          "status", "-o", "json")), "node_unreachable")
+        return "cluster port" not in row.get("cause", "") and row
     first, shift = fleet.machines[0], fleet.where + "/shift"
     expect(fleet, "node_unreachable")
     with open(shift, "wb") as file:
         file.write(struct.pack("l", 360))
     first.run("systemctl stop jaco-hookd")
-    report = sh(*fleet.laptop.enter("LD_PRELOAD=%s/tests/tools/libclock-shift.so" % BUILD, "SHIFT=" + shift, JACO,
-                                    "status", "-o", "json"))
+    row = wait_for("its silence in the mesh", find_silent)
     first.run("systemctl start jaco-hookd")
-    return advised(find(report, "node_unreachable"), start)[1:]
+    return advised(row, start)[1:]
 
 
 def test_lost_server_is_replaced(fleet):
