@@ -40,11 +40,12 @@ class Phone(Receiver):
 
 
 class Node:
-    def __init__(self, root, name, store, hooks):
+    def __init__(self, root, name, store, hooks, settle="200ms"):
         self.root, self.store = root / name, store
         self.raftd = FakeRaftd(str(self.root / "run"), name, store, roles=("hookd", "any"))
         os.link(str(self.root / "run" / "raftd" / "any.sock"), str(self.root / "run" / "jaco.sock"))
-        self.daemon = Daemon("hookd", self.root, "node_name: %s\nhooks:\n  settle: 200ms\n%s" % (name, hooks)).start()
+        self.daemon = Daemon("hookd", self.root,
+                             "node_name: %s\nhooks:\n  settle: %s\n%s" % (name, settle, hooks)).start()
 
     def jaco(self, *argv):
         return subprocess.run([JACO, "--root", str(self.root), *argv], capture_output=True, text=True, timeout=60,
@@ -75,8 +76,8 @@ def store():
 def start(tmp_path, store):
     nodes = []
 
-    def begin(name, hooks):
-        nodes.append(Node(tmp_path, name, store, hooks))
+    def begin(name, hooks, **more):
+        nodes.append(Node(tmp_path, name, store, hooks, **more))
         return nodes[-1]
     yield begin
     for node in nodes:
@@ -192,6 +193,18 @@ def test_next_node_takes_over_notifications_without_repeating_them(start, store,
     lose(store, "n1")
     wait(lambda: len(phone.told) == 2, two.daemon.log)
     assert [(call["node"], call["about"]) for call in phone.told] == [("n1", "node n3"), ("n2", "node n1")]
+
+
+def test_node_that_gets_a_hook_first_leaves_the_call_to_the_first_node(start, store, phone):
+    now = int(time.time() * 1000)
+    store.put("/rollout/shop/web", {"deployment": "shop", "service": "web", "state": "completed", "to_revision": 2,
+                                    "done": 1, "total": 1, "started": now, "updated": now})
+    store.put("/deployment/shop", {"name": "shop", "revision": 2, "updated": now, "services": [
+        {"name": "web", "spec_hash": "s", "replicas": 0, "placement": "spread"}]})
+    start("n2", "  url: %s\n" % phone.url, settle="6m").daemon.wait_status("n2 calls")
+    one = start("n1", "  url: %s\n" % phone.url)
+    wait(lambda: phone.told, one.daemon.log)
+    assert [call["node"] for call in phone.told] == ["n1"]
 
 
 def test_older_node_without_a_hook_list_notifies_all_hooks(start, store, phone):
