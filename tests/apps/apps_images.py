@@ -184,7 +184,7 @@ IMAGES = {
         mkdir -p usr/local/bin
         for tool in $(busybox --list); do ln -s /usr/bin/busybox "usr/local/bin/$tool"; done
         rm usr/local/bin/busybox
-        ln -s busybox usr/bin/sh"""), entrypoint=["/usr/bin/restic"]),
+        ln -s busybox usr/bin/sh"""), entrypoint=["/usr/bin/restic"], env={"GOGC": 400, "GOMAXPROCS": 1}),
 }
 
 

@@ -213,7 +213,8 @@ def make_image(server, archive, script):
     with tempfile.TemporaryDirectory() as root:
         sh(script, root)
         sh("tar", "-C", root, "-cf", archive, ".")
-    server.run("docker import -c 'ENV PATH=/bin' - {0} && for name in {1}; do docker tag {0} $name; done"
+    server.run("docker import -c 'ENV PATH=/bin GOGC=400 GOMAXPROCS=1' - {0} && "
+               "for name in {1}; do docker tag {0} $name; done"
                .format(IMAGE, " ".join((RESTIC_IMAGE, *DB_IMAGES))), archive)
     with open(archive, "wb") as f:
         subprocess.run(server.enter("docker", "save", IMAGE, RESTIC_IMAGE, *DB_IMAGES), stdout=f, check=True)

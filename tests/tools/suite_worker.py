@@ -34,7 +34,8 @@ MESON_FAILURE = re.compile(r"^ *\d+/\d+ (?:\S+ / )?(.*?) +(?:FAIL|TIMEOUT|ERROR|
 NO_TESTS = 5  # pytest's status for a file whose tests are off by default
 # Docker runs its own program about four times for each container, and each run collects garbage while it starts.
 # Collecting less often saves a tenth of the CPU time of a test with containers.
-GOGC = "400"
+# On busy cores, further threads of a Go program mostly wake each other.
+GO_SETTINGS = {"GOGC": "400", "GOMAXPROCS": "1"}
 
 
 def say(text: str) -> None:
@@ -96,7 +97,7 @@ class Worker:
         if job.kind != Kind.PYTEST:
             return dict(os.environ)
         path = os.pathsep.join(filter(None, [os.path.dirname(os.path.abspath(__file__)), os.environ.get("PYTHONPATH")]))
-        env = dict(os.environ, PYTHONPATH=path, GOGC=GOGC, PYTEST_DISABLE_PLUGIN_AUTOLOAD="1", **self.seed_of(job))
+        env = dict(os.environ, PYTHONPATH=path, PYTEST_DISABLE_PLUGIN_AUTOLOAD="1", **GO_SETTINGS, **self.seed_of(job))
         env.pop("CI", None)  # the tests have terminals
         return env
 
