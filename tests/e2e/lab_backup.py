@@ -39,7 +39,8 @@ def make_image(host, name="restic/restic:0.18.1"):
                     os.makedirs(root + os.path.dirname(word), exist_ok=True)
                     subprocess.run(["cp", "-L", word, root + word], check=True)
             subprocess.run(["install", program, "%s/bin" % root], check=True)
-        subprocess.run("tar -C %s -c . | docker -H unix://%s import --change 'ENV PATH=/bin GOGC=400 GOMAXPROCS=1' - %s"
+        subprocess.run("tar -C %s -c . | docker -H unix://%s import -c 'ENV PATH=/bin' -c 'ENV GOGC=400' "
+                       "-c 'ENV GOMAXPROCS=1' - %s"
                        % (root, host.socket, name), shell=True, check=True, capture_output=True)
 
 
