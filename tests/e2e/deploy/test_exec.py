@@ -88,7 +88,7 @@ def test_exec_terminal_forwards_size_and_signals(cluster):
     terminal.expect("\n30 90\r")
     terminal.resize(40, 100)
     os.kill(terminal.child.pid, signal.SIGWINCH)
-    terminal.type("while [ \"$(stty)\" != '40 100' ]; do :; done; echo grown $?\n")
+    terminal.type("while [ \"$(stty)\" != '40 100' ]; do stty; sleep 1; done; echo grown $?\n")
     terminal.expect("\ngrown 0\r")
     terminal.type("sh -c 'echo begun; exec sleep 1000'\n")
     terminal.expect("\nbegun\r")  # so the shell is not who gets the signal
