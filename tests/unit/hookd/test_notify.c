@@ -45,6 +45,7 @@ JT_CASE(hook_that_failed_for_a_day_gets_the_next_notification)
 	JT_OK(jaco_loop_open(&daemon.loop, &err), &err);
 	jaco_timer_init(&daemon.loop, &hookd.wake, on_wake, &hookd);
 	notify_open(&hookd);
+	hook->opened = jaco_time_add_ms(hook->opened, -1000); /* a new hook waits for other nodes */
 	happen(hook, 1);
 	JT_EQ(hook->n_queued, 1);
 	TAILQ_FIRST(&hook->queue)->begun_ms = jaco_time_wall_ms() - DAYS_MS;
