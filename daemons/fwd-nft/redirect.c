@@ -45,31 +45,38 @@ static int redirect_filter_bridge(unsigned iface)
 	return jaco_nl_ask(NETLINK_ROUTE, request, NULL, NULL);
 }
 
-static bool redirect_is_present(const struct jaco_addresses *have, unsigned iface,
-				const struct jaco_netmatch_ip *ip)
+/* Our addresses are those without a subnet: the gateway has one. */
+static bool redirect_is_ours(const struct jaco_address *address)
 {
-	for (size_t i = 0; i < have->n; i++)
-		if (have->v[i].iface == iface && memcmp(&have->v[i].net.ip, ip, sizeof(*ip)) == 0)
-			return true;
-	return false;
+	return address->net.bits == 128;
 }
 
-/* Our addresses are those without a subnet: the gateway has one. */
-static void redirect_keep_ours(struct jaco_addresses *have)
+/* At its start, Docker takes the first IPv4 address of a bridge for the gateway.  If that is ours,
+ * it loses the network.  Returns the first index in @have that ours may have. */
+static size_t redirect_find_start(const struct jaco_addresses *have, unsigned iface)
 {
-	size_t n = 0;
-
 	for (size_t i = 0; i < have->n; i++)
-		if (have->v[i].net.bits == 128)
-			have->v[n++] = have->v[i];
-	have->n = n;
+		if (have->v[i].iface == iface && !redirect_is_ours(&have->v[i]) &&
+		    jaco_netmatch_ip_is_v4(&have->v[i].net.ip))
+			return i + 1;
+	return SIZE_MAX;
+}
+
+static bool redirect_is_present(const struct jaco_addresses *have, size_t start,
+				const struct jaco_address *address)
+{
+	for (size_t i = start; i < have->n; i++)
+		if (have->v[i].iface == address->iface &&
+		    memcmp(&have->v[i].net.ip, &address->net.ip, sizeof(address->net.ip)) == 0)
+			return true;
+	return false;
 }
 
 static bool redirect_has_work(const struct ruleset_subnet *subnet, const struct input *input,
 			      const struct jaco_addresses *have)
 {
 	for (size_t i = 0; i < have->n; i++)
-		if (redirect_is_in(subnet, &have->v[i].net.ip))
+		if (redirect_is_ours(&have->v[i]) && redirect_is_in(subnet, &have->v[i].net.ip))
 			return true;
 	return redirect_touches(subnet, &input->ruleset);
 }
@@ -77,11 +84,14 @@ static bool redirect_has_work(const struct ruleset_subnet *subnet, const struct 
 static int redirect_sync_bridge(const struct ruleset_subnet *subnet, unsigned iface,
 				const struct input *input, const struct jaco_addresses *have)
 {
+	size_t start = redirect_find_start(have, iface);
+
 	for (size_t i = 0; i < have->n; i++) {
 		const struct jaco_address *address = &have->v[i];
 
-		if (address->iface == iface && redirect_is_in(subnet, &address->net.ip) &&
-		    !input_has(input->gone, input->n_gone, &address->net.ip) &&
+		if (address->iface == iface && redirect_is_ours(address) &&
+		    redirect_is_in(subnet, &address->net.ip) &&
+		    (i < start || !input_has(input->gone, input->n_gone, &address->net.ip)) &&
 		    jaco_address_change(address, false) < 0)
 			return -1;
 	}
@@ -89,11 +99,11 @@ static int redirect_sync_bridge(const struct ruleset_subnet *subnet, unsigned if
 		return 0;
 	if (redirect_filter_bridge(iface) < 0)
 		return -1;
-	for (size_t i = 0; i < input->n_gone; i++) {
+	for (size_t i = 0; start != SIZE_MAX && i < input->n_gone; i++) {
 		struct jaco_address address = {{input->gone[i], 128}, iface};
 
 		if (redirect_is_in(subnet, &address.net.ip) &&
-		    !redirect_is_present(have, iface, &address.net.ip) &&
+		    !redirect_is_present(have, start, &address) &&
 		    jaco_address_change(&address, true) < 0)
 			return -1;
 	}
@@ -109,7 +119,6 @@ static int redirect_sync_bridges(struct redirects *redirects, const struct input
 
 	if (jaco_address_list(&have, AF_UNSPEC, 0) < 0)
 		return jaco_err_errno(err, "addresses of the bridges");
-	redirect_keep_ours(&have);
 	for (size_t i = 0; i < input->ruleset.n_subnets; i++) {
 		const struct ruleset_subnet *subnet = &input->ruleset.subnets[i];
 		bool has_work = subnet->bridge && redirect_has_work(subnet, input, &have);

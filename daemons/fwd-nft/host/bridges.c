@@ -139,6 +139,14 @@ static void bridges_on_due(struct jaco_timer *timer, void *ctx)
 	}
 }
 
+static bool bridges_may_be_new_gateway(const struct nlmsghdr *msg)
+{
+	const struct ifaddrmsg *address = nlmsg_data(msg);
+
+	return msg->nlmsg_type == RTM_NEWADDR && msg->nlmsg_len >= NLMSG_LENGTH(sizeof(*address)) &&
+	       address->ifa_family == AF_INET && address->ifa_prefixlen < 32;
+}
+
 /* The link of a new container is down at first, so a bridge that was unused is checked then. */
 static int bridges_on_message(const struct nlmsghdr *msg, void *ctx, struct jaco_err *err)
 {
@@ -149,7 +157,8 @@ static int bridges_on_message(const struct nlmsghdr *msg, void *ctx, struct jaco
 
 	if (msg->nlmsg_type == RTM_DELADDR || (is_link && !(link->ifi_flags & IFF_UP)))
 		jaco_timer_arm_if_idle(&bridges->timer, DELAY_MS);
-	if (is_link && link->ifi_change == ~0U) /* created; our own changes must not cause a loop */
+	/* Only what is created: our own changes must not cause a loop. */
+	if ((is_link && link->ifi_change == ~0U) || bridges_may_be_new_gateway(msg))
 		bridges->on_link(bridges->ctx);
 	if (msg->nlmsg_type == RTM_DELRULE)
 		bridges->on_rule(bridges->ctx);

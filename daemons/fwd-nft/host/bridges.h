@@ -21,7 +21,7 @@ struct bridges {
 };
 
 /* From now on, the kernel's notifications trigger the repairs.  @on_link is called whenever a link
- * may have been created, and @on_rule whenever a routing rule may have been deleted. */
+ * or its gateway address may be new, and @on_rule whenever a routing rule may have been deleted. */
 int bridges_open(struct bridges *bridges, struct jaco_daemon *daemon, void (*on_link)(void *ctx),
 		 void (*on_rule)(void *ctx), void *ctx, struct jaco_err *err);
 void bridges_close(struct bridges *bridges);
