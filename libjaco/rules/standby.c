@@ -144,6 +144,11 @@ static enum jaco_takeover_code standby_check_node(struct jaco_standby_node node)
 	return JACO_TAKEOVER_OK;
 }
 
+bool jaco_standby_is_stuck(const struct wire_obs_standby *copy)
+{
+	return copy->problem && !copy->streaming;
+}
+
 static struct jaco_takeover_facts standby_make_facts(const struct wire_standby *record,
 						     const struct wire_obs_standby *copy,
 						     bool lacks_data,
@@ -163,6 +168,8 @@ static struct jaco_takeover_facts standby_make_facts(const struct wire_standby *
 		.is_synchronous = record->synchronous,
 		.is_detached = copy->foreign,
 		.is_broken = copy->broken,
+		.is_stuck = record->kind == JACO_STANDBY_POSTGRES && !record->synchronous &&
+			    jaco_standby_is_stuck(copy),
 		.copied = copy->copied};
 }
 

@@ -34,6 +34,9 @@ bool jaco_standby_has_directory(const struct wire_standby *standby);
 const struct wire_obs_standby *jaco_standby_find_report(const struct wire_standby *standby,
 							const struct wire_obs_standbys *seen);
 
+/* Does an error keep the PostgreSQL standby with this report from replicating? */
+bool jaco_standby_is_stuck(const struct wire_obs_standby *copy);
+
 #define JACO_STANDBY_RATIO   100 /* on average, writers are frozen for at most 1 ms in this many */
 #define JACO_STANDBY_SLOW_MS 60000
 

@@ -25,7 +25,8 @@ static int64_t takeover_wait_ms(const struct jaco_takeover_facts *facts,
 		(!verdict->loses || (is_gone && facts->may_lose && !facts->is_behind));
 	int64_t after_ms = facts->reschedule_after_ms;
 
-	if (facts->is_primary_draining && verdict->serves_drain && !is_gone)
+	/* A drain waits for a stuck standby: each attempt would stop the service in vain. */
+	if (facts->is_primary_draining && verdict->serves_drain && !is_gone && !facts->is_stuck)
 		return 0;
 	if (verdict->refusal || !facts->primary || after_ms < 0 || !is_loss_accepted ||
 	    facts->is_standby_full)

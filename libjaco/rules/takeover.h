@@ -41,6 +41,7 @@ struct jaco_takeover_facts {
 	/* Only for wait_ms and serves_drain. */
 	bool is_primary_down;        /* its machine has failed, and the timeouts are auto */
 	bool is_standby_full;        /* the disk of its node */
+	bool is_stuck;               /* the standby does not replicate, and reports an error */
 	bool is_behind;              /* the copy may lack more than max_loss */
 	bool has_taken_over;         /* the primary itself took over a short time ago */
 	bool may_lose;               /* failover: reschedule */

@@ -624,6 +624,7 @@ bool standby_is_routine(const struct wire_obs_standbys *a, const struct wire_obs
 		if (x->id != y->id || !jaco_str_eq(x->deployment, y->deployment) ||
 		    x->cleaned != y->cleaned || x->checked != y->checked ||
 		    x->complete != y->complete || x->foreign != y->foreign ||
+		    jaco_standby_is_stuck(x) != jaco_standby_is_stuck(y) ||
 		    x->broken != y->broken || x->sealed != y->sealed ||
 		    x->prepared != y->prepared || x->exchanged != y->exchanged ||
 		    x->failed != y->failed || x->in_sync != y->in_sync || x->stalled != y->stalled)

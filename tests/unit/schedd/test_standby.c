@@ -454,6 +454,24 @@ JT_CASE(a_round_does_not_end_during_a_promotion)
 	end();
 }
 
+JT_CASE(a_drain_does_not_stop_a_database_for_a_standby_that_cannot_start)
+{
+	struct wire_obs_standby copy = {.checked = true, .complete = true, .problem = "no network"};
+
+	begin(POSTGRES, "");
+	report("n1", (struct wire_obs_standby){.stalled = current()->round});
+	report("n2", copy);
+	settle();
+	set_intent("n1", JACO_NODE_INTENT_DRAINING);
+	settle();
+	JT_EQ(the.plan.n_promotions, 0);
+	copy.streaming = true;
+	report("n2", copy);
+	settle();
+	JT_EQ(the.plan.n_promotions, 1);
+	end();
+}
+
 JT_CASE(a_drain_promotes_a_primary_and_moves_a_standby)
 {
 	begin("app", "");
@@ -818,6 +836,7 @@ JT_MAIN(JT_RUN(a_standby_avoids_a_node_where_another_deployment_uses_its_directo
 	JT_RUN(neither_a_bad_release_nor_a_copy_hands_over),
 	JT_RUN(a_round_does_not_end_during_a_promotion),
 	JT_RUN(a_standby_stays_on_an_absent_node_until_that_is_overdue),
+	JT_RUN(a_drain_does_not_stop_a_database_for_a_standby_that_cannot_start),
 	JT_RUN(a_drain_promotes_a_primary_and_moves_a_standby),
 	JT_RUN(a_retired_record_stays_until_both_nodes_have_cleaned_up),
 	JT_RUN(the_last_copy_is_never_removed),
