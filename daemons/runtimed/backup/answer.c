@@ -8,7 +8,8 @@
 #include "libjaco/base/str.h"
 
 #define NUMBERS_MAX 2
-#define HOURLY_KEPT_MS (48 * INT64_C(3600000))
+#define HOUR_MS        INT64_C(3600000)
+#define HOURLY_KEPT_MS (48 * HOUR_MS)
 
 struct asked {
 	struct jaco_arena *arena;
@@ -40,6 +41,16 @@ static void answer_old(const struct asked *asked, struct jaco_buf *out)
 {
 	jaco_buf_printf(out, "%u %d\n", snapshots_find_shrink(&asked->all),
 			snapshots_is_prune_due(&asked->all, asked->now_ms));
+}
+
+static void answer_this_hour(const struct asked *asked, struct jaco_buf *out)
+{
+	size_t n = 0;
+
+	for (size_t i = 0; i < asked->all.n; i++)
+		n += asked->all.v[i].kind == SNAPSHOT_BACKUP &&
+		     asked->all.v[i].time_ms / HOUR_MS == asked->now_ms / HOUR_MS;
+	jaco_buf_printf(out, "%zu\n", n);
 }
 
 /* Ages count from the latest backup, which therefore stays whatever the clock says. */
@@ -109,10 +120,11 @@ static const struct {
 	size_t n_numbers;
 	void (*answer)(const struct asked *asked, struct jaco_buf *out);
 } questions[] = {
-	{"find", 0, answer_find},         {"old", 0, answer_old},
-	{"log-last", 0, answer_log_last}, {"log-spans", 0, answer_log_spans},
-	{"log-plan", 2, answer_log_plan}, {"log-old", 1, answer_log_old},
-	{"time", 0, answer_time},         {"hourly-old", 0, answer_hourly_old},
+	{"find", 0, answer_find},           {"old", 0, answer_old},
+	{"log-last", 0, answer_log_last},   {"log-spans", 0, answer_log_spans},
+	{"log-plan", 2, answer_log_plan},   {"log-old", 1, answer_log_old},
+	{"time", 0, answer_time},           {"hourly-old", 0, answer_hourly_old},
+	{"this-hour", 0, answer_this_hour},
 };
 
 static bool answer_read_numbers(char **rest, size_t n, struct asked *asked)

@@ -264,6 +264,8 @@ remove_old() {
 		exit 80 # JACO_BACKUP_SHRANK
 	fi
 	[ -z "${APPEND_ONLY:-}" ] || return 0
+	# The state is saved after each change, when a server is most likely to go away and leave its lock.
+	if [ "$part" = jaco-backup/state ] && [ "$is_prune_due" = 0 ] && [ "$(ask this-hour "$part")" -gt 1 ]; then return; fi
 	before=
 	for word; do
 		[ "$before" != --keep-last ] || [ "$word" -lt "$recent" ] || recent=$word
