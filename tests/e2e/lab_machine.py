@@ -1,9 +1,11 @@
 # SPDX-License-Identifier: Apache-2.0
 """Machines with systemd as PID 1 and sshd, as a provider hands them out (./machine), and the laptop of the person who
 has the key."""
+import fcntl
 import glob
 import os
 import re
+import shutil
 import subprocess
 import tempfile
 
@@ -153,13 +155,26 @@ class Laptop(Place):
         super().close()
 
 
-def package(where, version, with_archive=False):
-    """This build as a package of that version."""
+def build_package(where, version, with_archive=False):
     r = subprocess.run([os.path.join(TOP, "contrib", "package"), "--build", BUILD, "--output", where]
                        + ["--deb-only"] * (not with_archive),
                        env=dict(os.environ, JACO_VERSION=version), capture_output=True, text=True)
     assert r.returncode == 0, r.stdout + r.stderr
     return r.stdout.split()[-1]
+
+
+def package(where, version):
+    """This build as a .deb of that version.  The jobs of one run of contrib/check build each version once."""
+    if "JACO_RUN_CACHE" not in os.environ:
+        return build_package(where, version)
+    kept = os.path.join(os.environ["JACO_RUN_CACHE"], version)
+    with open(kept + ".lock", "w") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        if not os.path.exists(kept + "/SHA256SUMS"):
+            build_package(kept, version)
+    os.makedirs(where, exist_ok=True)
+    shutil.copy(kept + "/SHA256SUMS", where)
+    return shutil.copy(glob.glob(kept + "/*.deb")[0], where)
 
 
 def repackage(path, where, version, broken=None):

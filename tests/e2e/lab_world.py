@@ -240,7 +240,6 @@ class World:
         for source, path in ("resolv.conf", "etc/resolv.conf"), ("bundle", BUNDLE):
             sh("install", "-D", "-m644", os.path.join(self.dir, source), "%s/upper/%s" % (server.disk, path))
         server.power_on()
-        server.run("rm -f /var/lib/apt/lists/*_*")      # the world has no mirror, so apt must not know of updates
         return server
 
     def rent(self, count):

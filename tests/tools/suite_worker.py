@@ -78,12 +78,14 @@ class Worker:
         self.logs = pathlib.Path(build, "logs")
         self.logs.mkdir(parents=True, exist_ok=True)
         self.temp = pathlib.Path(tempfile.mkdtemp(prefix="jc", dir="/tmp"))  # short: a socket's path has 107 bytes
+        self.cache = tempfile.TemporaryDirectory(prefix="jaco-check-")  # for files that several jobs would build
         self.seed = str(random.randrange(1 << 32))
         self.groups, self.pauses = CpuGroups(), Pauses()
         self.is_interrupted = threading.Event()
 
     def close(self) -> None:
         self.groups.remove()
+        self.cache.cleanup()
         if not any(self.temp.iterdir()):
             self.temp.rmdir()
 
@@ -98,6 +100,7 @@ class Worker:
             return dict(os.environ)
         path = os.pathsep.join(filter(None, [os.path.dirname(os.path.abspath(__file__)), os.environ.get("PYTHONPATH")]))
         env = dict(os.environ, PYTHONPATH=path, PYTEST_DISABLE_PLUGIN_AUTOLOAD="1", **GO_SETTINGS, **self.seed_of(job))
+        env["JACO_RUN_CACHE"] = self.cache.name
         env.pop("CI", None)  # the tests have terminals
         return env
 

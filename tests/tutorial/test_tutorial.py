@@ -69,6 +69,8 @@ class Reader:
         if step.kind == "command":
             command = re.sub(r"\bn3\b", lambda _: self.find_database().name, step.subject)
             self.outputs[command] = follow(self.window(step), command, step.lines, step.may_wait)
+            if command.startswith("jaco backup setup"):
+                self.world.speed_up_backups()
         elif step.kind == "file":
             with open(os.path.join(self.home, step.subject), "w") as f:
                 f.write("\n".join(step.lines) + "\n")

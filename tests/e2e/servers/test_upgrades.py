@@ -10,7 +10,7 @@ import pytest
 
 from conditions import advised, find
 from lab import JACO, begin, wait_for
-from lab_machine import make_key, package, repackage, sign
+from lab_machine import build_package, make_key, repackage, sign
 from test_server import Fleet
 
 pytestmark = pytest.mark.skipif(os.geteuid() != 0, reason="needs root: machines in namespaces")
@@ -124,7 +124,7 @@ def test_self_upgrade_from_a_url_undoes_an_archive_that_does_not_start(fleet):
     """Like the archives of 0.1.0, the installed one has no installer, and its file is gone."""
     machine = fleet.machines[2]
     machine.boot()
-    package(fleet.where + "/archive", "1.0+5", with_archive=True)
+    build_package(fleet.where + "/archive", "1.0+5", with_archive=True)
     archive, = glob.glob(fleet.where + "/archive/*.tar.gz")
     machine.run("tar -xz -C /tmp && /tmp/jaco_*/install && rm /usr/lib/jaco/install && systemctl start jaco.target",
                 archive)
