@@ -10,7 +10,8 @@ import source
 sys.path.insert(0, str(source.ROOT / "tests/tools"))
 import suite_jobs  # noqa: E402
 
-BUDGETS_CPU_S = {"short": 1700, "long": 6300}
+# The slowest machines of CI need twice the recorded time, and must finish the short and the long run in 90 minutes.
+BUDGETS_CPU_S = {"short": 1200, "long": 4200, "extra": 1100}
 
 
 def main() -> None:
@@ -21,7 +22,7 @@ def main() -> None:
         if name not in jobs:
             verdict.wrong(suite_jobs.TABLE, "there is no job '%s'. Rename or delete its row" % name)
         if row.run not in BUDGETS_CPU_S:
-            verdict.wrong(suite_jobs.TABLE, "the run of '%s' must be short or long" % name)
+            verdict.wrong(suite_jobs.TABLE, "the run of '%s' must be short, long or extra" % name)
     for run, budget_s in BUDGETS_CPU_S.items():
         cpu_s = sum(job.row.cpu_s for job in suite_jobs.select_run(run, jobs))
         print("the %s run takes %d of %d CPU seconds" % (run, cpu_s, budget_s))

@@ -40,9 +40,9 @@ def select(options: argparse.Namespace, jobs: dict[str, Job]) -> list[Job]:
             raise CannotRun("cannot compare this tree with the branch main")
         subjects += ["source", "unit", "golden", *changed.stdout.split()]
     if not subjects:
-        return suite_jobs.select_run("long" if options.long else "short", jobs)
-    if options.long:
-        raise CannotRun("--long selects its own jobs, and cannot be combined with others")
+        return suite_jobs.select_run(options.run or "short", jobs)
+    if options.run:
+        raise CannotRun("--%s selects its own jobs, and cannot be combined with others" % options.run)
     chosen = []
     for subject in subjects:
         found = [job for job in jobs.values() if (job.subject + "/").startswith(os.path.relpath(subject) + "/")]
@@ -144,7 +144,10 @@ class Run:
 
 def main() -> int:
     parser = argparse.ArgumentParser(prog="contrib/check", allow_abbrev=False)
-    for flag in "--long", "--fast", "--changed", "--once", "--dry-run":
+    runs = parser.add_mutually_exclusive_group()
+    for name in "long", "extra":
+        runs.add_argument("--" + name, dest="run", action="store_const", const=name)
+    for flag in "--fast", "--changed", "--once", "--dry-run":
         parser.add_argument(flag, action="store_true")
     parser.add_argument("subjects", nargs="*", metavar="JOB")
     options = parser.parse_intermixed_args()

@@ -141,6 +141,6 @@ def add_needs(chosen: list[Job], jobs: dict[str, Job]) -> list[Job]:
 
 
 def select_run(run: str, jobs: dict[str, Job]) -> list[Job]:
-    """The long run has every test that the short one lacks, whatever its row says."""
-    return add_needs([job for job in jobs.values()
-                      if job.kind != Kind.PREPARE and (job.row.run == "short") == (run == "short")], jobs)
+    """The long run has every test that the other runs lack, whatever its row says."""
+    return add_needs([job for job in jobs.values() if job.kind != Kind.PREPARE
+                      and run == (job.row.run if job.row.run in ("short", "extra") else "long")], jobs)

@@ -188,7 +188,7 @@ def test_failure_is_named_at_once_a_second_run_waits_and_an_interrupt_tears_down
 # --- the two runs and their table ---
 
 
-def test_the_two_runs_share_all_tests_and_ci_adds_them_up(project):
+def test_the_runs_share_all_tests_and_ci_adds_them_up(project):
     def note(name):
         return "def test_%s(): print('%s', os.environ.get('ENGINE', 'old'), file=open('ran', 'a'))\n" % (name, name)
 
@@ -197,11 +197,12 @@ def test_the_two_runs_share_all_tests_and_ci_adds_them_up(project):
     project.write("tests/e2e/a/test_no_row.py", PRELUDE + "pytestmark = " + mark + note("no_row"))
     project.write("tests/e2e/a/test_off.py", PRELUDE + "__test__ = False\n" + note("off"))
     project.write("tests/life/test_life.py", PRELUDE + note("life"))
-    project.write("tests/durations", "short 1 1 unit\nshort 1 1 tests/e2e/a/test_mixed.py\nlong 1 1 sim\n")
+    project.write("tests/durations", "short 1 1 unit\nshort 1 1 tests/e2e/a/test_mixed.py\nextra 1 1 sim\n")
     project.write("break-unit", "")
     status, lines = project.run(".ci/run")
     assert status == 1 and [line for line in lines if re.match(r"\d+ passed.* skipped", line)] == [
-        "1 passed, 1 failed, 0 skipped", "10 passed, 0 failed, 0 skipped", "11 passed, 1 failed, 0 skipped"], lines
+        "1 passed, 1 failed, 0 skipped", "9 passed, 0 failed, 0 skipped", "1 passed, 0 failed, 0 skipped",
+        "11 passed, 1 failed, 0 skipped"], lines
     short, *long = (project.top / "ran").read_text().splitlines()
     assert (short, sorted(long)) == ("plain old", ["life new", "marked new", "no_row new"])
 
