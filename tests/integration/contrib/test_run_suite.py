@@ -185,7 +185,7 @@ def test_failure_is_named_at_once_a_second_run_waits_and_an_interrupt_tears_down
     assert project.finish(first)[0] == 1 and (project.top / "down").exists()
     assert project.finish(second)[0] == 0
 
-# --- the two runs and their table ---
+# --- the runs and their table ---
 
 
 def test_the_runs_share_all_tests_and_ci_adds_them_up(project):
@@ -205,6 +205,12 @@ def test_the_runs_share_all_tests_and_ci_adds_them_up(project):
         "11 passed, 1 failed, 0 skipped"], lines
     short, *long = (project.top / "ran").read_text().splitlines()
     assert (short, sorted(long)) == ("plain old", ["life new", "marked new", "no_row new"])
+
+
+def test_ci_names_and_counts_the_jobs_for_which_no_time_is_left(project):
+    project.write("tests/durations", "short 1 1 unit\nextra 1 1 sim\n")
+    status, lines = project.run("SECONDS=4000 .ci/run")
+    assert status == 0 and "not run: sim" in lines and lines[-1].endswith(" 0 failed, 1 skipped"), lines
 
 
 def test_recording_counts_the_cpu_time_of_orphans_and_keeps_the_rows_of_failures_and_builds(project):
