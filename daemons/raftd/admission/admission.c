@@ -40,6 +40,7 @@
 #include "libjaco/model/engine_api.h"
 #include "libjaco/model/manifest/compare/rerun.h"
 #include "libjaco/model/manifest/data/pieces.h"
+#include "libjaco/model/manifest/yaml/read.h"
 #include "libjaco/model/recipe/initial.h"
 #include "libjaco/rules/needs.h"
 #include "libjaco/wire/fits.h"
@@ -244,6 +245,30 @@ static int admission_check_bound_volumes(const struct apply *apply, struct jaco_
 			return jaco_err_pass(err);
 	}
 	return 0;
+}
+
+/* An engine reads driver_opts only when it creates the volume. */
+static void admission_warn_volume_options(struct apply *apply)
+{
+	const struct jaco_manifest *old = apply->old_manifest;
+
+	for (size_t i = 0; old && i < apply->manifest->n_volumes; i++) {
+		const struct jaco_volume *now = &apply->manifest->volumes[i];
+		const struct jaco_volume *before =
+			JACO_FIND(old->volumes, old->n_volumes, .engine_name, now->engine_name);
+		const char *device = jaco_pairs_get(&now->driver_opts, "device");
+		const char *former = before ? jaco_pairs_get(&before->driver_opts, "device") : NULL;
+
+		if (before && !now->is_external && !before->is_external &&
+		    jaco_pieces_access_by_any(old, now->engine_name) && (device || former) &&
+		    !jaco_str_eq(device, former))
+			jaco_findings_warn(
+				&apply->findings, now->pos, "volumes",
+				"to move its data, add a new volume and copy the files to it",
+				"where volume %s already exists, it keeps the device that it was "
+				"created with",
+				now->name);
+	}
 }
 
 /* The records decide which data is used, whatever revision the files come from. */
@@ -487,6 +512,7 @@ static int admission_plan(struct apply *apply, struct wire_applied *plan, struct
 		return jaco_err_pass(err);
 	protection_warn(apply);
 	renamed_warn(apply);
+	admission_warn_volume_options(apply);
 	jaco_initial_warn(apply->old_manifest, apply->manifest, &apply->findings);
 	*plan = (struct wire_applied){.plan = apply->plan,
 				      .dry_run = apply->req->dry_run,

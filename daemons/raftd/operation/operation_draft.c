@@ -17,6 +17,7 @@
 #include "libjaco/model/ids.h"
 #include "libjaco/model/manifest/data/mounts.h"
 #include "libjaco/model/manifest/data/pieces.h"
+#include "libjaco/model/manifest/yaml/read.h"
 #include "libjaco/rules/operation.h"
 
 #define VOLUMES_MAX 64 /* of the record */
@@ -180,6 +181,35 @@ static const struct jaco_backup *draft_find_backup(const struct operation_draft 
 		       : job->backup;
 }
 
+static void draft_ask(const struct operation_draft *draft, const char *question)
+{
+	struct wire_strs *questions = draft->questions;
+	const char **all = jaco_arena_alloc_n(draft->call->arena, questions->n + 1, sizeof(*all));
+
+	if (!question)
+		return;
+	for (size_t i = 0; i < questions->n; i++)
+		all[i] = questions->v[i];
+	all[questions->n++] = question;
+	questions->v = all;
+}
+
+/* A restore fills a new volume, and two volumes cannot have the same device. */
+static void draft_ask_about_device(const struct operation_draft *draft, const char *name)
+{
+	const struct jaco_volume *volume = jaco_manifest_volume(draft->manifest, name);
+	const char *device =
+		volume && !volume->is_kept ? jaco_pairs_get(&volume->driver_opts, "device") : NULL;
+
+	if (device)
+		draft_ask(draft,
+			  jaco_arena_printf(
+				  draft->call->arena,
+				  "%s will be a plain volume on the container engine's disk, and "
+				  "no longer use %.200s. To get only the files, use --output.",
+				  name, device));
+}
+
 static int draft_restore(const struct operation_draft *draft, struct jaco_err *err)
 {
 	const struct wire_operation_submit *req = draft->req;
@@ -209,6 +239,8 @@ static int draft_restore(const struct operation_draft *draft, struct jaco_err *e
 		backup->kind == JACO_BACKUP_DUMP ? JACO_SOURCE_DUMP : JACO_SOURCE_FILES;
 	if (backup->kind == JACO_BACKUP_DUMP)
 		return draft_add_database(draft, backup, err);
+	if (!backup->path)
+		draft_ask_about_device(draft, backup->part);
 	draft->out->exchanges =
 		backup->path && feature_gate_is_open(draft->facts, JACO_FEATURE_EXCHANGE);
 	return backup->path ? draft_add_directory(draft, backup->path, backup->path, err)
@@ -350,22 +382,6 @@ static int draft_add_services(const struct operation_draft *draft, struct jaco_e
 	return 0;
 }
 
-static void draft_ask_about_standby(const struct operation_draft *draft)
-{
-	struct wire_strs *questions = draft->questions;
-	struct jaco_arena *arena = draft->call->arena;
-	const char *question =
-		promotion_describe_instead(draft->facts, draft->deployment, draft->out);
-	const char **all = jaco_arena_alloc_n(arena, questions->n + 1, sizeof(*all));
-
-	if (!question)
-		return;
-	for (size_t i = 0; i < questions->n; i++)
-		all[i] = questions->v[i];
-	all[questions->n++] = question;
-	questions->v = all;
-}
-
 int operation_draft(struct raftd *raftd, const struct api_facts *facts, struct jaco_call *call,
 		    const struct wire_operation_submit *req,
 		    const struct wire_deployment *deployment, uint64_t id,
@@ -400,6 +416,6 @@ int operation_draft(struct raftd *raftd, const struct api_facts *facts, struct j
 	if (draft_add_services(&draft, err) < 0)
 		return -(int)err->code;
 	if (req->kind == JACO_OPERATION_RESTORE)
-		draft_ask_about_standby(&draft);
+		draft_ask(&draft, promotion_describe_instead(facts, deployment, out));
 	return 0;
 }
