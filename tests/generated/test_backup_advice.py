@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""A restore of missing data takes a backup only if no standby is newer."""
+"""A restore does not get in the way of a standby, and says what it changes."""
+import json
 import pathlib
 import re
 
@@ -8,14 +9,20 @@ import pytest
 from generated_life import LOSS_S, SETTLE_S
 from generated_shapes import app
 from test_hourly import site  # noqa: F401 - the fixture
+from test_needs import declare_files
 
 
-def lose_primary(site, is_copy_stuck):
-    site.save({"web": app("files:/data")}, "protect: true\nservices: [{name: web, failover: stay}]")
+def apply_with_backups(site, overlay="", **volume):
+    site.save({"web": app("files:/data")}, "protect: true\n" + overlay)
+    declare_files(site, **volume)
     path = pathlib.Path(site.cluster.directory, "jaco.yaml")
     path.write_text(path.read_text().replace("backup: off", "backup: {drill: off}"))
     site.jaco("apply", "--wait")
     site.runs(SETTLE_S)
+
+
+def lose_primary(site, is_copy_stuck):
+    apply_with_backups(site, "services: [{name: web, failover: stay}]")
     standby, = site.status()["standbys"]
     site.cluster.fill_disk(standby["node"], is_copy_stuck)
     site.ask_for_run()
@@ -41,3 +48,24 @@ def test_restore_of_missing_data_points_to_its_standby(site, is_removed):
     assert status != 0 and advice, output + errors
     site.jaco(*advice[1].split(), "--yes")
     assert site.rows()["files"]["node"] != primary
+
+
+def request_restore(site):
+    request = {"deployment": "gen", "kind": "restore", "part": "files"}
+    return site.jaco("rpc", "operation.submit", json.dumps(request))
+
+
+def test_standby_takes_over_if_the_server_fails_during_a_restore(site):
+    apply_with_backups(site)
+    standby, = site.status()["standbys"]
+    site.cluster.power(standby["primary"], False)
+    assert "questions" not in request_restore(site)
+    site.runs(60)
+    assert site.rows()["files"]["node"] == standby["node"]
+    assert "the restore of gen/files failed" in site.jaco("status")
+
+
+def test_restore_asks_before_it_leaves_the_directory_of_a_bound_volume(site):
+    site.cluster.put_files("n2", "/srv/bound")
+    apply_with_backups(site, driver_opts={"type": "none", "o": "bind", "device": "/srv/bound"})
+    assert "no longer use /srv/bound" in request_restore(site)

@@ -86,6 +86,23 @@ static const char *step_find_trouble(const struct step *step, const struct world
 		       : NULL;
 }
 
+/* A standby cannot take over until the operation has ended. */
+static bool step_blocks_takeover(const struct step *step, const struct world_node *node)
+{
+	const struct world_operation *one = step->one;
+
+	if (!node || node->is_reachable || node->is_absent ||
+	    (one->from_node && !jaco_str_eq(one->from_node, node->name)))
+		return false;
+	for (size_t i = 0; i < one->n_services; i++) {
+		const struct world_service *service = step_service(step, i);
+
+		if (service && (service->fails_over || service->is_promotable))
+			return true;
+	}
+	return false;
+}
+
 /* Fail if @host stays away.  While directories are exchanged, only its removal ends the wait: the
  * services must not start on half of them. */
 static void step_check_node(struct step *step, const char *host)
@@ -93,8 +110,8 @@ static void step_check_node(struct step *step, const char *host)
 	const struct world_operation *one = step->one;
 	const struct world_node *node = world_node(step->world, host);
 	bool is_promotion = one->source == JACO_SOURCE_STANDBY;
-	bool is_holding =
-		is_promotion || (one->has_hold && one->phase != JACO_PHASE_FILL);
+	bool is_holding = is_promotion || (one->has_hold && one->phase != JACO_PHASE_FILL) ||
+			  step_blocks_takeover(step, node);
 	bool has_directory = is_promotion ? one->volumes[one->n_volumes - 1][0] == '/'
 					  : one->is_directory;
 	int64_t since_ms = 0;
@@ -434,6 +451,8 @@ static bool step_is_superseded(const struct step *step)
 	for (size_t i = 0; i < step->world->n_operations; i++) {
 		const struct world_operation *other = &step->all[i];
 
+		if (operation_is_restore(one) && other->source == JACO_SOURCE_STANDBY)
+			continue; /* the data is still not restored */
 		for (size_t k = 0; step_is_later(step, other) && k < one->n_volumes; k++)
 			if (jaco_str_is_in(one->names[k], other->names, other->n_volumes))
 				return true;

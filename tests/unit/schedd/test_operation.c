@@ -240,6 +240,17 @@ JT_CASE(writers_are_not_held_for_a_target_that_is_down)
 	JT_EQ(next_phase(), JACO_PHASE_FAILED);
 }
 
+JT_CASE(restore_on_a_dead_node_makes_way_for_the_standby)
+{
+	begin_filling(JACO_SOURCE_FILES);
+	the.services[1].fails_over = true;
+	lose(0);
+	JT_EQ(next_phase(), JACO_PHASE_FILL);
+	JT_EQ(the.plan.next_ms, NOW + OPERATION_HOLD_AWAY_MS);
+	the.nodes[0].is_down = true;
+	JT_EQ(next_phase(), JACO_PHASE_FAILED);
+}
+
 JT_CASE(error_or_deletion_fails_the_operation)
 {
 	begin_filling(JACO_SOURCE_DUMP);
@@ -469,6 +480,7 @@ JT_MAIN(JT_RUN(restores_of_a_deployment_switch_together),
 	JT_RUN(unreachable_node_fails_the_operation_and_cleans_up_later),
 	JT_RUN(hold_phase_has_a_shorter_timeout_for_a_dead_runtimed),
 	JT_RUN(writers_are_not_held_for_a_target_that_is_down),
+	JT_RUN(restore_on_a_dead_node_makes_way_for_the_standby),
 	JT_RUN(error_or_deletion_fails_the_operation),
 	JT_RUN(new_backups_wait_for_a_restore_and_its_switch_waits_for_a_running_backup),
 	JT_RUN(operation_is_done_when_the_service_runs_on_new_data_or_is_stopped),
