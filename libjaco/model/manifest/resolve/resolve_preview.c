@@ -2,7 +2,9 @@
  *
  * resolve_preview.c - removes everything from a preview that could use the data or the ports of
  * other deployments. */
+#include "libjaco/base/hash.h"
 #include "libjaco/base/str.h"
+#include "libjaco/base/strmap.h"
 #include "libjaco/model/manifest/resolve/resolve.h"
 
 void jaco_preview_reduce(struct overlay *overlay)
@@ -46,19 +48,48 @@ static bool preview_is_zone_file(const char *path)
 	return jaco_str_eq(path, "/etc/localtime") || jaco_str_eq(path, "/etc/timezone");
 }
 
-/* Replace writable bind mounts with anonymous volumes.  Read-only ones stay. */
-static void preview_replace_binds(struct jaco_service *service)
+/* The host paths that services mount, each with one of its mounts. */
+struct preview_binds {
+	struct jaco_strmap read, written;
+};
+
+static void preview_list_binds(struct jaco_service *service, struct preview_binds *binds)
 {
 	for (size_t i = 0; i < service->n_mounts; i++) {
 		struct jaco_mount *mount = &service->mounts[i];
+		struct jaco_strmap *paths;
 
-		if (mount->type == JACO_MOUNT_BIND && preview_is_zone_file(mount->source))
-			mount->read_only = true;
-		if (mount->type == JACO_MOUNT_BIND && !mount->read_only)
-			*mount = (struct jaco_mount){.type = JACO_MOUNT_VOLUME,
-						     .target = mount->target,
-						     .order = mount->order,
-						     .pos = mount->pos};
+		if (mount->type != JACO_MOUNT_BIND || !mount->source)
+			continue;
+		mount->read_only |= preview_is_zone_file(mount->source);
+		paths = mount->read_only ? &binds->read : &binds->written;
+		if (!jaco_strmap_find(paths, mount->source))
+			jaco_strmap_put(paths, mount->source, mount);
+	}
+}
+
+/* Replace the paths that a service writes to with volumes.  One that is also mounted read-only gets
+ * a name, so that its readers see the preview's files. */
+static void preview_replace_binds(struct jaco_service *service, const struct preview_binds *binds,
+				  struct jaco_arena *arena)
+{
+	for (size_t i = 0; i < service->n_mounts; i++) {
+		struct jaco_mount *mount = &service->mounts[i];
+		const char *path = mount->source;
+
+		if (mount->type != JACO_MOUNT_BIND || !path ||
+		    !jaco_strmap_find(&binds->written, path))
+			continue;
+		*mount = (struct jaco_mount){.type = JACO_MOUNT_VOLUME,
+					     .target = mount->target,
+					     .read_only = mount->read_only,
+					     .no_copy = mount->read_only,
+					     .order = mount->order,
+					     .pos = mount->pos};
+		if (jaco_strmap_find(&binds->read, path))
+			mount->source = jaco_arena_printf(
+				arena, "directory-%016llx",
+				(unsigned long long)jaco_hash_text(JACO_HASH_START, path));
 	}
 }
 
@@ -69,6 +100,10 @@ const char *jaco_preview_volume(struct jaco_read *read, const char *volume)
 
 void jaco_preview_empty(struct jaco_read *read, struct compose_doc *doc)
 {
+	struct preview_binds binds = {.read = {.n = 0}};
+
+	for (size_t i = 0; i < doc->n_services; i++)
+		preview_list_binds(&doc->services[i]->s, &binds);
 	for (size_t i = 0; i < doc->n_services; i++) {
 		struct compose_service *service = doc->services[i];
 
@@ -77,8 +112,10 @@ void jaco_preview_empty(struct jaco_read *read, struct compose_doc *doc)
 		preview_unpublish(service->s.ports, service->s.n_ports);
 		preview_unpublish(service->written, service->n_written);
 		preview_clear_addresses(&service->s);
-		preview_replace_binds(&service->s);
+		preview_replace_binds(&service->s, &binds, read->arena);
 	}
+	jaco_strmap_fini(&binds.read);
+	jaco_strmap_fini(&binds.written);
 	for (size_t i = 0; i < doc->n_networks; i++) {
 		doc->networks[i].n.subnet = (struct jaco_cidr){.bits = 0};
 		doc->networks[i].n.subnet6 = NULL;

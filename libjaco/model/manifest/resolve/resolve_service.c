@@ -339,9 +339,10 @@ static void resolve_named_volume(struct resolve *resolve, struct jaco_service *s
 					   COMPOSE_VOLUMES_MAX);
 			return;
 		}
-		jaco_resolve_warn(resolve, mount->pos, s->name, "volumes",
-				  "volume \"%.63s\" is not declared: declared implicitly",
-				  mount->source);
+		if (!resolve->overlay->preview.of) /* it ignores declarations, and adds volumes */
+			jaco_resolve_warn(resolve, mount->pos, s->name, "volumes",
+					  "volume \"%.63s\" is not declared: declared implicitly",
+					  mount->source);
 		volume = jaco_resolve_declare_volume(resolve, mount);
 	}
 	mount->engine_name = volume->engine_name;
