@@ -71,7 +71,8 @@ static bool planned_is_interrupted(const struct jaco_view *view, const struct wi
 		replica->generations.n == 1 ? jaco_view_seen(view, replica->id, gen) : NULL;
 
 	if (!seen || seen->failures || jaco_str_eq(seen->code, "health_gate_failed") ||
-	    !jaco_str_eq(gen->host, run->host) || jaco_liveness_is_lost(view, gen->host))
+	    jaco_str_eq(seen->code, "depends_on_unmet") || !jaco_str_eq(gen->host, run->host) ||
+	    jaco_liveness_is_lost(view, gen->host))
 		return false;
 	return !replica->done && gen->placed < run->started && seen->since >= run->started &&
 	       llabs(jaco_time_wall_ms() - (int64_t)seen->since) <
