@@ -22,6 +22,7 @@
 #define CHUNK_BYTES   16384
 #define CHUNKS_MAX    4  /* in flight per connection */
 #define CONNS_MAX     50 /* concurrent; a node allows 64 sessions */
+#define SEARCH_MS     1000 /* between two searches for the replica */
 #define SESSION_BYTES 16
 #define WRITE_MS      10000 /* for a local client that does not read */
 
@@ -32,6 +33,9 @@ struct forward {
 	struct jaco_io listener;
 	int fd;
 	size_t n_conns;
+	struct conn *refused[CONNS_MAX]; /* by a node that may no longer have the replica */
+	size_t n_refused;
+	struct jaco_time next_search;
 	struct jaco_signal ended[2];
 	bool is_done;
 };
@@ -39,12 +43,13 @@ struct forward {
 struct conn {
 	struct jaco_life life;
 	struct forward *forward;
+	const char *node, *replica;
 	int fd;
 	struct jaco_io io;
 	char session[2 * SESSION_BYTES + 1];
 	uint64_t number;
 	unsigned n_in_flight;
-	bool is_started, has_input, is_closed;
+	bool is_started, has_input, is_closed, is_retried;
 };
 
 static void forward_conn_free(struct jaco_life *life)
@@ -88,8 +93,8 @@ static void forward_on_sent(void *ctx, const void *reply, const struct jaco_err 
 
 static void forward_send_chunk(struct conn *conn, struct wire_exec_send *chunk)
 {
-	chunk->node = conn->forward->row.node;
-	chunk->replica = conn->forward->row.id;
+	chunk->node = conn->node;
+	chunk->replica = conn->replica;
 	chunk->session = conn->session;
 	chunk->number = conn->number++;
 	conn->n_in_flight++;
@@ -142,6 +147,11 @@ static void forward_on_closed(void *ctx, const void *out, const struct jaco_err 
 {
 	struct conn *conn = ctx;
 
+	if (err && !conn->is_started && !conn->is_retried && conn->forward->cli->client.is_up) {
+		conn->is_retried = true;
+		conn->forward->refused[conn->forward->n_refused++] = conn;
+		return;
+	}
 	if (err)
 		out_say(conn->forward->cli, "connection closed: %s", err->text);
 	conn->is_closed = true;
@@ -150,11 +160,33 @@ static void forward_on_closed(void *ctx, const void *out, const struct jaco_err 
 	forward_conn_end_if_idle(conn);
 }
 
+static void forward_open(struct conn *conn)
+{
+	struct forward *forward = conn->forward;
+	struct wire_exec_open open = {.session = conn->session, .port = forward->port};
+
+	open.node = conn->node = forward->row.node;
+	open.replica = conn->replica = forward->row.id;
+	jaco_random_hex(conn->session, SESSION_BYTES);
+	(void)jaco_client_stream(&forward->cli->client, &wire_runtimed_exec_open, &open,
+				 forward_on_output, forward_on_closed, conn);
+}
+
+/* Not from a callback, since the search runs the loop.  If it fails, the second try says why. */
+static void forward_follow_replica(struct forward *forward)
+{
+	struct jaco_err ignored = JACO_ERR_INIT;
+
+	(void)pick_container(forward->cli, cli_arg(forward->cli, 0), false, &forward->row,
+			     &ignored);
+	forward->next_search = jaco_time_add_ms(jaco_time_now(), SEARCH_MS);
+	while (forward->n_refused > 0 && forward->cli->client.is_up)
+		forward_open(forward->refused[--forward->n_refused]);
+}
+
 static void forward_on_accept(struct jaco_io *io, unsigned events, void *ctx)
 {
 	struct forward *forward = ctx;
-	struct wire_exec_open open = {
-		.node = forward->row.node, .replica = forward->row.id, .port = forward->port};
 	struct jaco_addr peer;
 	struct conn *conn;
 	int fd = jaco_sock_accept(io->fd, &peer);
@@ -170,12 +202,9 @@ static void forward_on_accept(struct jaco_io *io, unsigned events, void *ctx)
 	conn->fd = fd;
 	conn->has_input = true;
 	forward->n_conns++;
-	jaco_random_hex(conn->session, SESSION_BYTES);
 	jaco_life_begin(&conn->life, &forward->cli->loop, forward_conn_free);
 	jaco_life_watch(&conn->life, &conn->io, fd, 0, forward_on_readable, conn);
-	open.session = conn->session;
-	(void)jaco_client_stream(&forward->cli->client, &wire_runtimed_exec_open, &open,
-				 forward_on_output, forward_on_closed, conn);
+	forward_open(conn);
 }
 
 /* "[LOCAL:]PORT" */
@@ -209,13 +238,20 @@ static int forward_serve(struct forward *forward, struct jaco_err *err)
 	jaco_signal_start(&cli->loop, &forward->ended[1], SIGTERM, forward_on_signal, forward);
 	jaco_io_start(&cli->loop, &forward->listener, forward->fd, JACO_IO_READ, forward_on_accept,
 		      forward);
-	while (!forward->is_done && cli->client.is_up)
-		jaco_loop_once(&cli->loop, 1000);
+	while (!forward->is_done && cli->client.is_up) {
+		if (forward->n_refused > 0 &&
+		    jaco_time_before(forward->next_search, jaco_time_now()))
+			forward_follow_replica(forward);
+		else
+			jaco_loop_once(&cli->loop, 1000);
+	}
 	jaco_io_stop(&forward->listener);
 	jaco_signal_stop(&forward->ended[0]);
 	jaco_signal_stop(&forward->ended[1]);
 	jaco_client_close(&cli->client); /* fails pending calls, ending all connections */
 	cli->is_connected = false;
+	while (forward->n_refused > 0)
+		forward_on_closed(forward->refused[--forward->n_refused], NULL, NULL);
 	jaco_life_settle(&cli->loop);
 	return forward->is_done ? 0 : cli_lost(cli, err);
 }

@@ -137,12 +137,13 @@ def test_one_off_container_is_removed_when_the_client_is_killed(cluster):
     wait_for("it to be removed", lambda: {c["Id"] for c in cluster.n2.containers()} == made)
 
 
-def test_port_forward_reaches_a_container_on_another_node(cluster):
+def test_port_forward_reaches_a_container_on_another_node_and_follows_it(cluster):
     host = cluster.n1
     child = begin(*host.enter(JACO, "--root", host.root, "port-forward", "app/box", "0:8080"), stdout=subprocess.PIPE,
                   text=True)
     port = re.search(r"127.0.0.1:(\d+) forwards to port 8080 of app-box-0 on n2", child.stdout.readline()).group(1)
-    for _ in range(2):
+    for node in "n2", "n1", "n2":
+        host.apply(write_manifest(host, "app", APP, HOSTS.replace("n2", node, 1)))
         page = sh(*host.enter("curl", "-s", "-m", "60", "http://127.0.0.1:%s/one" % port))
         assert json.loads(page)["path"] == "/one"
     child.send_signal(signal.SIGINT)
