@@ -19,7 +19,8 @@ with open(TOP + "/README.md") as readme:
     README = readme.read()
 APP = "/home/me/my-app"
 FILES = {
-    "Dockerfile": "FROM miniflux/miniflux:latest\nCOPY Dockerfile /\n",
+    "Dockerfile": "FROM miniflux/miniflux:latest\nCOPY Dockerfile send-report /\n",
+    "send-report": "#!/bin/sh\necho sent\n",
     "compose.yaml": """services:
   web:
     build: .
@@ -48,6 +49,7 @@ class Desk:
                          "[ -e build-quickstart ] || ln -s {1} build-quickstart".format(TOP, BUILD, APP))
         for name, text in FILES.items():
             self.save(name, text)
+        self.machine.run("chmod 755 %s/send-report" % APP)
 
     def copy(self, directory, *options):
         """With exact times, or ninja would compile everything again."""
@@ -102,6 +104,7 @@ def test_the_example_is_served_over_https_by_three_servers(desk):
         follow(window, command)
     follow(window, request, ["...<title>Sign In - Miniflux</title>"], may_wait=True)
     check_every_server(desk.servers, desk.machine, "https://app.example.com/", "Miniflux")
+    assert "sent" in follow(window, "jaco run my-app/report")
     check_no_fault(desk.servers[0])
 
 
