@@ -99,3 +99,18 @@ def test_running_service_stops_for_its_job_and_starts_again(site):
     assert [(event["event"], event["env"]["ROLE"]) for event in site.cluster.take_events()
             if event.get("env", {}).get("SERVICE") == "web"] == [
         ("exit", "server"), ("start", "task"), ("exit", "task"), ("start", "server")]
+
+
+@pytest.mark.parametrize("owner", ["web", "db"])
+@pytest.mark.parametrize("is_planned", [False, True])
+def test_standby_on_a_cordoned_node_takes_over(site, owner, is_planned):
+    site.apply({"web": app("files:/data"), "db": postgres()}, JOB % "task")
+    standby, = (row for row in json.loads(site.jaco("status", "-o", "json"))["standbys"] if row["service"] == owner)
+    site.jaco("node", "cordon", standby["node"])
+    if is_planned:
+        site.jaco("promote", "gen/" + owner)
+    else:
+        site.cluster.power(standby["primary"], False)
+    site.cluster.settle(LOSS_S, None)
+    replica, = json.loads(site.jaco("get", "replicas", "gen/" + owner, "-o", "json"))
+    assert (replica["node"], replica["state"]) == (standby["node"], "running")

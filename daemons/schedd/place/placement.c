@@ -149,7 +149,27 @@ static bool follows_data(const struct world_service *service)
 	       (service->n_volumes > 0 || (service->network_of && service->network_of[0]));
 }
 
-static enum placement_rule judge_state(const struct world_service *service,
+/* After a takeover, @service can run nowhere else, so a cordon must not keep it down. */
+static bool placement_follows_takeover(const struct world *world,
+				       const struct world_service *service,
+				       const struct world_node *node)
+{
+	for (size_t i = 0; i < world->n_operations && !node->is_absent; i++) {
+		const struct world_operation *one = &world->operations[i];
+
+		if (one->source == JACO_SOURCE_STANDBY && one->switched && !one->is_orphan &&
+		    jaco_str_eq(one->node, node->name) &&
+		    jaco_str_eq(one->deployment, service->deployment) &&
+		    (jaco_str_is_in(service->name, one->services, one->n_services) ||
+		     (service->network_of &&
+		      jaco_str_is_in(service->network_of, one->services, one->n_services))))
+			return true;
+	}
+	return false;
+}
+
+static enum placement_rule judge_state(const struct world *world,
+				       const struct world_service *service,
 				       const struct world_node *node)
 {
 	if (constraint_find_lack(service, node->name))
@@ -166,7 +186,8 @@ static enum placement_rule judge_state(const struct world_service *service,
 		return PLACEMENT_N_RULES;
 	if (node->intent == JACO_NODE_INTENT_DRAINING)
 		return PLACEMENT_DRAINING;
-	if (node->intent == JACO_NODE_INTENT_CORDONED)
+	if (node->intent == JACO_NODE_INTENT_CORDONED &&
+	    !placement_follows_takeover(world, service, node))
 		return PLACEMENT_CORDONED;
 	return PLACEMENT_N_RULES;
 }
@@ -256,7 +277,7 @@ static void prepare(struct placement *p)
 		p->loads[i].overload = node->is_overloaded ? UINT64_MAX : 0;
 		p->verdict[i] = constraint_check(p->service, node);
 		if (p->verdict[i] == PLACEMENT_N_RULES)
-			p->verdict[i] = judge_state(p->service, node);
+			p->verdict[i] = judge_state(p->world, p->service, node);
 	}
 	for (size_t i = 0; i < p->n_replicas; i++) {
 		size_t node = index_of(p, p->replicas[i].now.host);
@@ -494,7 +515,7 @@ static bool is_only_hurdle(struct placement *p, size_t i, enum placement_rule ru
 		return true; /* the last ones judged */
 	}
 	return constraint_check(&service, &node) == PLACEMENT_N_RULES &&
-	       judge_state(&service, &node) == PLACEMENT_N_RULES &&
+	       judge_state(p->world, &service, &node) == PLACEMENT_N_RULES &&
 	       judge_load(p, i) == PLACEMENT_N_RULES;
 }
 
