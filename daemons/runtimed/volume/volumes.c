@@ -445,10 +445,11 @@ int runtimed_on_volume_remove(struct runtimed *rt, struct jaco_call *call,
 	const struct wire_standby *standby = removal_find_standby(rt, req->volume);
 
 	if (standby && !standby->retired)
-		return jaco_err_set(err, JACO_CONFLICT,
-				    "volume %.200s is the standby of %s/%s. To remove it, delete "
-				    "standby: from jaco.yaml and run jaco apply",
-				    req->volume, standby->deployment, standby->service);
+		return jaco_err_set(
+			err, JACO_CONFLICT,
+			"volume %.200s is the standby of %s/%s. To remove it, set "
+			"standby: false for that service in jaco.yaml, and run jaco apply",
+			req->volume, standby->deployment, standby->service);
 	JACO_VIEW_FOREACH_RECORD(rt->view, "/operation/", wire_operation, operation)
 		for (size_t i = 0; i < operation->volumes.n; i++)
 			if (jaco_operation_is_pending(operation) &&
