@@ -254,7 +254,8 @@ void operation_say_unused(struct cli *cli, const struct wire_operation *operatio
 	const char *path = operation->volumes.v[0].from, *name = operation->deployment;
 
 	if (operation->from_node && !jaco_str_eq(operation->from_node, operation->node))
-		out_say(cli, "%s still uses %s on %s", name, path, operation->from_node);
+		out_say(cli, "%s still uses %s on %s. To replace that, restore without --node",
+			name, path, operation->from_node);
 	else if (operation->exchanges)
 		operation_say_previous(cli, operation);
 	else if (operation->result && !jaco_str_eq(operation->result, path))
