@@ -13,7 +13,8 @@ libschedd_plan = static_library('schedd-plan',
 dep_schedd_plan = declare_dependency(link_with: libschedd_plan, dependencies: dep_model)
 
 libschedd = static_library('schedd',
-    files('commit.c', 'data/expected.c', 'data/standby.c', 'fill.c', 'focus.c', 'rebalance_api.c',
+    files('commit.c', 'data/expected.c', 'data/standby.c', 'data/standby_predict.c',
+          'fill.c', 'focus.c', 'rebalance_api.c',
           'release/remembered.c', 'schedd.c', 'world/operation_record.c', 'world/record.c', 'world/requests.c'),
     c_pch: precompiled,
     implicit_include_directories: false, dependencies: [dep_status, dep_schedd_plan])
