@@ -113,3 +113,15 @@ def test_plan_of_protect_prints_the_written_limit(life):
         f.write("services: [{name: db, max_loss: 2m}]\n")
     status, output, errors = life.cluster.jaco("apply", "--wait")
     assert status == 0 and "(limit 2m)" in output and "max_loss:" not in errors
+
+
+@pytest.mark.parametrize("seconds", [0, 10])
+def test_copy_on_a_drained_node_takes_over_if_its_successor_is_incomplete(life, seconds):
+    apply(life, FILES)
+    row, = list_standbys(life)
+    life.must("node", "drain", row["node"], "--no-wait")
+    life.wait(seconds)
+    cut_power(life, row["primary"])
+    life.wait(50)
+    assert life.ledger.nodes_of("db") == {row["node"]}
+    restore_power(life, row["primary"])

@@ -30,7 +30,8 @@ static const struct standby *pause_find_standby(const struct slot *slot)
 	TAILQ_FOREACH(standby, &slot->rt->standbys.list, entry) {
 		const struct wire_standby *record = standby->record;
 
-		if (record->complete && !record->synchronous && !record->retired &&
+		if (record->complete && !record->synchronous &&
+		    (!record->retired || record->outgrown) &&
 		    jaco_str_eq(record->deployment, slot->deployment) &&
 		    jaco_str_eq(record->service, slot->service->standby_of) &&
 		    jaco_str_eq(record->from_node, slot->rt->daemon->host))

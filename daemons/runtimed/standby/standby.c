@@ -502,7 +502,9 @@ static void standby_track(struct runtimed *rt, const struct jaco_view_entry *ent
 	struct standby *known = standby_find(rt, record->deployment, record->id);
 	struct tracked *one = known ? standby_tracked(known) : NULL;
 
-	if (one && known->record->started != record->started) { /* a later one with that key */
+	/* a later one with that key, or a retired one that is needed again */
+	if (one && (known->record->started != record->started ||
+		    (known->record->retired && !record->retired))) {
 		standby_end(one);
 		one = NULL;
 	}

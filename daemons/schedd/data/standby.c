@@ -375,48 +375,60 @@ static bool keeper_has_better(const struct keeper *keeper, const struct jaco_sta
 	return home && keeper_choose_node(keeper, home);
 }
 
-/* Has the complete copy of @record only a part of the data that @owner has now? */
-static bool keeper_is_outgrown(const struct wire_standby *record, const struct wire_service *owner)
+/* Is @record a complete copy of the data that the service has now, or of a part of its files? */
+static bool keeper_is_of_use(const struct keeper *keeper, const struct wire_standby *record)
 {
-	if (!owner || !owner->standby || !record->complete || record->kind != JACO_STANDBY_COPY)
+	const struct wire_standby_policy *policy = keeper->owner ? keeper->owner->standby : NULL;
+
+	if (!policy || !record->complete || keeper_is_superseded(keeper, record))
 		return false;
 	for (size_t i = 0; i < record->volumes.n; i++)
-		if (!jaco_str_eq(wire_dict_get(&owner->standby->data, record->volumes.v[i].name),
-				 record->volumes.v[i].from))
+		if (!wire_dict_get(&policy->data, record->volumes.v[i].name))
 			return false;
-	return owner->standby->data.n > record->volumes.n;
+	return record->kind == JACO_STANDBY_COPY || jaco_standby_matches(record, policy);
 }
 
-/* Such a copy is the only second one until its successor is complete, unless that needs its room.
- * If the primary's node is removed, it is left as unused data. */
-static void keeper_check_outgrown(const struct keeper *keeper, const struct wire_standby *record,
-				  const struct wire_deployment *deployment)
+static void keeper_retire(const struct keeper *keeper, const struct jaco_standby_seen *seen)
 {
-	struct jaco_standby_seen next =
-		jaco_standby_find(keeper->view, deployment, record->service);
-	bool is_in_the_way = next.record && next.copy.problem && !next.is_primary_away &&
-			     jaco_str_eq(next.record->node, record->node);
-	struct wire_standby released = *record;
-
-	released.has = 0;
-	released.outgrown = false;
-	if (!world_node(keeper->world, record->from_node))
-		keeper_write(keeper, record, true);
-	else if (!deployment || deployment->deleting || is_in_the_way ||
-		 (next.record && next.record->complete) ||
-		 !keeper_is_outgrown(record, jaco_records_service(deployment, record->service)))
-		keeper_write(keeper, &released, false);
-}
-
-static void keeper_retire(const struct keeper *keeper, const struct wire_standby *record)
-{
-	struct wire_standby next = *record;
+	struct wire_standby next = *seen->record;
 
 	next.has = 0; /* what is cleared is left out */
 	next.retired = true;
-	next.outgrown = keeper_is_outgrown(record, keeper->owner);
+	next.outgrown =
+		!seen->is_copy_away && !seen->copy.broken && keeper_is_of_use(keeper, &next);
 	next.synchronous = false;
+	next.takes_over = 0;
 	keeper_write(keeper, &next, false);
+}
+
+/* Such a copy is the only second one until its successor is complete, unless that needs its room.
+ * If the primary is lost first, it is the standby again.  A mere part is left as unused data. */
+static void keeper_check_outgrown(const struct keeper *keeper, const struct jaco_standby_seen *seen)
+{
+	const struct wire_standby *record = seen->record;
+	struct jaco_standby_seen next =
+		jaco_standby_find(keeper->view, keeper->deployment, record->service);
+	bool is_in_the_way = next.record && next.copy.problem && !next.is_primary_away &&
+			     jaco_str_eq(next.record->node, record->node);
+	bool is_needed = !is_in_the_way && !(next.record && next.record->complete) &&
+			 !seen->copy.cleaned && world_node(keeper->world, record->node) &&
+			 keeper_is_of_use(keeper, record);
+	struct wire_standby changed = *record;
+
+	changed.has = 0;
+	changed.outgrown = false;
+	if (is_needed && seen->is_primary_away && !next.copy.complete &&
+	    jaco_standby_matches(record, keeper->owner->standby)) {
+		if (next.record)
+			keeper_retire(keeper, &next);
+		changed.retired = false;
+		changed.round++; /* the primary has stopped waiting for it */
+		keeper_write(keeper, &changed, false);
+	} else if (!world_node(keeper->world, record->from_node)) {
+		keeper_write(keeper, record, true);
+	} else if (!is_needed) {
+		keeper_write(keeper, &changed, false);
+	}
 }
 
 static bool keeper_sees_original(const struct keeper *keeper, const struct wire_standby *record)
@@ -440,7 +452,7 @@ static void keeper_end(const struct keeper *keeper, const struct jaco_standby_se
 	if (!is_untried && !jaco_standby_is_last(seen) &&
 	    !(is_superseded && seen->record->complete &&
 	      !keeper_sees_original(keeper, seen->record)))
-		keeper_retire(keeper, seen->record);
+		keeper_retire(keeper, seen);
 	else if (is_untried || is_superseded || !seen->is_primary_away ||
 		 !world_node(keeper->world, seen->record->from_node))
 		keeper_write(keeper, seen->record, true);
@@ -558,8 +570,13 @@ static void keeper_check(struct keeper *keeper, const struct wire_standby *recor
 							       record->operation, keeper->arena));
 	bool is_superseded;
 
+	keeper->deployment = deployment;
+	keeper->owner =
+		deployment && !deployment->deleting && deployment->created == record->created
+			? jaco_records_service(deployment, record->service)
+			: NULL;
 	if (record->outgrown) {
-		keeper_check_outgrown(keeper, record, deployment);
+		keeper_check_outgrown(keeper, &seen);
 		return;
 	}
 	if (record->retired) {
@@ -574,11 +591,6 @@ static void keeper_check(struct keeper *keeper, const struct wire_standby *recor
 			keeper_release(keeper, record);
 		return;
 	}
-	keeper->deployment = deployment;
-	keeper->owner =
-		deployment && !deployment->deleting && deployment->created == record->created
-			? jaco_records_service(deployment, record->service)
-			: NULL;
 	if (!keeper->owner || !keeper->owner->standby) {
 		keeper_end(keeper, &seen, false);
 		return;
@@ -587,7 +599,7 @@ static void keeper_check(struct keeper *keeper, const struct wire_standby *recor
 	if (is_superseded || !jaco_standby_matches(record, keeper->owner->standby))
 		keeper_end(keeper, &seen, is_superseded);
 	else if (keeper_has_better(keeper, &seen))
-		keeper_retire(keeper, record);
+		keeper_retire(keeper, &seen);
 	else if (!keeper_update(keeper, &seen) && !keeper_can_wait(keeper, &seen))
 		keeper_check_takeover(keeper, &seen);
 }

@@ -149,7 +149,7 @@ static bool follows_data(const struct world_service *service)
 	       (service->n_volumes > 0 || (service->network_of && service->network_of[0]));
 }
 
-/* After a takeover, @service can run nowhere else, so a cordon must not keep it down. */
+/* After a takeover, @service can run nowhere else, so a cordon or drain must not keep it down. */
 static bool placement_follows_takeover(const struct world *world,
 				       const struct world_service *service,
 				       const struct world_node *node)
@@ -182,14 +182,10 @@ static enum placement_rule judge_state(const struct world *world,
 		return PLACEMENT_ENGINE;
 	if (node->is_full)
 		return PLACEMENT_DISK;
-	if (follows_data(service))
+	if (node->intent == JACO_NODE_INTENT_ACTIVE || follows_data(service) ||
+	    placement_follows_takeover(world, service, node))
 		return PLACEMENT_N_RULES;
-	if (node->intent == JACO_NODE_INTENT_DRAINING)
-		return PLACEMENT_DRAINING;
-	if (node->intent == JACO_NODE_INTENT_CORDONED &&
-	    !placement_follows_takeover(world, service, node))
-		return PLACEMENT_CORDONED;
-	return PLACEMENT_N_RULES;
+	return node->intent == JACO_NODE_INTENT_DRAINING ? PLACEMENT_DRAINING : PLACEMENT_CORDONED;
 }
 
 static void add_owner(struct placement *p, const char *host)
