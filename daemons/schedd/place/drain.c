@@ -44,9 +44,8 @@ static bool drain_is_spare(const struct plan_pass *pass, const struct world_repl
 {
 	const struct world_service *service = pass->service;
 
-	return !service->is_single && !service->is_one_shot && !service->is_job &&
-	       !service->is_tied && world_seen(pass->world, replica) &&
-	       !absence_has_data(pass->world, service, replica);
+	return !service->is_single && !service->is_job && !service->is_tied &&
+	       world_seen(pass->world, replica) && !absence_has_data(pass->world, service, replica);
 }
 
 /* A standby takes over without waiting for reschedule_after. */
@@ -56,7 +55,7 @@ static bool drain_has_lost(const struct plan_pass *pass, const struct world_repl
 	const struct world_node *node = node_of(pass, shape->host);
 
 	return is_lost(pass->plan, pass->world, node) ||
-	       (node->is_down && drain_is_spare(pass, replica)) ||
+	       (node->is_down && !pass->service->is_one_shot && drain_is_spare(pass, replica)) ||
 	       (!node->is_reachable && replica_find_takeover(pass, shape));
 }
 
