@@ -288,6 +288,7 @@ static void fill_standby(struct world_service *service, const struct jaco_view *
 
 	service->is_promotable =
 		seen.takeover.serves_drain || (seen.record && seen.record->operation);
+	service->needs_takeover = seen.takeover.cause && !seen.takeover.refusal;
 	service->fails_over = seen.facts.may_lose && seen.takeover.loses &&
 			      !seen.takeover.refusal && !seen.gap.service;
 }

@@ -97,7 +97,7 @@ static bool step_blocks_takeover(const struct step *step, const struct world_nod
 	for (size_t i = 0; i < one->n_services; i++) {
 		const struct world_service *service = step_service(step, i);
 
-		if (service && (service->fails_over || service->is_promotable))
+		if (service && (service->needs_takeover || service->is_promotable))
 			return true;
 	}
 	return false;

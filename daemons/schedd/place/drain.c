@@ -82,21 +82,26 @@ bool drain_awaits_successor(const struct plan_pass *pass, const struct world_rep
 	       !drain_must_move(pass, replica, &why);
 }
 
-/* Does its new container wait for the old one to stop? */
-static bool drain_is_prepared(const struct world_replica *replica)
+/* Has the new container of @replica done nothing yet, as far as is known? */
+static bool drain_is_prepared(const struct plan_pass *pass, const struct world_replica *replica)
 {
-	return replica->old.generation &&
-	       (replica->phase == WORLD_PREPARING || replica->phase == WORLD_STOPPING);
+	return world_is_prepared(replica) ||
+	       (replica->phase == WORLD_STARTING && replica->old.generation &&
+		!pass->service->is_stateful && !world_seen(pass->world, replica));
+}
+
+static bool drain_is_down(const struct plan_pass *pass, const struct world_replica *replica)
+{
+	const struct world_node *node = node_of(pass, replica->now.host);
+
+	return node && node->is_down;
 }
 
 static bool drain_awaits_failover(const struct plan_pass *pass, const struct world_replica *replica)
 {
-	const struct world_node *node = node_of(pass, replica->now.host);
-	/* in the later phases of a release, a node that returns must find the way back */
-	bool can_suspend = replica->phase == WORLD_SETTLED || drain_is_prepared(replica);
-
-	return can_suspend && node && node->is_down && pass->service->fails_over &&
-	       !pass->service->job;
+	return drain_is_down(pass, replica) && pass->service->fails_over && !pass->service->job &&
+	       !replica->is_suspended && replica->phase != WORLD_LEAVING &&
+	       replica->phase != WORLD_RETURNING && !world_has_old_container(replica);
 }
 
 /* Do the replicas stay where their data is, come what may? */
@@ -222,17 +227,16 @@ static void drain_begin_fence(struct plan_pass *pass, size_t i)
 	pass_enter(pass, i, WORLD_STOPPING, "its node is lost and has to stop it first");
 }
 
-/* The fence runs while the standby waits, so that a takeover need not wait for it again. */
+/* The fence runs while the standby waits, so that a takeover need not wait for it again.  A release
+ * on trial keeps its phase: a node that returns must find the way back. */
 static void drain_suspend(struct plan_pass *pass, size_t i)
 {
 	struct world_replica *replica = &pass->work[i];
 
-	if (drain_is_prepared(replica)) { /* the release begins again afterwards */
-		replica->last_generation =
-			JACO_MAX(replica->last_generation, replica->now.generation);
-		replica->now = replica->old;
-	}
-	drain_begin_fence(pass, i);
+	if (replica->phase == WORLD_GATING || replica->phase == WORLD_MONITORING)
+		pass_enter(pass, i, replica->phase, "its node is down");
+	else
+		drain_begin_fence(pass, i);
 	replica->is_suspended = true;
 }
 
@@ -257,9 +261,13 @@ static void drain_check_suspended(struct plan_pass *pass, size_t i)
 	if (!node || data_is_replaced(pass->service, &replica->now) ||
 	    data_is_gone_from(pass->placement, &replica->now)) {
 		replica->is_suspended = false;
+		replica->phase = WORLD_STOPPING; /* since its suspension */
+		replica->old = (struct world_shape){.host = ""};
 		pass->why[i] = "it will not continue on its node";
 	} else if (node->is_reachable && !drain_is_taking_over(pass)) {
-		pass_enter(pass, i, WORLD_SETTLED, "its node is back before a takeover");
+		pass_enter(pass, i,
+			   replica->phase == WORLD_STOPPING ? WORLD_SETTLED : replica->phase,
+			   "its node is back before a takeover");
 	}
 }
 
@@ -328,9 +336,12 @@ static void lose_one(struct plan_pass *pass, size_t i)
 
 void drain_lost(struct plan_pass *pass)
 {
-	for (size_t i = 0; i < pass->n_work; i++)
+	for (size_t i = 0; i < pass->n_work; i++) {
+		if (drain_is_down(pass, &pass->work[i]) && drain_is_prepared(pass, &pass->work[i]))
+			replace_call_off(pass, i, "the new one's node is down");
 		if (pass->work[i].now.generation)
 			lose_one(pass, i);
+	}
 }
 
 static bool drain_lacks_data(const struct plan_pass *pass, const struct world_replica *replica)

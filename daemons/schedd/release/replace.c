@@ -92,8 +92,11 @@ static bool gate_awaits_others(const struct plan_pass *pass, const struct world_
 static enum gate gate_of(const struct plan_pass *pass, const struct world_replica *replica)
 {
 	const struct world_observed *observed = world_seen(pass->world, replica);
+	const struct world_node *node = world_node(pass->world, replica->now.host);
 	int64_t timeout_ms = pass->service->timeout_ms, patience_ms = pass->service->patience_ms;
 
+	if (node && node->is_down && !replica->is_global)
+		return GATE_WAITING; /* that is no verdict on the release; drain.c ends the wait */
 	if (gate_find_lack(pass, replica))
 		return gate_deadline(pass, replica->since_ms, LACK_MS);
 	if (!observed)
@@ -258,7 +261,7 @@ static void return_to_old(struct plan_pass *pass, size_t i, const char *why)
 {
 	struct world_replica *replica = &pass->work[i];
 
-	JACO_ASSERT(replica->phase == WORLD_STARTING || replica->phase == WORLD_PREPARING);
+	JACO_ASSERT(replica->phase == WORLD_STARTING || world_is_prepared(replica));
 	replica->last_generation = JACO_MAX(replica->last_generation, replica->now.generation);
 	replica->now = replica->old;
 	replica->old = (struct world_shape){.host = ""};
@@ -414,12 +417,12 @@ static bool is_called_off(const struct plan_pass *pass, const struct world_repli
 	       replica->since_ms <= rollout->since_ms;
 }
 
-static void call_off(struct plan_pass *pass, size_t i)
+void replace_call_off(struct plan_pass *pass, size_t i, const char *why)
 {
 	struct world_replica *replica = &pass->work[i];
 	bool was_restart = is_restart(pass, replica);
 
-	return_to_old(pass, i, "another one failed");
+	return_to_old(pass, i, why);
 	if (was_restart)
 		replica->nonce--;
 }
@@ -465,7 +468,7 @@ static void advance_starting(struct plan_pass *pass, size_t i)
 		return;
 	}
 	if (is_called_off(pass, replica)) {
-		call_off(pass, i);
+		replace_call_off(pass, i, "another one failed");
 		return;
 	}
 	if (replica_is_superseded(pass, replica) && node) {
@@ -643,6 +646,8 @@ void replace_advance(struct plan_pass *pass, size_t i)
 {
 	struct world_replica *replica = &pass->work[i];
 
+	if (replica->is_suspended)
+		return;
 	switch (replica->phase) {
 	case WORLD_STARTING:
 	case WORLD_PREPARING:
@@ -653,7 +658,7 @@ void replace_advance(struct plan_pass *pass, size_t i)
 		advance_yielding(pass, i);
 		return;
 	case WORLD_STOPPING:
-		if (is_stopped_for_good(pass, replica) && !replica->is_suspended)
+		if (is_stopped_for_good(pass, replica))
 			replace_stopped(pass, i);
 		return;
 	case WORLD_GATING:

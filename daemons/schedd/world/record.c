@@ -429,12 +429,15 @@ size_t record_draining(const struct world_replica *replica, uint64_t out_generat
 		if (replica->now.generation)
 			out_generations[n++] = replica->now.generation;
 		break;
+	case WORLD_GATING:
+	case WORLD_MONITORING:
+		if (replica->is_suspended)
+			out_generations[n++] = replica->now.generation;
+		break;
 	case WORLD_PENDING:
 	case WORLD_SETTLED:
 	case WORLD_STARTING:
 	case WORLD_PREPARING:
-	case WORLD_GATING:
-	case WORLD_MONITORING:
 		break;
 	}
 	return n;

@@ -130,7 +130,8 @@ struct world_service {
 	bool is_single;      /* never two containers at once */
 	bool has_standby;    /* its data may be promoted on another node */
 	bool is_promotable;  /* and a drain can count on that */
-	bool fails_over;     /* its standby would take over automatically, and lose changes */
+	bool needs_takeover; /* its primary has failed, and its standby could take over */
+	bool fails_over;     /* that would be automatic, and lose changes */
 	bool is_rescheduled; /* failover: a stateful one may lose its home and data */
 	/* rollout */
 	bool is_stop_first;
@@ -207,7 +208,7 @@ struct world_replica {
 	const char *returns_to;   /* the node that it has left for an absence; or NULL */
 	bool is_withheld;         /* gets no new requests, since its node goes down */
 	bool is_compared;         /* STARTING: it was healthy, and serves beside the old one */
-	bool is_suspended;        /* STOPPING: only its fence runs, and that can be cancelled */
+	bool is_suspended;        /* only its fence runs, and that can be cancelled */
 	bool is_done;             /* it has completed, and no node has to run it any more */
 	const char *code, *message; /* PENDING: why */
 	const char *near, *hurdle, *unmet; /* so: placement_nearest(), its rule, the constraint */
