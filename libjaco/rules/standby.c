@@ -202,7 +202,8 @@ int64_t jaco_standby_risk_ms(const struct jaco_standby_seen *seen, int64_t now_m
 		return JACO_TAKEOVER_PAUSE_MS;
 	if (!seen->copy.copied)
 		return INT64_MAX;
-	if (!seen->is_primary_away) /* it may be lost just before the next pass ends */
+	/* it may be lost just before the next pass ends */
+	if (!seen->is_primary_away && !seen->facts.has_ended)
 		age_ms = JACO_MAX(age_ms, standby_bound_ms(seen->copy.lag_ms));
 	return JACO_MAX(age_ms, 0) + JACO_TAKEOVER_PAUSE_MS;
 }
@@ -313,6 +314,60 @@ static bool standby_is_failing(const struct jaco_view *view, const struct wire_s
 	return false;
 }
 
+static int64_t standby_read_skew(const struct wire_obs_liveness *node)
+{
+	return node ? JACO_MAX(JACO_MIN(node->skew_ms, INT64_MAX / 8), -INT64_MAX / 8) : 0;
+}
+
+/* When the node of @replica found that its last process had exited; 0: one may still run. */
+static uint64_t standby_find_exit(const struct jaco_view *view, const struct wire_standby *record,
+				  const struct wire_replica *replica)
+{
+	const struct wire_obs_replica *seen =
+		jaco_view_getf(view, "/obs/replica/%s@%s", replica->id, record->from_node);
+	uint64_t last = 0;
+
+	for (size_t i = 0; seen && i < seen->generations.n; i++) {
+		if (!seen->generations.v[i].gone)
+			return 0;
+		last = JACO_MAX(last, seen->generations.v[i].since);
+	}
+	return last;
+}
+
+bool jaco_standby_is_writer(const struct jaco_view *view, const struct wire_standby *record,
+			    const struct wire_replica *replica)
+{
+	const struct wire_service *service = jaco_records_service(
+		jaco_keys_find_deployment(view, record->deployment), replica->service);
+
+	return !replica->done && (!service || (jaco_str_eq(service->standby_of, record->service) &&
+					       !(service->job && service->job->backup)));
+}
+
+/* Containers can outlive their engine. */
+static void standby_see_exits(const struct jaco_view *view, struct jaco_standby_seen *seen)
+{
+	const struct wire_standby *record = seen->record;
+	struct jaco_standby_node primary = standby_see_node(view, record->from_node);
+	uint64_t last = primary.engine ? primary.engine->since : 0;
+	char prefix[JACO_KEY_MAX];
+
+	(void)jaco_str_format(prefix, sizeof(prefix), "/replica/%s/", record->deployment);
+	JACO_VIEW_FOREACH_RECORD(view, prefix, wire_replica, replica) {
+		uint64_t ended = standby_find_exit(view, record, replica);
+
+		if (!jaco_standby_is_writer(view, record, replica))
+			continue;
+		seen->facts.has_ended = ended != 0;
+		if (!ended)
+			return;
+		last = JACO_MAX(last, ended);
+	}
+	if (seen->facts.has_ended)
+		seen->heard_ms = standby_bound_ms(last) - standby_read_skew(primary.liveness);
+}
+
 /* An older raftd reports only since when it misses the primary. */
 static void standby_see_times(const struct jaco_view *view, struct jaco_standby_seen *seen)
 {
@@ -322,8 +377,9 @@ static void standby_see_times(const struct jaco_view *view, struct jaco_standby_
 
 	if (primary && primary->state == JACO_LIVENESS_UNREACHABLE)
 		seen->heard_ms = standby_bound_ms(primary->heard ? primary->heard : primary->since);
-	if (copy)
-		seen->skew_ms = JACO_MAX(JACO_MIN(copy->skew_ms, INT64_MAX / 8), -INT64_MAX / 8);
+	else if (seen->facts.primary == JACO_TAKEOVER_NO_ENGINE)
+		standby_see_exits(view, seen);
+	seen->skew_ms = standby_read_skew(copy);
 }
 
 struct jaco_standby_seen jaco_standby_see(const struct jaco_view *view,

@@ -63,7 +63,7 @@ struct jaco_standby_seen {
 	bool is_primary_away, is_copy_away; /* its node is unreachable, or no longer a member */
 	struct jaco_needs_gap gap;
 	int64_t max_loss_ms;
-	int64_t heard_ms; /* when the unreachable primary was last heard; 0: not known */
+	int64_t heard_ms; /* when the primary was last heard, or its writers ended; 0: unknown */
 	int64_t skew_ms;  /* the clock of the copy's node minus ours */
 	/* The caller may add is_forced, and what an automatic takeover depends on. */
 	struct jaco_takeover_facts facts;
@@ -98,3 +98,7 @@ bool jaco_standby_is_last(const struct jaco_standby_seen *seen);
 bool jaco_standby_has_last_copy(const struct jaco_view *view,
 				const struct wire_deployment *deployment,
 				const struct wire_service *service);
+
+/* Can @replica, of the same deployment, change the original of @record? */
+bool jaco_standby_is_writer(const struct jaco_view *view, const struct wire_standby *record,
+			    const struct wire_replica *replica);

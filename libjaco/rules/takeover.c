@@ -20,9 +20,10 @@ static int64_t takeover_wait_ms(const struct jaco_takeover_facts *facts,
 {
 	/* With only its engine dead, the service may still run and acknowledge changes. */
 	bool is_gone = facts->primary && facts->primary != JACO_TAKEOVER_NO_ENGINE;
+	bool is_silent = is_gone || facts->has_ended;
 	bool is_loss_accepted =
 		!facts->has_gap &&
-		(!verdict->loses || (is_gone && facts->may_lose && !facts->is_behind));
+		(!verdict->loses || (is_silent && facts->may_lose && !facts->is_behind));
 	int64_t after_ms = facts->reschedule_after_ms;
 
 	/* A drain waits for a stuck standby: each attempt would stop the service in vain. */

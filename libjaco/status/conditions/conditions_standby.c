@@ -106,7 +106,7 @@ static void standby_add_offer(const struct standby_check *check, enum jaco_condi
 	if (seen->gap.service)
 		cause = jaco_arena_printf(arena, "%s of its copy; but %s", cause,
 					  jaco_needs_describe(&seen->gap, node, arena));
-	else if (seen->is_primary_away && seen->facts.may_lose &&
+	else if ((seen->is_primary_away || seen->facts.has_ended) && seen->facts.may_lose &&
 		 jaco_standby_is_behind(seen, jaco_time_wall_ms()))
 		cause = jaco_arena_printf(arena, "its standby on %s waits: %s", node,
 					  standby_describe_risk(check));

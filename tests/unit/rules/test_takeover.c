@@ -108,6 +108,8 @@ static const struct row {
 	 VERDICT(OK, NO_ENGINE, NOTHING, SERVES, AFTER)},
 	{"engine dead, copy, failover", {COPY, PRIMARY(NO_ENGINE), FAILOVER},
 	 VERDICT(OK, NO_ENGINE, CHANGES, BLOCKS, NEVER)},
+	{"engine dead, writers ended", {COPY, PRIMARY(NO_ENGINE), FAILOVER, .has_ended = true},
+	 VERDICT(OK, NO_ENGINE, CHANGES, BLOCKS, AFTER)},
 
 	/* The primary's data is gone. */
 	{"data missing, synchronous", {SYNC, .lacks_data = true},

@@ -782,6 +782,31 @@ JT_CASE(a_dead_engine_promotes_a_synchronous_standby_and_status_offers_a_copy)
 	end();
 }
 
+/* Its container exits @ms after the engine has stopped. */
+static size_t count_promotions_after_exit(int64_t ms)
+{
+	struct wire_obs_gen seen = {.generation = 1, .state = JACO_REPLICA_DEGRADED, .gone = true};
+
+	begin("app", "failover: reschedule");
+	lose_engine();
+	seen.since = (uint64_t)(the.now_ms + ms);
+	put("/obs/replica/shop-db-0@n1", &wire_obs_replica_desc,
+	    &(struct wire_obs_replica){.id = "shop-db-0",
+				       .deployment = "shop",
+				       .service = "db",
+				       .host = "n1",
+				       .generations = {&seen, 1}});
+	wait_for(RESCHEDULE_MS);
+	end();
+	return the.plan.n_promotions;
+}
+
+JT_CASE(a_copy_takes_over_if_its_service_has_ended_with_the_engine)
+{
+	JT_EQ(count_promotions_after_exit(1000), 1);
+	JT_EQ(count_promotions_after_exit(50000), 0);
+}
+
 static struct wire_without_row without_n1(void)
 {
 	struct wire_without_row row = {.deployment = "shop", .service = "db"};
@@ -822,6 +847,7 @@ JT_MAIN(JT_RUN(a_standby_avoids_a_node_where_another_deployment_uses_its_directo
 	JT_RUN(the_data_of_an_old_primary_stays_until_it_has_followed_the_new_one),
 	JT_RUN(the_data_of_an_old_primary_stays_if_the_new_one_is_lost),
 	JT_RUN(a_stopped_database_keeps_its_standby_until_it_starts),
+	JT_RUN(a_copy_takes_over_if_its_service_has_ended_with_the_engine),
 	JT_RUN(stopped_files_get_a_new_standby),
 	JT_RUN(nobody_counts_on_a_standby_whose_engine_is_dead),
 	JT_RUN(status_does_not_advise_waiting_for_the_old_node_after_the_switch),
