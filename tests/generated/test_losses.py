@@ -114,3 +114,16 @@ def test_standby_on_a_cordoned_node_takes_over(site, owner, is_planned):
     site.cluster.settle(LOSS_S, None)
     replica, = json.loads(site.jaco("get", "replicas", "gen/" + owner, "-o", "json"))
     assert (replica["node"], replica["state"]) == (standby["node"], "running")
+
+
+@pytest.mark.parametrize("is_started_again", [False, True])
+def test_takeover_of_a_stopped_service_raises_no_alarm(site, is_started_again):
+    site.apply({"web": app("files:/data")})
+    node = site.node_of("web")
+    site.jaco("stop", "gen", "--wait")
+    site.wait(20)
+    if is_started_again:
+        site.jaco("start", "gen", "--wait")
+    site.lose(node)
+    site.jaco("start", "gen", "--wait")
+    assert site.node_of("web") != node and len(losses(site)) == is_started_again

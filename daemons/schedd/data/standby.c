@@ -397,7 +397,7 @@ static void keeper_retire(const struct keeper *keeper, const struct jaco_standby
 	next.outgrown =
 		!seen->is_copy_away && !seen->copy.broken && keeper_is_of_use(keeper, &next);
 	next.synchronous = false;
-	next.takes_over = 0;
+	next.takes_over = next.idle = 0;
 	keeper_write(keeper, &next, false);
 }
 
@@ -460,6 +460,22 @@ static void keeper_end(const struct keeper *keeper, const struct jaco_standby_se
 
 /* --- a standby in service --- */
 
+/* A replica that is placed on an unreachable primary does not start. */
+static uint64_t keeper_find_idle(const struct keeper *keeper, const struct jaco_standby_seen *seen)
+{
+	const struct wire_standby *record = seen->record;
+	const char *prefix = jaco_arena_printf(keeper->arena, "/replica/%s/", record->deployment);
+
+	if (seen->is_primary_away)
+		return record->idle;
+	if (record->kind != JACO_STANDBY_COPY)
+		return 0;
+	JACO_VIEW_FOREACH_RECORD(keeper->view, prefix, wire_replica, replica)
+		if (jaco_standby_is_writer(keeper->view, record, replica))
+			return 0;
+	return record->idle ? record->idle : (uint64_t)(keeper->world->now_ms + seen->skew_ms);
+}
+
 /* Record what its nodes report.  False: that changes nothing. */
 static bool keeper_update(const struct keeper *keeper, const struct jaco_standby_seen *seen)
 {
@@ -467,6 +483,7 @@ static bool keeper_update(const struct keeper *keeper, const struct jaco_standby
 	struct wire_standby next = *record;
 
 	next.has = 0; /* what is cleared is left out */
+	next.idle = keeper_find_idle(keeper, seen);
 	if (seen->copy.checked)
 		next.complete = seen->copy.complete;
 	if (seen->primary.stalled == record->round || (record->synchronous && !next.complete)) {
@@ -476,7 +493,7 @@ static bool keeper_update(const struct keeper *keeper, const struct jaco_standby
 		next.synchronous = true;
 	}
 	if (next.complete == record->complete && next.round == record->round &&
-	    next.synchronous == record->synchronous)
+	    next.synchronous == record->synchronous && next.idle == record->idle)
 		return false;
 	keeper_write(keeper, &next, false);
 	return true;
