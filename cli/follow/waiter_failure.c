@@ -7,6 +7,7 @@
 #include "cli/follow/rebuilt.h"
 #include "libjaco/base/str.h"
 #include "libjaco/rules/liveness.h"
+#include "libjaco/rules/older_data.h"
 #include "libjaco/status/conditions/conditions.h"
 #include "libjaco/status/remedy.h"
 #include "libjaco/status/report/report.h"
@@ -143,6 +144,27 @@ void waiter_observe(struct waiter *waiter, const struct jaco_view *view,
 	failure_note_progress(waiter, view, deployment);
 }
 
+/* @service stays down if its job with @older-data has failed, and no other run is due. */
+static void failure_check_job(struct waiter *waiter, const struct jaco_view *view,
+			      const struct wire_deployment *deployment, const char *service)
+{
+	const char *job = jaco_older_data_read(view, deployment, service).job;
+	const struct wire_cron *cron =
+		job ? jaco_view_getf(view, "/cron/%s/%s", deployment->name, job) : NULL;
+	const struct wire_job_run *run =
+		cron && cron->runs.n ? &cron->runs.v[cron->runs.n - 1] : NULL;
+
+	if (!run || run->state != JACO_RUN_FAILED || cron->retry ||
+	    cron->asked != jaco_records_service(deployment, job)->job->asked)
+		return;
+	waiter->has_failed = true;
+	jaco_err_set(&waiter->failure, JACO_CONTAINER_EXITED,
+		     "%s/%s cannot start on older data, because job %s failed: %.200s. Fix this, "
+		     "then run: jaco run %s/%s",
+		     deployment->name, service, job, run->message ? run->message : "see its log",
+		     deployment->name, job);
+}
+
 void waiter_check_service(struct waiter *waiter, const struct jaco_view *view,
 			  const struct wire_deployment *deployment,
 			  const struct wire_service *service, const struct jaco_report_progress *p,
@@ -156,6 +178,8 @@ void waiter_check_service(struct waiter *waiter, const struct jaco_view *view,
 		   !(waiter->applied && rebuilt_may_retry(view, deployment, p->worst, arena));
 	if (is_final || (p->worst && failure_is_hopeless(waiter, service, p->worst, arena)))
 		failure_note_replica(waiter, p->worst);
+	else
+		failure_check_job(waiter, view, deployment, service->name);
 }
 
 /* A replica cannot start on a node that does not receive it; NULL: it failed on another node. */

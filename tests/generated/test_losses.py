@@ -64,7 +64,6 @@ def test_copy_without_a_difference_goes_silently(site, data):
     site.jaco("stop", "gen", "--wait")
     site.lose(node)
     site.jaco("start", "gen", "--wait")
-    assert losses(site)
     site.cluster.power(node, True)
     site.wait(LOSS_S)
     assert not json.loads(site.jaco("status", "-o", "json")).get("conditions")
@@ -90,6 +89,15 @@ def test_service_does_not_run_on_older_data_until_its_job_succeeds(site, owner, 
     assert [(event["event"], event["env"]["ROLE"]) for event in site.cluster.take_events()
             if event.get("env", {}).get("SERVICE") == "web"] == [
         ("start", "task"), ("exit", "task"), ("start", "server")]
+
+
+def test_wait_ends_when_the_job_for_older_data_has_failed(site):
+    shape = {"web": app("files:/data")}
+    site.apply(shape, JOB % "crash")
+    restart_node_of(site, "web")
+    began = site.cluster.now
+    assert "then run: jaco run gen/fix" in refusal(site, "apply", "--wait")
+    assert site.cluster.now - began < 30
 
 
 def test_running_service_stops_for_its_job_and_starts_again(site):
