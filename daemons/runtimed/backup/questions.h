@@ -4,9 +4,10 @@
  *
  * The script writes a line "NUMBER QUESTION" and a list of snapshots to the pipe BACKUP_ASK.  The
  * file BACKUP_ANSWER then gets a line "NUMBER STATUS", and the answer (answer.h) or an error.
- * Three questions need no list: "room BYTES" fails unless a copy of that size fits on this node.
+ * Four questions need no list: "room BYTES" fails unless a copy of that size fits on this node.
  * "reserve BYTES" also keeps that room, or answers "wait" while other jobs have it.
- * "jobs" counts the other backups and drills that run in the cluster. */
+ * "jobs" counts the other backups and drills that run in the cluster.
+ * "ended REPLICA" is 1 for a recent run of the same job that did not finish. */
 #pragma once
 
 #include "daemons/runtimed/slot/slot.h"

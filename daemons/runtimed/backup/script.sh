@@ -151,14 +151,21 @@ newest() {
 	ask find "$all_names" latest | cut -d ' ' -f 1
 }
 
+# The host name in restic's refusal.
+find_holder() {
+	sed -n 's/.* by PID [0-9]* on \([^ ]*\) .*/\1/p' /tmp/refused | head -n 1
+}
+
 # Wait for a running prune.  A lock that has not been refreshed for half an hour was left by a killed restic, and is
-# removed.
+# removed.  So is the exclusive lock of this job's previous run: no valid lock can exist beside it, and no other job
+# removes it meanwhile.
 unlock() {
 	[ "$(restic list locks --quiet)" ] || return 0
 	for _ in $(seq 100); do
 		restic unlock --quiet
-		restic snapshots --retry-lock=20s --latest 1 --tag "$part" >/dev/null 2>&1 && return
+		restic snapshots --retry-lock=20s --latest 1 --tag "$part" >/tmp/list 2>/tmp/refused && return
 		[ $? = 11 ] || return 0 # the backup reports other errors
+		[ "$(ask ended "$(find_holder)")" != 1 ] || restic unlock --quiet --remove-all
 	done
 }
 
@@ -241,7 +248,7 @@ alone() {
 		restic "$@" --quiet --retry-lock=$retry 2>/tmp/refused && return
 		[ "$status" = 11 ] || { cat /tmp/refused >&2 && return "$status"; }
 		# Jobs must not wait for each other while a third lock blocks them all.
-		holder=$(sed -n 's/.* by PID [0-9]* on \([^ ]*\) .*/\1/p' /tmp/refused | head -n 1)
+		holder=$(find_holder)
 		case $holders in *" $holder "*) jobs=$(ask jobs "$holder") || jobs=0 ;; esac
 		holders="$holders $holder "
 		[ "$jobs" != 0 ] || break

@@ -302,11 +302,11 @@ def test_backups_follow_their_data_to_a_new_name(host, recovery, old, part):
     host.delete("wiki")
 
 
-def leave_lock(host, recovery, seconds, exclusive=True):
+def leave_lock(host, recovery, seconds, exclusive=True, holder="gone"):
     """As a restic that was killed so long ago while it pruned.  Its hostname is not that of the next container."""
     keys = json.loads(restic(host, recovery, "cat", "masterkey").stdout)
     then = datetime.datetime.now(datetime.timezone.utc) - datetime.timedelta(seconds=seconds)
-    text = json.dumps({"time": then.isoformat(), "exclusive": exclusive, "hostname": "gone", "username": "root",
+    text = json.dumps({"time": then.isoformat(), "exclusive": exclusive, "hostname": holder, "username": "root",
                        "pid": 1})
     key = b"".join(map(base64.b64decode, (keys["encrypt"], keys["mac"]["k"], keys["mac"]["r"])))
     lab_backup.add_file(host.dir + "/storage/locks", lab_backup.seal(key, text.encode()))
@@ -349,6 +349,21 @@ def test_the_lock_of_a_lost_server_does_not_delay_a_backup(host, recovery):
         for name in os.listdir(host.dir + "/storage/locks"):
             os.unlink(host.dir + "/storage/locks/" + name)
     assert backups(host, "shop/uploads")[0]["id"] != before
+
+
+def test_a_job_removes_the_lock_of_its_killed_run(host, recovery):
+    before = backups(host, "shop/uploads")[0]["id"]
+    leave_lock(host, recovery, 0)
+    obstacle, = os.listdir(host.dir + "/storage/locks")
+    run = lab.begin(*host.enter(lab.JACO, "--root", host.root, "backup", "run", "shop/uploads"))
+    victim, = lab.wait_for("the job", lambda: [one for one in host.api.inspected() if one["State"]["Running"]
+                                               and one["Config"]["Hostname"].startswith("shop-backup-uploads-")])
+    host.api.call("POST", "/containers/%s/kill" % victim["Id"])
+    assert run.wait(lab.WAIT_S) != 0
+    os.unlink(host.dir + "/storage/locks/" + obstacle)
+    leave_lock(host, recovery, 0, holder=victim["Config"]["Hostname"])
+    run = lab.begin(*host.enter(lab.JACO, "--root", host.root, "backup", "run", "shop/uploads"))
+    assert run.wait(2 * lab.WAIT_S) == 0 and backups(host, "shop/uploads")[0]["id"] != before
 
 
 def test_a_restore_waits_for_a_prune_that_replaces_the_index(host, recovery):
