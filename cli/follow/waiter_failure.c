@@ -144,7 +144,7 @@ void waiter_observe(struct waiter *waiter, const struct jaco_view *view,
 	failure_note_progress(waiter, view, deployment);
 }
 
-/* @service stays down if its job with @older-data has failed, and no other run is due. */
+/* @service stays down if its job with @older-data has failed, and no other run is due soon. */
 static void failure_check_job(struct waiter *waiter, const struct jaco_view *view,
 			      const struct wire_deployment *deployment, const char *service)
 {
@@ -154,13 +154,14 @@ static void failure_check_job(struct waiter *waiter, const struct jaco_view *vie
 	const struct wire_job_run *run =
 		cron && cron->runs.n ? &cron->runs.v[cron->runs.n - 1] : NULL;
 
-	if (!run || run->state != JACO_RUN_FAILED || cron->retry ||
+	if (!run || run->state != JACO_RUN_FAILED ||
+	    (cron->retry && cron->retry < (uint64_t)jaco_time_wall_ms() + EXITS_MS) ||
 	    cron->asked != jaco_records_service(deployment, job)->job->asked)
 		return;
 	waiter->has_failed = true;
 	jaco_err_set(&waiter->failure, JACO_CONTAINER_EXITED,
-		     "%s/%s cannot start on older data, because job %s failed: %.200s. Fix this, "
-		     "then run: jaco run %s/%s",
+		     "%s/%s waits for job %s, whose last run failed: %.200s. Once that is fixed, "
+		     "run: jaco run %s/%s",
 		     deployment->name, service, job, run->message ? run->message : "see its log",
 		     deployment->name, job);
 }

@@ -96,8 +96,8 @@ def test_wait_ends_when_the_job_for_older_data_has_failed(site):
     site.apply(shape, JOB % "crash")
     restart_node_of(site, "web")
     began = site.cluster.now
-    assert "then run: jaco run gen/fix" in refusal(site, "apply", "--wait")
-    assert site.cluster.now - began < 30
+    assert "run: jaco run gen/fix" in refusal(site, "apply", "--wait")
+    assert site.cluster.now - began < 60
 
 
 def test_running_service_stops_for_its_job_and_starts_again(site):
@@ -134,4 +134,5 @@ def test_takeover_of_a_stopped_service_raises_no_alarm(site, is_started_again):
         site.jaco("start", "gen", "--wait")
     site.lose(node)
     site.jaco("start", "gen", "--wait")
+    site.wait(1)
     assert site.node_of("web") != node and len(losses(site)) == is_started_again
