@@ -243,7 +243,7 @@ JT_CASE(writers_are_not_held_for_a_target_that_is_down)
 JT_CASE(restore_on_a_dead_node_makes_way_for_the_standby)
 {
 	begin_filling(JACO_SOURCE_FILES);
-	the.services[1].fails_over = true;
+	the.services[1].needs_takeover = true;
 	lose(0);
 	JT_EQ(next_phase(), JACO_PHASE_FILL);
 	JT_EQ(the.plan.next_ms, NOW + OPERATION_HOLD_AWAY_MS);
