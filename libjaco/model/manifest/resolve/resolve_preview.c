@@ -50,26 +50,35 @@ static bool preview_is_zone_file(const char *path)
 
 /* The host paths that services mount, each with one of its mounts. */
 struct preview_binds {
-	struct jaco_strmap read, written;
+	struct jaco_strmap all, shared, written;
 };
+
+/* False: @paths has it already. */
+static bool preview_add_bind(struct jaco_strmap *paths, struct jaco_mount *mount)
+{
+	if (jaco_strmap_find(paths, mount->source))
+		return false;
+	jaco_strmap_put(paths, mount->source, mount);
+	return true;
+}
 
 static void preview_list_binds(struct jaco_service *service, struct preview_binds *binds)
 {
 	for (size_t i = 0; i < service->n_mounts; i++) {
 		struct jaco_mount *mount = &service->mounts[i];
-		struct jaco_strmap *paths;
 
 		if (mount->type != JACO_MOUNT_BIND || !mount->source)
 			continue;
 		mount->read_only |= preview_is_zone_file(mount->source);
-		paths = mount->read_only ? &binds->read : &binds->written;
-		if (!jaco_strmap_find(paths, mount->source))
-			jaco_strmap_put(paths, mount->source, mount);
+		if (!preview_add_bind(&binds->all, mount))
+			(void)preview_add_bind(&binds->shared, mount);
+		if (!mount->read_only)
+			(void)preview_add_bind(&binds->written, mount);
 	}
 }
 
-/* Replace the paths that a service writes to with volumes.  One that is also mounted read-only gets
- * a name, so that its readers see the preview's files. */
+/* Replace the paths that a service writes to with volumes.  One that is mounted twice gets a name,
+ * so that all its users see the same files. */
 static void preview_replace_binds(struct jaco_service *service, const struct preview_binds *binds,
 				  struct jaco_arena *arena)
 {
@@ -86,7 +95,7 @@ static void preview_replace_binds(struct jaco_service *service, const struct pre
 					     .no_copy = mount->read_only,
 					     .order = mount->order,
 					     .pos = mount->pos};
-		if (jaco_strmap_find(&binds->read, path))
+		if (jaco_strmap_find(&binds->shared, path))
 			mount->source = jaco_arena_printf(
 				arena, "directory-%016llx",
 				(unsigned long long)jaco_hash_text(JACO_HASH_START, path));
@@ -100,7 +109,7 @@ const char *jaco_preview_volume(struct jaco_read *read, const char *volume)
 
 void jaco_preview_empty(struct jaco_read *read, struct compose_doc *doc)
 {
-	struct preview_binds binds = {.read = {.n = 0}};
+	struct preview_binds binds = {.all = {.n = 0}};
 
 	for (size_t i = 0; i < doc->n_services; i++)
 		preview_list_binds(&doc->services[i]->s, &binds);
@@ -114,7 +123,8 @@ void jaco_preview_empty(struct jaco_read *read, struct compose_doc *doc)
 		preview_clear_addresses(&service->s);
 		preview_replace_binds(&service->s, &binds, read->arena);
 	}
-	jaco_strmap_fini(&binds.read);
+	jaco_strmap_fini(&binds.all);
+	jaco_strmap_fini(&binds.shared);
 	jaco_strmap_fini(&binds.written);
 	for (size_t i = 0; i < doc->n_networks; i++) {
 		doc->networks[i].n.subnet = (struct jaco_cidr){.bits = 0};
