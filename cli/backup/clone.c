@@ -207,18 +207,66 @@ int clone_check(struct cli *cli, const char *name, struct jaco_err *err)
 		 : 0;
 }
 
+/* Its command may need the files of a certificate, but the domain belongs to the original. */
+static void clone_add_certificates(struct cli *cli, const struct jaco_service *service,
+				   struct jaco_yaml_node *own)
+{
+	struct jaco_arena *arena = &cli->arena;
+	struct jaco_yaml_node *list = jaco_yaml_new(arena, JACO_YAML_SEQ, own->pos);
+
+	for (size_t i = 0; i < service->n_files; i++) {
+		const struct jaco_file *file = &service->files[i];
+		struct jaco_yaml_node *one;
+
+		if (!file->domain || !jaco_str_eq(file->name, JACO_FILE_KEY))
+			continue;
+		one = jaco_yaml_new(arena, JACO_YAML_MAP, own->pos);
+		jaco_yaml_set_text(arena, one, "domain", own->pos, JACO_COPY_DOMAIN);
+		jaco_yaml_set_text(arena, one, "target", own->pos,
+				   jaco_arena_strndup(arena, file->target,
+						      strlen(file->target) - strlen(file->name)));
+		jaco_yaml_set_text(arena, one, "mode", own->pos,
+				   jaco_arena_printf(arena, "0%o", file->mode));
+		jaco_yaml_set_text(arena, one, "uid", own->pos, file->uid ? file->uid : "0");
+		jaco_yaml_set_text(arena, one, "gid", own->pos, file->gid ? file->gid : "0");
+		jaco_yaml_append(arena, list, NULL, own->pos, one);
+	}
+	if (list->n)
+		jaco_yaml_append(arena, own, "certificates", own->pos, list);
+}
+
+/* @node may be NULL. */
+static const char *clone_write_overlay(struct cli *cli, const struct jaco_service *service,
+				       const char *name, const char *node)
+{
+	struct jaco_arena *arena = &cli->arena;
+	struct jaco_pos pos = service->pos;
+	struct jaco_yaml_node *root = jaco_yaml_new(arena, JACO_YAML_MAP, pos);
+	struct jaco_yaml_node *services = jaco_yaml_new(arena, JACO_YAML_SEQ, pos);
+	struct jaco_yaml_node *own = jaco_yaml_new(arena, JACO_YAML_MAP, pos);
+	jaco_auto(jaco_buf) struct jaco_buf text = JACO_BUF_INIT;
+
+	jaco_yaml_set_text(arena, own, "name", pos, service->name);
+	if (node) {
+		struct jaco_yaml_node *hosts = jaco_yaml_new(arena, JACO_YAML_SEQ, pos);
+
+		jaco_yaml_append_text(arena, hosts, NULL, pos, node);
+		jaco_yaml_set_text(arena, own, "placement", pos, "hosts");
+		jaco_yaml_append(arena, own, "hosts", pos, hosts);
+	}
+	clone_add_certificates(cli, service, own);
+	jaco_yaml_append(arena, services, NULL, pos, own);
+	jaco_yaml_append(arena, root, "services", pos, services);
+	jaco_yaml_render(&text, root);
+	return jaco_arena_printf(arena, "deployment: %s\nbackup: off\n%s", name,
+				 jaco_buf_str(&text));
+}
+
 int clone_create(struct cli *cli, const struct jaco_service *service,
 		 const struct wire_revision *revision, const char *name,
 		 const struct clone_filler *filler, struct jaco_err *err)
 {
-	const char *place =
-		filler ? jaco_arena_printf(
-				 &cli->arena,
-				 "services: [{name: '%s', placement: hosts, hosts: ['%s']}]\n",
-				 service->name, filler->node)
-		       : "";
-	const char *jaco =
-		jaco_arena_printf(&cli->arena, "deployment: %s\nbackup: off\n%s", name, place);
+	const char *jaco = clone_write_overlay(cli, service, name, filler ? filler->node : NULL);
 	jaco_auto(jaco_buf) struct jaco_buf text = JACO_BUF_INIT;
 	struct wire_apply req = {.jaco = {jaco, strlen(jaco)},
 				 .message = filler ? "loss open" : MESSAGE,

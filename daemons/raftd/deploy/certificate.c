@@ -67,7 +67,7 @@ static int certificate_read(struct raftd *raftd, struct jaco_call *call,
 	struct wire_deployment deployment;
 	int rc;
 
-	if (manifest->preview_of)
+	if (manifest->preview_of || jaco_str_eq(out->domain, JACO_COPY_DOMAIN))
 		return certificate_make_untrusted(call->arena, out, err);
 	rc = store_get(&raftd->node.store, deploy_key(call->arena, manifest->deployment),
 		       &wire_deployment_desc, call->arena, &deployment, NULL, err);

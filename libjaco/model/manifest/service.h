@@ -245,6 +245,7 @@ struct jaco_file {
 	const char *host_path; /* file: not folded yet (client side only); NULL afterwards */
 	struct jaco_pos pos;
 };
+#define JACO_COPY_DOMAIN "copy.invalid" /* belongs to nobody, and its certificates are untrusted */
 #define JACO_FILE_CHAIN "fullchain.pem"
 #define JACO_FILE_KEY   "privkey.pem"
 

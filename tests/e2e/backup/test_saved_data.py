@@ -315,3 +315,17 @@ def test_runtimed_crash_during_a_dump_creates_no_backup(host):
     host.kill("runtimed")
     assert run.wait(60) != 0
     assert backups(host, "shop/db") == before
+
+
+def test_copy_of_a_service_with_a_certificate_gets_one_of_its_own(host):
+    key, chain = host.dir + "/key.pem", host.dir + "/chain.pem"
+    lab.sh("openssl", "req", "-x509", "-newkey", "rsa:2048", "-nodes", "-days", "300", "-subj", "/CN=db.example.com",
+           "-addext", "subjectAltName=DNS:db.example.com", "-keyout", key, "-out", chain)
+    host.do("cert", "import", "db.example.com", "--cert", chain, "--key", key)
+    host.apply(lab.write_manifest(host, "tls", APP, OVERLAY.replace(": shop", ": tls").replace(
+        "name: db,", "name: db, certificates: [{domain: db.example.com, target: /run/tls, uid: 70, mode: 0600}],")))
+    host.do("exec", "tls/db", "--", "sh", "-c", "echo rows >/data/dump")
+    host.do("backup", "run", "tls/db")
+    host.do("backup", "restore", "tls/db", "--as", "tls-old", "--wait")
+    found = host.do("exec", "tls-old/db", "--", "sh", "-c", "cd /run/tls; stat -c '%a %u' privkey.pem; cat privkey.pem")
+    assert found.startswith("600 70\n-----BEGIN") and lab.sh("cat", key) not in found

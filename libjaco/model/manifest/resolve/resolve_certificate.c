@@ -38,7 +38,8 @@ void jaco_resolve_certificates(struct resolve *resolve, struct jaco_service *s,
 
 		certificate_add_file(resolve, s, *file, JACO_FILE_CHAIN);
 		certificate_add_file(resolve, s, *file, JACO_FILE_KEY);
-		if (resolve->manifest->preview_of || jaco_strings_has(domains, file->domain))
+		if (resolve->manifest->preview_of || jaco_str_eq(file->domain, JACO_COPY_DOMAIN) ||
+		    jaco_strings_has(domains, file->domain))
 			continue;
 		if (domains->n < JACO_CERTIFICATES_MAX)
 			jaco_strings_add(resolve->read->arena, domains, file->domain);
