@@ -7,6 +7,7 @@ import pytest
 
 from generated_commands import list_standbys
 from generated_failures import cut_power, isolate, restore_power
+from generated_life import NODES
 from generated_project import Project, Service
 from test_generated_fixed import DB, apply, life  # noqa: F401 - the fixture
 
@@ -125,3 +126,8 @@ def test_copy_on_a_drained_node_takes_over_if_its_successor_is_incomplete(life, 
     life.wait(50)
     assert life.ledger.nodes_of("db") == {row["node"]}
     restore_power(life, row["primary"])
+
+
+def test_image_of_a_service_without_data_is_on_a_second_node(life):
+    apply(life, FILES, replace(SITE, image="tag"))
+    assert sum(bool(life.cluster.ask("images", node)["status"]) for node in NODES) >= 2

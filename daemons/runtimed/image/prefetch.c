@@ -2,11 +2,13 @@
 #include "daemons/runtimed/image/prefetch.h"
 
 #include "daemons/runtimed/image/content.h"
+#include "daemons/runtimed/image/disk.h"
 #include "daemons/runtimed/image/pull.h"
 #include "daemons/runtimed/image/sent.h"
 #include "daemons/runtimed/slot/state.h"
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/keys.h"
+#include "libjaco/wire/pins.h"
 
 /* Returns 1 if the image is present. */
 static int prefetch_image(struct runtimed *rt, const struct spec *spec,
@@ -85,4 +87,29 @@ int prefetch_for_move(struct runtimed *rt, const struct wire_operation *move,
 		}
 	}
 	return is_complete;
+}
+
+/* Could @service, which has no data, be placed on any node? */
+static bool prefetch_is_roaming(const struct wire_service *service)
+{
+	return !service->stateful && !service->job && !service->constraints.n &&
+	       !service->hosts.n && !service->platform && service->replicas == 1;
+}
+
+bool prefetch_for_failure(struct runtimed *rt, const struct wire_deployment *record)
+{
+	const struct spec *spec = spec_get(&rt->specs, rt->view, record->name, record->revision);
+	bool is_over = true;
+
+	for (size_t i = 0; spec && spec->manifest && !disk_full(rt) && i < record->services.n;
+	     i++) {
+		const struct jaco_service *service =
+			jaco_manifest_service(spec->manifest, record->services.v[i].name);
+		struct jaco_err ignored = JACO_ERR_INIT;
+
+		if (service && service->image && prefetch_is_roaming(&record->services.v[i]) &&
+		    jaco_pins_find(&spec->pins, service))
+			is_over &= prefetch_image(rt, spec, service, &ignored) != 0;
+	}
+	return is_over;
 }

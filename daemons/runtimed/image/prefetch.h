@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * prefetch.h - obtains the images of the services that a move brings to this node.  After the
- * switch, they would be down for the time of the pull. */
+ * prefetch.h - obtains the images of the services that a move or a failure brings to this node.
+ * Otherwise they would be down for the time of the pull. */
 #pragma once
 
 #include "libjaco/wire/wire.h"
@@ -13,3 +13,7 @@ struct runtimed;
  * Errors: IMAGE_NOT_FOUND and those of a pull - a service could not start here. */
 int prefetch_for_move(struct runtimed *rt, const struct wire_operation *move,
 		      const char **out_image, struct jaco_err *err);
+
+/* Likewise for the single replicas without data of @record, which start anywhere if their node
+ * fails.  True: each image is present, or has failed. */
+bool prefetch_for_failure(struct runtimed *rt, const struct wire_deployment *record);

@@ -56,7 +56,7 @@ struct tracked {
 	bool is_released; /* by the driver, after the record was retired */
 	bool is_cleaned;
 
-	int64_t images_due_ms;
+	int64_t images_due_ms, others_due_ms;
 	char images_problem[JACO_TEXT_MAX + 1];
 };
 
@@ -434,6 +434,21 @@ static void standby_prefetch(struct tracked *one)
 	one->images_due_ms = runtimed_now(rt) + CHECK_MS;
 }
 
+/* A database that has taken over is of no use without its application.  Both nodes get those
+ * images, since either may be the one that fails. */
+static void standby_prefetch_others(struct tracked *one)
+{
+	struct runtimed *rt = one->standby.rt;
+	const struct wire_standby *record = one->standby.record;
+	const struct wire_deployment *deployment =
+		jaco_keys_find_deployment(rt->view, record->deployment);
+
+	if (rt->is_engine_up && runtimed_now(rt) >= one->others_due_ms && record->complete &&
+	    !record->retired && deployment && !deployment->deleting &&
+	    prefetch_for_failure(rt, deployment))
+		one->others_due_ms = runtimed_now(rt) + CHECK_MS;
+}
+
 /* --- following the records --- */
 
 static void standby_step_copy(struct tracked *one)
@@ -474,6 +489,7 @@ static void standby_step(struct tracked *one)
 	else if (one->driver->serve)
 		one->driver->serve(standby);
 	standby->promotion = NULL;
+	standby_prefetch_others(one);
 }
 
 static void standby_end(struct tracked *one)

@@ -7,6 +7,7 @@
  *   ["wait", SECONDS]
  *   ["write"]                 every running container writes a mark
  *   ["push"]                  every tag of the registry moves to a new version
+ *   ["images", NODE]          the status is 1 if it has pulled any
  *   ["off", NODE], ["on", NODE]
  *   ["cut", NODE], ["connect", NODE]
  *   ["fill", NODE], ["free", NODE]
@@ -168,6 +169,8 @@ static int sim_obey(const json_t *words)
 		return sim_run_jaco(words, NULL);
 	if (jaco_str_eq(verb, "at") && node)
 		return sim_run_jaco(words, node);
+	if (jaco_str_eq(verb, "images") && node)
+		return json_object_size(node->images) > 0;
 	if (jaco_str_eq(verb, "wait"))
 		sim_wait(1000 * json_integer_value(json_array_get(words, 1)));
 	else if (jaco_str_eq(verb, "write"))
