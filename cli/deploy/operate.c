@@ -244,9 +244,12 @@ int operate_remove_data(struct cli *cli, const char *deployment, bool is_known,
 {
 	if (gone_wait(cli, deployment, CLI_WAIT_MS, remove_volumes, err) < 0 ||
 	    remove_volumes(cli, deployment, err) < 0)
-		return jaco_err_wrap(err,
-				     "some volumes may remain; run jaco delete %s --volumes again",
-				     deployment);
+		return jaco_err_wrap(
+			err,
+			err->code == JACO_CONFLICT
+				? "%s was deleted, except for volumes that are in use"
+				: "some volumes may remain; run jaco delete %s --volumes again",
+			deployment);
 	out_say(cli,
 		is_known ? "%s: volumes removed"
 			 : "there is no deployment %s; no volume of it is left",

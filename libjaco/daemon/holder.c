@@ -20,18 +20,23 @@ static bool holder_fills(const struct wire_operation_volume *volumes, size_t n, 
 	return false;
 }
 
+/* A job counts only if no other service has the data. */
 static struct jaco_holder holder_of_deployment(const struct wire_deployment *deployment,
 					       const char *data)
 {
+	struct jaco_holder found = nobody;
+
 	for (size_t i = 0; i < deployment->services.n; i++) {
 		const struct wire_service *service = &deployment->services.v[i];
 
-		if (wire_strs_has(&service->volumes, data) ||
-		    wire_strs_has(&service->directories, data))
-			return (struct jaco_holder){JACO_HOLDER_SERVICE, deployment->name,
-						    service->name};
+		if (!wire_strs_has(&service->volumes, data) &&
+		    !wire_strs_has(&service->directories, data))
+			continue;
+		found = (struct jaco_holder){JACO_HOLDER_SERVICE, deployment->name, service->name};
+		if (!service->job)
+			break;
 	}
-	return nobody;
+	return found;
 }
 
 struct jaco_holder jaco_holder_of(const struct jaco_desc *desc, const void *msg, const char *data)

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """An apply takes data along, or stops and prints the choices."""
+import json
 import pathlib
 
 import pytest
@@ -87,3 +88,18 @@ def test_change_that_hides_nothing_needs_no_option(shop, before, after):
     deploy(shop, before)
     shop.save(after, shop.more)
     shop.jaco("apply", "--no-wait")
+
+
+@pytest.mark.parametrize("shop", [""], indirect=True)
+def test_volume_that_another_deployment_has_taken_is_listed_as_in_use(shop):
+    deploy(shop, {"web": app("files:/data")})
+    shop.jaco("stop", "gen", "--wait")
+    for name, old, new in (("jaco.yaml", "gen", "heir"),
+                           ("compose.yaml", '"files": {}', '"files": {"external": true, "name": "jaco_gen_files"}')):
+        path = pathlib.Path(shop.cluster.directory, name)
+        path.write_text(path.read_text().replace(old, new))
+    shop.jaco("apply", "--wait")
+    said = refusal(shop, "delete", "gen", "--volumes", "--yes")
+    assert "data of heir/web" in said and "again" not in said
+    row, = json.loads(shop.jaco("volume", "list", "heir", "-o", "json"))
+    assert (row["volume"], row["used_by"]) == ("jaco_gen_files", "heir-web-0")

@@ -285,14 +285,10 @@ static const char *removal_find_owner(const struct removal *removal, const char 
 				      const char **out_service)
 {
 	JACO_VIEW_FOREACH_RECORD(removal->rt->view, "/deployment/", wire_deployment, other) {
-		for (size_t i = 0; !other->deleting && i < other->services.n; i++)
-			for (size_t k = 0; k < other->services.v[i].volumes.n; k++)
-				if (jaco_str_eq(other->services.v[i].volumes.v[k], volume) &&
-				    (removal->only ||
-				     !jaco_str_eq(other->name, removal->deployment))) {
-					*out_service = other->services.v[i].name;
-					return other->name;
-				}
+		*out_service = jaco_holder_of(&wire_deployment_desc, other, volume).part;
+		if (*out_service && !other->deleting &&
+		    (removal->only || !jaco_str_eq(other->name, removal->deployment)))
+			return other->name;
 	}
 	return NULL;
 }

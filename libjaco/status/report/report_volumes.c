@@ -64,7 +64,7 @@ static const char *volume_find_user(const struct jaco_view *view, const struct w
 	return user ? user->id : NULL;
 }
 
-/* Returns the deployment that took over a docker compose volume, or NULL. */
+/* Returns a deployment that mounts @volume, or NULL. */
 static const char *volume_find_owner(const struct jaco_view *view, const char *volume)
 {
 	const struct jaco_view_entry *entry;
@@ -114,6 +114,21 @@ static void volume_describe(const struct jaco_view *view, struct wire_volume_row
 			 copy->until + REVISIONS_KEPT > record->revision)
 			row->rollback = record->previous ? copy->until : 0;
 	}
+}
+
+/* A volume that its own deployment has left may be in use by another one. */
+static void volume_describe_heir(const struct jaco_view *view, struct wire_volume_row *row,
+				 struct jaco_arena *arena)
+{
+	struct wire_volume_row theirs = *row;
+
+	theirs.deployment =
+		row->used_by || row->standby_of ? NULL : volume_find_owner(view, row->volume);
+	if (!theirs.deployment || jaco_str_eq(theirs.deployment, row->deployment))
+		return;
+	volume_describe(view, &theirs, arena);
+	row->used_by = theirs.used_by;
+	row->data_of = theirs.data_of;
 }
 
 /* The service whose standby has the volume of @row, or NULL. */
@@ -204,6 +219,8 @@ struct wire_volume_row *jaco_report_volumes(const struct jaco_view *view, const 
 					    struct jaco_arena *arena, size_t *out_n)
 {
 	struct wire_volume_row *rows = jaco_report_directories(view, deployment, arena, out_n);
+	const struct wire_deployment *asked =
+		deployment ? jaco_keys_find_deployment(view, deployment) : NULL;
 	const struct jaco_view_entry *entry;
 
 	JACO_VIEW_FOREACH(view, "/obs/node/", entry) {
@@ -218,17 +235,19 @@ struct wire_volume_row *jaco_report_volumes(const struct jaco_view *view, const 
 				i < n ? seen->volumes.v[i].name : seen->others.v[i - n].name;
 			const char *owner = i < n ? seen->volumes.v[i].deployment
 						  : volume_find_owner(view, name);
-			struct wire_volume_row *row;
-
-			if (!owner || (deployment && !jaco_str_eq(owner, deployment)))
-				continue;
-			row = JACO_ARENA_APPEND(arena, rows, *out_n);
-			*row = (struct wire_volume_row){
+			struct wire_volume_row row = {
 				.volume = name,
 				.deployment = owner,
 				.node = jaco_arena_strndup(arena, node, strcspn(node, "/"))};
-			volume_describe(view, row, arena);
-			row->standby_of = volume_find_standby(view, row, arena);
+
+			if (!owner ||
+			    (deployment && !jaco_str_eq(owner, deployment) &&
+			     !(asked && jaco_holder_of(&wire_deployment_desc, asked, name).part)))
+				continue;
+			volume_describe(view, &row, arena);
+			row.standby_of = volume_find_standby(view, &row, arena);
+			volume_describe_heir(view, &row, arena);
+			*JACO_ARENA_APPEND(arena, rows, *out_n) = row;
 		}
 	}
 	return rows;
