@@ -123,14 +123,20 @@ def delete_and_apply(life, dice):
     life.is_over = not life.apply(project)
 
 
+def choose_volume(life, dice):
+    """One that can be moved, or None."""
+    pieces = sorted({piece for s in life.project.active for piece in s.writes} & {"v1", "v2", "relative"})
+    if not pieces:
+        return None
+    piece = dice.choice(pieces)
+    return "%s/%s" % (NAME, piece if piece == "relative" else generated_project.volume_name(life.project, piece))
+
+
 @step(4)
 def move(life, dice):
     """The cluster may refuse, and it asks before it leaves data behind."""
-    pieces = sorted({piece for s in life.project.active for piece in s.writes} & {"v1", "v2", "relative"})
-    if pieces:
-        piece = dice.choice(pieces)
-        name = piece if piece == "relative" else generated_project.volume_name(life.project, piece)
-        life.jaco("volume", "move", "%s/%s" % (NAME, name), dice.choice(NODES))
+    if volume := choose_volume(life, dice):
+        life.jaco("volume", "move", volume, dice.choice(NODES))
 
 
 def list_standbys(life):

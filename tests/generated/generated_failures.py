@@ -65,6 +65,12 @@ def partition(life, dice):
     isolate(life, choose_node(life, dice), LOSS_S // 2)
 
 
+def list_promised(life, node):
+    """The servers that would continue on another node."""
+    return [row for row in life.get("status", "--without", node).get("replicas", ())
+            if row.get("to") and life.project.find(row["service"]).role == "server"]
+
+
 def lose(life, dice):
     """The node returns in the end."""
     def check():
@@ -74,8 +80,7 @@ def lose(life, dice):
                     node, row["service"], row["to"]), service=row["service"])
         life.check_outage_is_reported()
     node = choose_node(life, dice)
-    promised = [row for row in life.get("status", "--without", node).get("replicas", ())
-                if row.get("to") and life.project.find(row["service"]).role == "server"]
+    promised = list_promised(life, node)
     cut_power(life, node)
     life.settle(LOSS_S, check)
     for s in [s for s in life.project.active if s.standby == "manual" and not life.ledger.releases_of(s.name)][:1]:

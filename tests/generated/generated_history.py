@@ -8,13 +8,15 @@ import generated_commands
 import generated_failures
 import generated_project
 from generated_life import Impossible, Life
+from generated_overlaps import fail_meanwhile
 from generated_rules import Violation
 
 # A step makes its own choices from its seed, so it keeps its meaning when others are left out.
 Step = collections.namedtuple("Step", "name seed")
 History = collections.namedtuple("History", "project steps")
 WEIGHTS = {**generated_commands.WEIGHTS, **generated_failures.WEIGHTS}
-STEPS = {step.__name__: step for step in (*WEIGHTS, generated_commands.move_tags, generated_failures.join)}
+STEPS = {step.__name__: step
+         for step in (*WEIGHTS, generated_commands.move_tags, generated_failures.join, fail_meanwhile)}
 
 
 def generate(seed):
@@ -22,7 +24,8 @@ def generate(seed):
     names = ["join"] * (dice.random() < 0.05)
     for step in dice.choices(list(WEIGHTS), WEIGHTS.values(), k=dice.randint(2, 6)):
         names += ["move_tags"] * (dice.random() < 0.4) + [step.__name__]
-    return History(generated_project.generate(dice), [Step(name, dice.randrange(1000)) for name in names])
+    project, steps = generated_project.generate(dice), [Step(name, dice.randrange(1000)) for name in names]
+    return History(project, steps + [Step("fail_meanwhile", dice.randrange(1000))] * (dice.random() < 0.3))
 
 
 def play_steps(life, history):

@@ -121,6 +121,7 @@ class Project:
         def pieces_of(kind):
             return {piece for s in self.active if s.standby == kind for piece in self.joined_pieces(s)}
         protected = {piece for s in self.active if self.is_protected for piece in self.joined_pieces(s)}
+        protected |= {"own of " + s.name for s in self.active if self.is_protected}     # a rollback keeps its volume
         return pieces_of("failover") | protected - pieces_of("manual") if is_automatic else pieces_of("manual")
 
     def change(self, name, **fields):
