@@ -23,6 +23,7 @@
 #define ROOM       "room "
 #define RESERVE    "reserve "
 #define ENDED      "ended "
+#define REFRESH_S  "400"   /* a living restic replaces its lock every 5 minutes */
 #define LOCK_MS    1500000 /* restic lets any job remove a lock after 30 minutes */
 
 struct questions {
@@ -44,16 +45,19 @@ static bool questions_has_host_name(const struct jaco_view *view,
 	       (seen && seen->container_id && jaco_str_starts(seen->container_id, name));
 }
 
-/* Was @id a recent run of the job of @slot that did not finish?  Two runs never overlap. */
-static bool questions_has_ended(const struct slot *slot, const char *id)
+/* If @id was a recent run of the job of @slot that did not finish: for how many seconds its lock
+ * must be unchanged.  The scheduler also gives up a run whose exit nobody has seen. */
+static const char *questions_judge_run(const struct slot *slot, const char *id)
 {
 	const struct wire_cron *cron =
 		jaco_view_getf(slot->rt->view, "/cron/%s/%s", slot->deployment, slot->service_name);
 	const struct wire_job_run *run =
 		cron ? JACO_FIND(cron->runs.v, cron->runs.n, .replica, id) : NULL;
 
-	return run && (run->state == JACO_RUN_FAILED || run->state == JACO_RUN_STOPPED) &&
-	       run->started + LOCK_MS > (uint64_t)jaco_time_wall_ms();
+	if (!run || (run->state != JACO_RUN_FAILED && run->state != JACO_RUN_STOPPED) ||
+	    run->started + LOCK_MS <= (uint64_t)jaco_time_wall_ms())
+		return "";
+	return run->exit_code > 0 ? "0" : REFRESH_S;
 }
 
 /* Unless @id is empty, only the job with that host name counts. */
@@ -115,8 +119,8 @@ static int questions_answer(const struct questions *questions, const char *quest
 	    jaco_str_to_u64(question + strlen(RESERVE), INT64_MAX, &bytes))
 		return questions_reserve(questions->slot, bytes, out, err);
 	if (jaco_str_starts(question, ENDED)) {
-		jaco_buf_printf(out, "%d\n",
-				questions_has_ended(questions->slot, question + strlen(ENDED)));
+		jaco_buf_printf(out, "%s\n",
+				questions_judge_run(questions->slot, question + strlen(ENDED)));
 		return 0;
 	}
 	if (jaco_str_starts(question, "jobs")) {

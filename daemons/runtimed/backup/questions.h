@@ -7,7 +7,7 @@
  * Four questions need no list: "room BYTES" fails unless a copy of that size fits on this node.
  * "reserve BYTES" also keeps that room, or answers "wait" while other jobs have it.
  * "jobs" counts the other backups and drills that run in the cluster.
- * "ended REPLICA" is 1 for a recent run of the same job that did not finish. */
+ * "ended REPLICA" gives the seconds after which a lock of that run may be removed, or nothing. */
 #pragma once
 
 #include "daemons/runtimed/slot/slot.h"

@@ -161,11 +161,15 @@ find_holder() {
 # removes it meanwhile.
 unlock() {
 	[ "$(restic list locks --quiet)" ] || return 0
+	locks='' unchanged_since=$(date +%s)
 	for _ in $(seq 100); do
 		restic unlock --quiet
+		before=$locks locks=$(restic list locks --quiet) || return 0
+		[ "$locks" = "$before" ] || unchanged_since=$(date +%s)
 		restic snapshots --retry-lock=20s --latest 1 --tag "$part" >/tmp/list 2>/tmp/refused && return
 		[ $? = 11 ] || return 0 # the backup reports other errors
-		[ "$(ask ended "$(find_holder)")" != 1 ] || restic unlock --quiet --remove-all
+		needed=$(ask ended "$(find_holder)") || needed=
+		[ -z "$needed" ] || [ $(($(date +%s) - unchanged_since)) -lt "$needed" ] || restic unlock --quiet --remove-all
 	done
 }
 
