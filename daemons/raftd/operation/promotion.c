@@ -282,10 +282,10 @@ int promotion_finish(struct draft *txn, const struct api_facts *facts,
 	draft_compare(txn, key, revision);
 	draft_delete(txn, key);
 	promotion_reverse(txn, facts, &standby, manifest, operation);
-	/* No alarm if nothing has run since the copy.  The old data is still compared. */
-	operation->settled = standby.reversible && standby.idle && operation->copied > standby.idle;
 	operation->removes = operation->abandons && !operation->lossless && standby.reversible &&
 			     promotion_owns_original(facts, &standby, manifest);
+	/* No alarm if nothing has run since the copy.  The old data is still compared. */
+	operation->settled = operation->removes && standby.idle && operation->copied > standby.idle;
 	return 0;
 }
 
