@@ -325,12 +325,19 @@ static uint64_t standby_find_exit(const struct jaco_view *view, const struct wir
 {
 	const struct wire_obs_replica *seen =
 		jaco_view_getf(view, "/obs/replica/%s@%s", replica->id, record->from_node);
+	const struct wire_service *service = jaco_records_service(
+		jaco_keys_find_deployment(view, record->deployment), replica->service);
 	uint64_t last = 0;
 
 	for (size_t i = 0; seen && i < seen->generations.n; i++) {
-		if (!seen->generations.v[i].gone)
+		const struct wire_obs_gen *gen = &seen->generations.v[i];
+
+		if (gen->state == JACO_REPLICA_PENDING && !gen->container_id && service &&
+		    service->job)
+			return 1; /* it became due without the engine */
+		if (!gen->gone)
 			return 0;
-		last = JACO_MAX(last, seen->generations.v[i].since);
+		last = JACO_MAX(last, gen->since);
 	}
 	return last;
 }
