@@ -22,22 +22,25 @@ void pause_check(struct slot *slot)
 		watchdog_recall_pause(slot);
 }
 
-/* The standby whose takeover would lose the next writes of @slot; or NULL. */
+/* If a takeover would lose the next writes of @slot: its standby that has asked last; else NULL. */
 static const struct standby *pause_find_standby(const struct slot *slot)
 {
-	const struct standby *standby;
+	const struct standby *standby, *last = NULL;
+	bool may_lose = false;
 
 	TAILQ_FOREACH(standby, &slot->rt->standbys.list, entry) {
 		const struct wire_standby *record = standby->record;
 
-		if (record->complete && !record->synchronous &&
-		    (!record->retired || record->outgrown) &&
-		    jaco_str_eq(record->deployment, slot->deployment) &&
-		    jaco_str_eq(record->service, slot->service->standby_of) &&
-		    jaco_str_eq(record->from_node, slot->rt->daemon->host))
-			return standby;
+		if ((record->retired && !record->outgrown) ||
+		    !jaco_str_eq(record->deployment, slot->deployment) ||
+		    !jaco_str_eq(record->service, slot->service->standby_of) ||
+		    !jaco_str_eq(record->from_node, slot->rt->daemon->host))
+			continue;
+		may_lose |= record->complete && !record->synchronous;
+		if (!last || standby->asked_ms > last->asked_ms)
+			last = standby;
 	}
-	return NULL;
+	return may_lose ? last : NULL;
 }
 
 int64_t pause_due_ms(const struct slot *slot)

@@ -394,8 +394,7 @@ static void keeper_retire(const struct keeper *keeper, const struct jaco_standby
 
 	next.has = 0; /* what is cleared is left out */
 	next.retired = true;
-	next.outgrown =
-		!seen->is_copy_away && !seen->copy.broken && keeper_is_of_use(keeper, &next);
+	next.outgrown = !seen->is_copy_away && keeper_is_of_use(keeper, &next);
 	next.synchronous = false;
 	next.takes_over = next.idle = 0;
 	keeper_write(keeper, &next, false);
@@ -413,11 +412,13 @@ static void keeper_check_outgrown(const struct keeper *keeper, const struct jaco
 	bool is_needed = !is_in_the_way && !(next.record && next.record->complete) &&
 			 !seen->copy.cleaned && world_node(keeper->world, record->node) &&
 			 keeper_is_of_use(keeper, record);
+	bool has_failed = (jaco_standby_is_last(seen) || seen->facts.has_ended) &&
+			  !keeper_expects(keeper, world_node(keeper->world, record->from_node));
 	struct wire_standby changed = *record;
 
 	changed.has = 0;
 	changed.outgrown = false;
-	if (is_needed && seen->is_primary_away && !next.copy.complete &&
+	if (is_needed && has_failed && !seen->is_copy_away && !next.copy.complete &&
 	    jaco_standby_matches(record, keeper->owner->standby)) {
 		if (next.record)
 			keeper_retire(keeper, &next);
