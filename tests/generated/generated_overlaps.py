@@ -3,7 +3,7 @@
 import generated_project
 from generated_commands import choose_volume, list_standbys
 from generated_failures import choose_primary, cut_power, list_promised, restore_power
-from generated_life import LOSS_S, NODES
+from generated_life import LOSS_S, NODES, WAIT
 from generated_project import NAME
 from generated_rules import Violation
 
@@ -64,3 +64,5 @@ def fail_meanwhile(life, dice):
                 life.must(*command["words"][1:])
     if words[0] == "apply" and life.find_current() != life.project:
         life.apply(life.project)
+    if words[0] == "restart" and any(s.depends for s in life.project.active):
+        life.must("restart", NAME, *WAIT)   # it fails while a dependency is down

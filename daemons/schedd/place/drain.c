@@ -97,11 +97,15 @@ static bool drain_is_down(const struct plan_pass *pass, const struct world_repli
 	return node && node->is_down;
 }
 
-static bool drain_awaits_failover(const struct plan_pass *pass, const struct world_replica *replica)
+/* The time of a health gate starts again if the node returns. */
+static bool drain_must_suspend(const struct plan_pass *pass, const struct world_replica *replica)
 {
-	return drain_is_down(pass, replica) && pass->service->fails_over && !pass->service->job &&
-	       !replica->is_suspended && replica->phase != WORLD_LEAVING &&
-	       replica->phase != WORLD_RETURNING && !world_has_old_container(replica);
+	if (!drain_is_down(pass, replica) || pass->service->job || replica->is_suspended ||
+	    replica->is_global)
+		return false;
+	return replica->phase == WORLD_GATING ||
+	       (pass->service->fails_over && replica->phase != WORLD_LEAVING &&
+		replica->phase != WORLD_RETURNING && !world_has_old_container(replica));
 }
 
 /* Do the replicas stay where their data is, come what may? */
@@ -302,7 +306,7 @@ static void lose_one(struct plan_pass *pass, size_t i)
 		else if (replica->phase == WORLD_SETTLED && !pass->service->is_single &&
 			 has_lost_engine(pass, replica))
 			(void)reschedule(pass, i, NO_ENGINE);
-		else if (drain_awaits_failover(pass, replica))
+		else if (drain_must_suspend(pass, replica))
 			drain_suspend(pass, i);
 		return;
 	}
