@@ -21,3 +21,11 @@ def find(life, violation):
     service = life.project and life.project.find(violation.facts.get("service"))
     return next((name for name, (rules, fits) in KNOWN.items()
                  if violation.rule in rules and fits(life, service, facts)), None)
+
+
+@known("outage")
+def successor_without_a_check_counts_as_ready(life, service, facts):
+    """So the old container ends if its node returns just after the replica was rescheduled."""
+    is_probed = service.port and service.restart != "no"
+    return (service.is_slow and not service.has_check and not is_probed and not service.pieces
+            and facts.extra_s <= service.start_s and any(f.kind == "network" for f in life.failures))
