@@ -74,6 +74,10 @@ if get_option('sanitize') or fuzz
     add_project_link_arguments(san, language: 'c')
 endif
 
+# Without this, ccache does not see a change in a header that is precompiled.
+if cc.get_id() == 'gcc' and get_option('b_pch')
+    add_project_arguments('-fpch-deps', language: 'c')
+endif
 precompiled = meson.project_source_root() / 'contrib/precompiled.h'
 libexecdir = get_option('libexecdir') / 'jaco'
 
