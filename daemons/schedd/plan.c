@@ -179,6 +179,7 @@ static void plan_service(struct plan *plan, struct placement *placement, const s
 		placement_begin(placement, service, replicas, n);
 		for (size_t i = 0; i < pass.n_work; i++)
 			replica_update_fence(&pass, i);
+		replace_leave_down_nodes(&pass);
 		drain_lost(&pass);
 		if (service->job) {
 			job_pass(&pass);

@@ -82,25 +82,12 @@ bool drain_awaits_successor(const struct plan_pass *pass, const struct world_rep
 	       !drain_must_move(pass, replica, &why);
 }
 
-/* Has the new container of @replica done nothing yet, as far as is known? */
-static bool drain_is_prepared(const struct plan_pass *pass, const struct world_replica *replica)
-{
-	return world_is_prepared(replica) ||
-	       (replica->phase == WORLD_STARTING && replica->old.generation &&
-		!pass->service->is_stateful && !world_seen(pass->world, replica));
-}
-
-static bool drain_is_down(const struct plan_pass *pass, const struct world_replica *replica)
-{
-	const struct world_node *node = node_of(pass, replica->now.host);
-
-	return node && node->is_down;
-}
-
 /* The time of a health gate starts again if the node returns. */
 static bool drain_must_suspend(const struct plan_pass *pass, const struct world_replica *replica)
 {
-	if (!drain_is_down(pass, replica) || pass->service->job || replica->is_suspended ||
+	const struct world_node *node = node_of(pass, replica->now.host);
+
+	if (!node || !node->is_down || pass->service->job || replica->is_suspended ||
 	    replica->is_global)
 		return false;
 	return replica->phase == WORLD_GATING ||
@@ -340,12 +327,9 @@ static void lose_one(struct plan_pass *pass, size_t i)
 
 void drain_lost(struct plan_pass *pass)
 {
-	for (size_t i = 0; i < pass->n_work; i++) {
-		if (drain_is_down(pass, &pass->work[i]) && drain_is_prepared(pass, &pass->work[i]))
-			replace_call_off(pass, i, "the new one's node is down");
+	for (size_t i = 0; i < pass->n_work; i++)
 		if (pass->work[i].now.generation)
 			lose_one(pass, i);
-	}
 }
 
 static bool drain_lacks_data(const struct plan_pass *pass, const struct world_replica *replica)

@@ -417,7 +417,7 @@ static bool is_called_off(const struct plan_pass *pass, const struct world_repli
 	       replica->since_ms <= rollout->since_ms;
 }
 
-void replace_call_off(struct plan_pass *pass, size_t i, const char *why)
+static void replace_call_off(struct plan_pass *pass, size_t i, const char *why)
 {
 	struct world_replica *replica = &pass->work[i];
 	bool was_restart = is_restart(pass, replica);
@@ -425,6 +425,21 @@ void replace_call_off(struct plan_pass *pass, size_t i, const char *why)
 	return_to_old(pass, i, why);
 	if (was_restart)
 		replica->nonce--;
+}
+
+void replace_leave_down_nodes(struct plan_pass *pass)
+{
+	for (size_t i = 0; i < pass->n_work; i++) {
+		const struct world_replica *replica = &pass->work[i];
+		const struct world_node *node =
+			replica->old.generation ? world_node(pass->world, replica->now.host) : NULL;
+
+		if (node && node->is_down &&
+		    (world_is_prepared(replica) ||
+		     (replica->phase == WORLD_STARTING && !pass->service->is_stateful &&
+		      !world_seen(pass->world, replica))))
+			replace_call_off(pass, i, "the new one's node is down");
+	}
 }
 
 /* It was healthy, and has ended or fails its check since.  A fence does not count. */
