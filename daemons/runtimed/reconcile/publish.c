@@ -102,6 +102,9 @@ static void fill_gen(const struct slot *slot, struct addresses *a, struct wire_o
 				     .oom_killed = (uint64_t)slot->oom.wall_ms,
 				     .fence_ms = (uint64_t)slot->fence.ms,
 				     .gone = cgroup_proves_stopped(slot),
+				     .unhealthy = r->state == JACO_REPLICA_STARTING && is_up &&
+						  slot->rule.kind == HEALTH_ENGINE &&
+						  slot->c.health == ENGINE_HEALTH_BAD,
 				     .unchecked = slot->has_health_begun &&
 						  health_is_unchecked(&r->health, &slot->rule)};
 	if (slot->image_port.is_known)

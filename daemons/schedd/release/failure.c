@@ -130,20 +130,21 @@ int64_t failure_limit_ms(const struct plan_pass *pass, const struct world_observ
 	bool has_started = !seen->has_no_check || seen->listener;
 
 	for (size_t i = 0; i < service->n_routes && !service->is_undo && !is_timeout_written; i++)
-		if (seen->listens_elsewhere ||
+		if (seen->listens_elsewhere || (seen->is_unhealthy && service->is_stateful) ||
 		    (has_started && seen->requests.closed_port == service->routes[i].port))
 			return JACO_MIN(timeout_ms, WRONG_PORT_MS);
 	return timeout_ms;
 }
 
-/* With the image that it had, a program that listens is not converting data. */
+/* With the image that it had, a program that listens is not converting data.  A check that fails
+ * after a change of the port probably still has the old one. */
 static bool failure_has_wrong_port(const struct plan_pass *pass,
 				   const struct world_replica *replica)
 {
 	const struct world_observed *seen = world_seen(pass->world, replica);
 
-	return pass->service->n_routes > 0 && seen && seen->listens_elsewhere &&
-	       !content_is_new(replica, seen);
+	return pass->service->n_routes > 0 && seen &&
+	       (seen->listens_elsewhere || seen->is_unhealthy) && !content_is_new(replica, seen);
 }
 
 /* Has the data changed since the predecessor of @replica was current?  Many compose files list a
