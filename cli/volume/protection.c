@@ -14,6 +14,7 @@
 #include "libjaco/model/manifest/data/protect.h"
 #include "libjaco/model/manifest/load/load.h"
 #include "libjaco/model/manifest/yaml/read.h"
+#include "libjaco/model/recipe/recipe.h"
 #include "libjaco/rules/expected.h"
 #include "libjaco/rules/gate.h"
 #include "libjaco/rules/sites.h"
@@ -114,6 +115,11 @@ static void protection_add_backup(struct protection *p, struct wire_protection_r
 		      : backup->log_ms                   ? "dump and log"
 		      : backup->kind == JACO_BACKUP_DUMP ? "dump"
 							 : "files";
+	if (jaco_copies_is_split(&p->copies, row->place)) {
+		protection_add_note(p, row,
+				    "each node has its own copy, and only one is backed up");
+		return;
+	}
 	if (!p->has_storage || (!p->is_plan && !jaco_records_last_backup(runs)))
 		return;
 	row->loss = backup->log_ms ? "1m" : row->hourly ? "about 1h" : "since the last backup";
@@ -185,6 +191,8 @@ static void protection_add_standby(const struct protection *p, const struct wire
 {
 	struct jaco_standby_seen seen =
 		jaco_standby_find(p->copies.view, p->copies.deployment, owner->name);
+	const struct jaco_recipe *recipe =
+		jaco_recipe_find(jaco_manifest_service(p->manifest, owner->name));
 	bool is_replicated = owner->standby->kind == JACO_STANDBY_POSTGRES;
 	bool is_ready = seen.record && seen.record->complete && !seen.is_copy_away &&
 			jaco_standby_matches(seen.record, owner->standby);
@@ -206,6 +214,8 @@ static void protection_add_standby(const struct protection *p, const struct wire
 		row->outage = REPLICATION_OUTAGE;
 		return;
 	}
+	if (!is_replicated && recipe && jaco_str_eq(recipe->type, "postgres"))
+		protection_add_note(p, row, "its files are copied, not replicated");
 	row->loss = "about 10s";
 	row->outage = owner->standby->failover ? COPY_OUTAGE : MANUAL_OUTAGE;
 	if (is_ready)

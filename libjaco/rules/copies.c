@@ -532,3 +532,18 @@ enum jaco_copy_state jaco_copies_check(const struct jaco_copies *copies,
 			return JACO_COPY_UNSURE;
 	return JACO_COPY_MISSING;
 }
+
+bool jaco_copies_is_split(const struct jaco_copies *copies, const char *place)
+{
+	const struct wire_piece *piece = jaco_records_piece(copies->deployment, place);
+
+	for (size_t i = 0; piece && copies->n_members > 1 && i < piece->writers.n; i++) {
+		const struct wire_service *writer =
+			jaco_records_service(copies->deployment, piece->writers.v[i]);
+
+		if (writer && !writer->together &&
+		    (writer->placement == JACO_PLACE_GLOBAL || writer->replicas > 1))
+			return true;
+	}
+	return false;
+}

@@ -174,3 +174,6 @@ const char *jaco_copies_find_last(const struct jaco_copies *copies, const char *
 
 /* The record that stores @copies. */
 struct wire_expected jaco_copies_record(const struct jaco_copies *copies);
+
+/* Do the replicas of a service write to separate copies of @place?  A backup has only one. */
+bool jaco_copies_is_split(const struct jaco_copies *copies, const char *place);

@@ -69,3 +69,14 @@ def test_restore_asks_before_it_leaves_the_directory_of_a_bound_volume(site):
     site.cluster.put_files("n2", "/srv/bound")
     apply_with_backups(site, driver_opts={"type": "none", "o": "bind", "device": "/srv/bound"})
     assert "no longer use /srv/bound" in request_restore(site)
+
+
+def test_separate_copies_do_not_count_as_backed_up(site):
+    site.save({"web": app("files:/data", deploy={"mode": "global"})})
+    path = pathlib.Path(site.cluster.directory, "jaco.yaml")
+    path.write_text(path.read_text().replace("backup: off", "backup: {drill: off}"))
+    site.jaco("apply", "--wait")
+    site.ask_for_run()
+    site.runs(SETTLE_S)
+    assert site.rows()["files"]["loss"] == "everything" and "only one is backed up" in site.rows()["files"]["note"]
+    assert "data_unprotected" in [row["code"] for row in site.status()["conditions"]]

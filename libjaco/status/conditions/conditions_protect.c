@@ -23,8 +23,11 @@ static const char *protect_name_exposed(const struct jaco_copies *copies,
 {
 	const struct wire_piece *piece = jaco_records_piece(copies->deployment, copy->place);
 
-	if (!copy->written || copy->users.n == 0 || (*copy->place == '/' && !copy->id) ||
-	    jaco_copies_find_backup(copies, copy->place))
+	if (!copy->written || copy->users.n == 0 || (*copy->place == '/' && !copy->id))
+		return NULL;
+	if (piece && !piece->excluded && jaco_copies_is_split(copies, copy->place))
+		return *piece->place == '/' ? piece->place : piece->name;
+	if (jaco_copies_find_backup(copies, copy->place))
 		return NULL;
 	if (!piece)
 		return jaco_arena_printf(copies->arena, "an anonymous volume of %s",
