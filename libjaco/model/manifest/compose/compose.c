@@ -343,6 +343,11 @@ static void fill_volumes(struct jaco_read *read, const struct jaco_yaml_node *no
 			jaco_read_error(read, entry->pos, NULL, "%s", err.text);
 		jaco_fill_rows(read, entry->value, volume_rows, &form, "a volume");
 		form.v.engine_name = volume_engine_name(read, &form);
+		if (strstr(form.v.engine_name, "{{"))
+			jaco_read_warn(read, entry->pos,
+				       "JACO does not expand the template in \"%.80s\", so the "
+				       "engine will refuse this volume",
+				       form.v.engine_name);
 		form.v.has_name = form.literal_name || form.external_name;
 		doc->volumes[doc->n_volumes++] = form.v;
 	}
