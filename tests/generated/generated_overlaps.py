@@ -33,6 +33,13 @@ def begin_command(life, dice, words):
         life.use(project)
 
 
+def may_wait(project, service, promised):
+    """A new release waits for its dependencies, and only those that take over with a standby are certain to run."""
+    covered = {piece for name in promised for piece in project.joined_pieces(project.find(name))}
+    return any(not project.joined_pieces(project.find(name)) & covered or may_wait(project, name, promised)
+               for name, _ in project.find(service).depends)
+
+
 def fail_meanwhile(life, dice):
     """What `status --without` promised must still happen."""
     def check():
@@ -46,6 +53,7 @@ def fail_meanwhile(life, dice):
         begin_command(life, dice, words)
         life.wait(dice.choice((0, 1, 2, 3, 5, 10, 20)))
     promised = {row["service"] for row in list_promised(life, node) if row.get("code") == "standby"}
+    promised -= {name for name in promised if words[0] == "apply" and may_wait(life.project, name, promised)}
     n_started = len(life.ledger.started)
     cut_power(life, node)
     if not is_command_first:
