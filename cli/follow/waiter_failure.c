@@ -6,6 +6,7 @@
 
 #include "cli/follow/rebuilt.h"
 #include "libjaco/base/str.h"
+#include "libjaco/daemon/keys.h"
 #include "libjaco/rules/liveness.h"
 #include "libjaco/rules/older_data.h"
 #include "libjaco/status/conditions/conditions.h"
@@ -148,9 +149,12 @@ void waiter_observe(struct waiter *waiter, const struct jaco_view *view,
 static void failure_check_job(struct waiter *waiter, const struct jaco_view *view,
 			      const struct wire_deployment *deployment, const char *service)
 {
+	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
 	const char *job = jaco_older_data_read(view, deployment, service).job;
 	const struct wire_cron *cron =
-		job ? jaco_view_getf(view, "/cron/%s/%s", deployment->name, job) : NULL;
+		job ? jaco_keys_find_cron(view,
+					  jaco_arena_printf(&arena, "%s/%s", deployment->name, job))
+		    : NULL;
 	const struct wire_job_run *run =
 		cron && cron->runs.n ? &cron->runs.v[cron->runs.n - 1] : NULL;
 

@@ -323,8 +323,9 @@ static int64_t standby_read_skew(const struct wire_obs_liveness *node)
 static uint64_t standby_find_exit(const struct jaco_view *view, const struct wire_standby *record,
 				  const struct wire_replica *replica)
 {
-	const struct wire_obs_replica *seen =
-		jaco_view_getf(view, "/obs/replica/%s@%s", replica->id, record->from_node);
+	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
+	const struct wire_obs_replica *seen = jaco_keys_find_obs_replica(
+		view, jaco_arena_printf(&arena, "%s@%s", replica->id, record->from_node));
 	const struct wire_service *service = jaco_records_service(
 		jaco_keys_find_deployment(view, record->deployment), replica->service);
 	uint64_t last = 0;
@@ -358,9 +359,10 @@ static void standby_see_exits(const struct jaco_view *view, struct jaco_standby_
 	const struct wire_standby *record = seen->record;
 	struct jaco_standby_node primary = standby_see_node(view, record->from_node);
 	uint64_t last = primary.engine ? primary.engine->since : 0;
-	char prefix[JACO_KEY_MAX];
+	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
+	const char *prefix =
+		jaco_keys_replica(&arena, jaco_arena_printf(&arena, "%s/", record->deployment));
 
-	(void)jaco_str_format(prefix, sizeof(prefix), "/replica/%s/", record->deployment);
 	JACO_VIEW_FOREACH_RECORD(view, prefix, wire_replica, replica) {
 		uint64_t ended = standby_find_exit(view, record, replica);
 

@@ -49,8 +49,10 @@ static bool questions_has_host_name(const struct jaco_view *view,
  * must be unchanged.  The scheduler also gives up a run whose exit nobody has seen. */
 static const char *questions_judge_run(const struct slot *slot, const char *id)
 {
-	const struct wire_cron *cron =
-		jaco_view_getf(slot->rt->view, "/cron/%s/%s", slot->deployment, slot->service_name);
+	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
+	const struct wire_cron *cron = jaco_keys_find_cron(
+		slot->rt->view,
+		jaco_arena_printf(&arena, "%s/%s", slot->deployment, slot->service_name));
 	const struct wire_job_run *run =
 		cron ? JACO_FIND(cron->runs.v, cron->runs.n, .replica, id) : NULL;
 

@@ -465,7 +465,8 @@ static void keeper_end(const struct keeper *keeper, const struct jaco_standby_se
 static uint64_t keeper_find_idle(const struct keeper *keeper, const struct jaco_standby_seen *seen)
 {
 	const struct wire_standby *record = seen->record;
-	const char *prefix = jaco_arena_printf(keeper->arena, "/replica/%s/", record->deployment);
+	const char *prefix = jaco_keys_replica(
+		keeper->arena, jaco_arena_printf(keeper->arena, "%s/", record->deployment));
 
 	if (seen->is_primary_away)
 		return record->idle;
