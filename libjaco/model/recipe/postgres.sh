@@ -66,11 +66,20 @@ dump_extensions() {
 		where extname || extversion ~ '^[A-Za-z0-9_.+-]+\$' order by 2"
 }
 
+# pg_dump leaves them out, and no statement sets them.  An application's migration may drop or update its extension.
+dump_extension_owners() {
+	sql -c "select format('WITH e AS (UPDATE pg_extension e SET extowner = r.oid FROM pg_roles r '
+		'WHERE extname = %L AND rolname = %L RETURNING e.tableoid AS class, e.oid AS id, extowner) '
+		'INSERT INTO pg_shdepend SELECT d.oid, class, id, 0, ''pg_authid''::regclass, extowner, ''o'' '
+		'FROM e, pg_database d WHERE datname = current_database();', extname, rolname)
+		from pg_extension join pg_roles r on r.oid = extowner where not rolsuper order by 1"
+}
+
 # No row can look like the line with the number, because COPY doubles a backslash.  A later version may reserve a name.
 dump_database() {
 	number=$((number + 1))
 	printf '%s\n' "\\set jaco_database $number"
-	pg_dump -w --create --quote-all-identifiers
+	pg_dump -w --create --quote-all-identifiers && dump_extension_owners
 }
 
 # $1, if given, prints more lines for the preamble.

@@ -246,6 +246,13 @@ def test_postgres_restores_paths_and_versions_and_names_what_is_missing(host):
     assert "needs timescaledb 2.1.0" in new.refuses("load", dump.replace(b" hstore 1.4\n", b" timescaledb 2.1.0\n"))
 
 
+def test_postgres_restores_the_owner_of_an_extension(host):
+    old, new = postgres(host).wait(), postgres(host)
+    psql(old, 'create role rss; grant create on database "Shop" to rss; set role rss; create extension hstore')
+    new.run("load", old.run("dump"))
+    assert psql(new, "set role rss; drop extension hstore; select 'dropped'")[-1] == "dropped"
+
+
 PG_SETTINGS = """
     set password_encryption = md5; create role app login password 'app';
     create table t(system_user text); insert into t values ('kept'); grant select on t to app;
