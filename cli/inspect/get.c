@@ -141,14 +141,14 @@ int get_routes(struct cli *cli, struct jaco_err *err)
 	return 0;
 }
 
-/* Data outlives its deployment, so a name that is none is no error. */
+/* Data outlives its deployment, so a name that is none is no error.  Others may mount it too. */
 int get_volumes(struct cli *cli, struct jaco_err *err)
 {
 	jaco_auto(jaco_view) struct jaco_view view = {.n = 0};
 	struct wire_volume_row *rows;
 	size_t n;
 
-	if (deployment_view_load(cli, &view, jaco_report_data_prefixes, cli_arg(cli, 0), err) < 0)
+	if (deployment_view_load(cli, &view, jaco_report_data_prefixes, NULL, err) < 0)
 		return -(int)err->code;
 	rows = jaco_report_volumes(&view, cli_arg(cli, 0), &cli->arena, &n);
 	out_rows(cli, &wire_volume_row_desc, rows, n, volume_columns);

@@ -80,3 +80,12 @@ def test_separate_copies_do_not_count_as_backed_up(site):
     site.runs(SETTLE_S)
     assert site.rows()["files"]["loss"] == "everything" and "only one is backed up" in site.rows()["files"]["note"]
     assert "data_unprotected" in [row["code"] for row in site.status()["conditions"]]
+
+
+def test_restore_names_another_deployment_that_keeps_the_old_volume(site):
+    apply_with_backups(site)
+    site.save({"web": app("files:/data:ro")}, "")
+    declare_files(site, external=True, name="jaco_gen_files")
+    pathlib.Path(site.cluster.directory, "jaco.yaml").write_text("deployment: reader\n")
+    site.jaco("apply", "--wait")
+    assert "reader also mounts jaco_gen_files" in request_restore(site)

@@ -13,6 +13,7 @@
 #include "libjaco/base/skew.h"
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"
+#include "libjaco/daemon/holder.h"
 #include "libjaco/daemon/keys.h"
 #include "libjaco/model/ids.h"
 #include "libjaco/model/manifest/data/mounts.h"
@@ -208,6 +209,31 @@ static void draft_ask_about_device(const struct operation_draft *draft, const ch
 				  "%s will be a plain volume on the container engine's disk, and "
 				  "no longer use %.200s. To get only the files, use --output.",
 				  name, device));
+}
+
+/* Only this deployment switches to the new volumes. */
+static void draft_ask_about_others(const struct operation_draft *draft)
+{
+	const char *all = jaco_keys_deployment(draft->call->arena, "");
+
+	for (size_t i = 0; i < draft->out->volumes.n; i++) {
+		const char *from = draft->out->volumes.v[i].from;
+
+		JACO_VIEW_FOREACH_RECORD(draft->facts->view, all, wire_deployment, other) {
+			if (*from == '/' || jaco_str_eq(other->name, draft->req->deployment) ||
+			    !jaco_holder_of(&wire_deployment_desc, other, from).part)
+				continue;
+			draft_ask(draft,
+				  jaco_arena_printf(draft->call->arena,
+						    "%s also mounts %.200s, and keeps the old data "
+						    "until its compose file names the new volume; "
+						    "jaco volume list shows that.",
+						    draft->call->scope ? "Another deployment"
+								       : other->name,
+						    from));
+			return;
+		}
+	}
 }
 
 static int draft_restore(const struct operation_draft *draft, struct jaco_err *err)
@@ -415,7 +441,9 @@ int operation_draft(struct raftd *raftd, const struct api_facts *facts, struct j
 		return -(int)err->code;
 	if (draft_add_services(&draft, err) < 0)
 		return -(int)err->code;
-	if (req->kind == JACO_OPERATION_RESTORE)
+	if (req->kind == JACO_OPERATION_RESTORE) {
 		draft_ask(&draft, promotion_describe_instead(facts, deployment, out));
+		draft_ask_about_others(&draft);
+	}
 	return 0;
 }
