@@ -322,6 +322,14 @@ static int protection_print(struct protection *p, struct jaco_err *err)
 		return jaco_err_pass(err);
 	deployed = jaco_keys_find_deployment(&view, name);
 	record->created = deployed ? deployed->created : 0;
+	for (size_t i = 0; i < record->services.n; i++) { /* only the cluster decides this */
+		struct wire_service *service = &record->services.v[i];
+		const struct wire_service *running = jaco_records_service(deployed, service->name);
+
+		service->together = running && running->replicas > 1
+					    ? running->together
+					    : service->placement != JACO_PLACE_GLOBAL;
+	}
 	p->copies = jaco_copies_read(&view, record, &p->cli->arena);
 	p->has_storage = protection_has_storage(p->cli) != 0;
 	for (size_t i = 0; i < record->pieces.n; i++)
