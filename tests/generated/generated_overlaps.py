@@ -34,7 +34,7 @@ def begin_command(life, dice, words):
 
 
 def may_wait(project, service, promised):
-    """A new release waits for its dependencies, and only those that take over with a standby are certain to run."""
+    """A new container waits for its dependencies, and only those that take over with a standby are certain to run."""
     covered = {piece for name in promised for piece in project.joined_pieces(project.find(name))}
     return any(not project.joined_pieces(project.find(name)) & covered or may_wait(project, name, promised)
                for name, _ in project.find(service).depends)
@@ -53,14 +53,17 @@ def fail_meanwhile(life, dice):
         begin_command(life, dice, words)
         life.wait(dice.choice((0, 1, 2, 3, 5, 10, 20)))
     promised = {row["service"] for row in list_promised(life, node) if row.get("code") == "standby"}
-    promised -= {name for name in promised if words[0] == "apply" and may_wait(life.project, name, promised)}
+    if words[0] in ("apply", "restart"):
+        promised -= {name for name in promised if may_wait(life.project, name, promised)}
     n_started = len(life.ledger.started)
     cut_power(life, node)
     if not is_command_first:
         life.wait(dice.choice((1, 5, 15, 35)))
         begin_command(life, dice, words)
     due = life.failures[-1].began + TAKEOVER_S + sum(s.start_s for s in life.project.active)
+    life.is_releasing = words[0] == "apply"
     life.settle(LOSS_S if life.cluster.judge else max(1, round(due - life.cluster.now)), check)
+    life.is_releasing = False
     restore_power(life, node)
     life.failures.clear()   # the command has an outage of its own
     if words[0] == "node":

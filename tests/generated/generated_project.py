@@ -104,6 +104,12 @@ class Project:
         return (any(s.has_device for s in self.active) or "bound" in written
                 or bool(read & {"absolute", "relative", "settings"}))
 
+    @property
+    def may_be_scattered(self):
+        """A volume that nobody writes gives its readers one standby, but does not put them on one node."""
+        written = {piece for s in self.active for piece in s.writes}
+        return any(sum(piece in s.reads for s in self.active) > 1 for piece in {"v1", "v2"} - written)
+
     def find(self, name):
         return next((service for service in self.services if service.name == name), None)
 

@@ -283,12 +283,33 @@ static bool standby_is_replaced_by(const struct wire_operation *one,
 
 /* --- a new standby --- */
 
+static const char *keeper_format_replicas(const struct keeper *keeper)
+{
+	return jaco_keys_replica(keeper->arena,
+				 jaco_arena_printf(keeper->arena, "%s/", keeper->deployment->name));
+}
+
 /* The time keeps the id from naming the volume of an earlier standby, also of another cluster.  The
  * store's revision does so when the clock stands still or goes back. */
 static uint64_t keeper_choose_id(const struct keeper *keeper)
 {
 	return (uint64_t)keeper->world->now_ms / 1000 * 1000 +
 	       (keeper->view->revision + keeper->out->txn.puts.n) % 1000;
+}
+
+/* Data that a node has mislaid does not count as scattered, but its service stays there. */
+static bool keeper_has_writer_elsewhere(const struct keeper *keeper,
+					const struct wire_standby *record)
+{
+	const char *prefix = keeper_format_replicas(keeper);
+
+	JACO_VIEW_FOREACH_RECORD(keeper->view, prefix, wire_replica, replica)
+		if (replica->generations.n &&
+		    jaco_standby_is_writer(keeper->view, record, replica) &&
+		    !jaco_str_eq(replica->generations.v[0].host, record->from_node) &&
+		    !jaco_str_eq(replica->phase, "leaving"))
+			return true;
+	return false;
 }
 
 static void keeper_create(const struct keeper *keeper)
@@ -311,6 +332,8 @@ static void keeper_create(const struct keeper *keeper)
 		return;
 	record.from_node = home->name;
 	record.node = node->name;
+	if (keeper_has_writer_elsewhere(keeper, &record))
+		return;
 	record.volumes.v =
 		jaco_arena_alloc_n(keeper->arena, policy->data.n + 1, sizeof(*record.volumes.v));
 	for (size_t i = 0; i < policy->data.n; i++)
@@ -465,8 +488,7 @@ static void keeper_end(const struct keeper *keeper, const struct jaco_standby_se
 static uint64_t keeper_find_idle(const struct keeper *keeper, const struct jaco_standby_seen *seen)
 {
 	const struct wire_standby *record = seen->record;
-	const char *prefix = jaco_keys_replica(
-		keeper->arena, jaco_arena_printf(keeper->arena, "%s/", record->deployment));
+	const char *prefix = keeper_format_replicas(keeper);
 
 	if (seen->is_primary_away)
 		return record->idle;
