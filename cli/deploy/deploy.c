@@ -9,6 +9,7 @@
 #include "cli/command/deployment_view.h"
 #include "cli/deploy/plan.h"
 #include "cli/deploy/prepare.h"
+#include "cli/deploy/profiles.h"
 #include "cli/deploy/readable.h"
 #include "cli/deploy/release.h"
 #include "cli/deploy/warnings.h"
@@ -195,7 +196,8 @@ static int apply(struct cli *cli, struct deploy_request *request, struct traffic
 	if (resolved.env)
 		out_say(cli, "%s", resolved.env);
 	deploy_set_files(cli, &resolved, &req);
-	if (deploy_announce_pull(cli, &req, resolved.manifest, err) < 0 ||
+	if ((!dry_run && profiles_confirm(cli, &resolved, err) < 0) ||
+	    deploy_announce_pull(cli, &req, resolved.manifest, err) < 0 ||
 	    mounted_check_deployed(cli, resolved.manifest, !dry_run, err) < 0 ||
 	    mounted_check_copy(cli, &resolved, err) < 0 ||
 	    pushed_check_nodes(cli, resolved.manifest, err) < 0 ||
@@ -281,7 +283,7 @@ int deploy_submit(struct cli *cli, struct deploy_request request, struct jaco_er
 		return rc;
 	}
 	if (got.upgrade && request.wait_ms < 0)
-		return release_finish(cli, &got, request.wait_ms, &traffic, err);
+		return release_finish(cli, &got, files.manifest, request.wait_ms, &traffic, err);
 	if (!got.upgrade)
 		plan_print(cli, &got);
 	if (plan_changes_protection(&got))
@@ -293,7 +295,7 @@ int deploy_submit(struct cli *cli, struct deploy_request request, struct jaco_er
 		advise_backup(cli, files.manifest);
 	if (got.changed && files.manifest->has_backup)
 		missing_offer(cli, got.deployment);
-	return release_finish(cli, &got, request.wait_ms, &traffic, err);
+	return release_finish(cli, &got, files.manifest, request.wait_ms, &traffic, err);
 }
 
 static struct deploy_request deploy_request_parse(struct cli *cli)

@@ -3,6 +3,7 @@
  * release.c - requests a revision and waits for its rollout, for the commands that create one. */
 #include "cli/deploy/release.h"
 
+#include "cli/deploy/init_scripts.h"
 #include "cli/deploy/plan.h"
 #include "cli/deploy/warnings.h"
 #include "cli/follow/traffic.h"
@@ -26,11 +27,14 @@ int release_request(struct cli *cli, const struct jaco_method *method, const voi
 }
 
 /* Programs get one document: the answer, or the error of the wait. */
-int release_finish(struct cli *cli, const struct wire_applied *got, int64_t wait_ms,
-		   struct traffic *traffic, struct jaco_err *err)
+int release_finish(struct cli *cli, const struct wire_applied *got,
+		   const struct jaco_manifest *manifest, int64_t wait_ms, struct traffic *traffic,
+		   struct jaco_err *err)
 {
 	int rc = wait_applied(cli, got, wait_ms, err);
 
+	if (rc >= 0 && manifest && wait_ms >= 0)
+		rc = init_scripts_check(cli, manifest, got, err);
 	if (rc >= 0) {
 		traffic_report(cli, traffic, got);
 		(void)out_message(cli, &wire_applied_desc, got);

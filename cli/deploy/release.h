@@ -5,12 +5,15 @@
 
 #include "cli/command/cli.h"
 #include "cli/follow/traffic.h"
+#include "libjaco/model/manifest/manifest.h"
 
 /* A new revision from stored files.  @traffic: measured from now on; NULL: not at all. */
 int release_request(struct cli *cli, const struct jaco_method *method, const void *req,
 		    const char *deployment, struct wire_applied *got, struct traffic *traffic,
 		    struct jaco_err *err);
 
-/* Wait up to @wait_ms for the rollout of @got, print the result, and release @traffic. */
-int release_finish(struct cli *cli, const struct wire_applied *got, int64_t wait_ms,
-		   struct traffic *traffic, struct jaco_err *err);
+/* Wait up to @wait_ms for the rollout of @got, print the result, and release @traffic.
+ * @manifest: the applied files, or NULL. */
+int release_finish(struct cli *cli, const struct wire_applied *got,
+		   const struct jaco_manifest *manifest, int64_t wait_ms, struct traffic *traffic,
+		   struct jaco_err *err);

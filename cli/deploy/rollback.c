@@ -82,5 +82,5 @@ int deploy_rollback(struct cli *cli, struct jaco_err *err)
 	choice = rollback_print_choice(cli, &got);
 	out_say(cli, "%s: revision %llu applied%s", got.deployment,
 		(unsigned long long)got.revision, choice);
-	return release_finish(cli, &got, ms, &traffic, err);
+	return release_finish(cli, &got, NULL, ms, &traffic, err);
 }

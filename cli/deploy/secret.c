@@ -65,5 +65,5 @@ int deploy_secret(struct cli *cli, struct jaco_err *err)
 		return -(int)err->code;
 	out_say(cli, "%s: revision %llu %s", got.deployment, (unsigned long long)got.revision,
 		got.changed ? "applied" : "already has this value");
-	return release_finish(cli, &got, ms, &traffic, err);
+	return release_finish(cli, &got, NULL, ms, &traffic, err);
 }

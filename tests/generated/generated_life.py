@@ -54,7 +54,7 @@ class Life:
         self.newest_version = 1     # of the tags in the registry
         self.happened = []          # the names of the steps so far
         self.is_over, self.known = False, set()
-        self.has_moved_data = False
+        self.has_moved_data = self.is_releasing = False
         self.reset_step()
 
     def reset_step(self):
@@ -159,6 +159,8 @@ class Life:
         words = ("apply", *WAIT, *["--build"] * bool(self.cluster.judge), *["--pull"] * is_pull,
                  *["--adopt"] * bool(self.project and project.generation != self.project.generation))
         before = self.project
+        if before and any(s.is_inactive and before.find(s.name) in before.active for s in project.services):
+            words += "--yes",
         ended = self.use(project)
         status, output = self.jaco(*words)
         for _ in SHARED + ("own",) * len(project.services):
@@ -226,14 +228,14 @@ class Life:
         self.settle(SETTLE_S + sum(s.start_s for s in self.project.active), self.check_well)
 
     def check_images(self):
-        """The containers of a broken release and of its predecessor may run side by side."""
+        """The containers of a broken or unfinished release and of its predecessor may run side by side."""
         revision = any(one.get("version") for one in self.ledger.running.values()) and self.find_revision()
-        if revision and not any(s.fault for s in revision.project.services):
+        if revision and not self.is_releasing and not any(s.fault for s in revision.project.services):
             self.ledger.check_versions(revision.versions)
 
     def is_true_alarm(self, condition):
         if condition.get("code") in ("standby_missing", "standby_unfit"):
-            return self.project.has_local_needs
+            return self.project.has_local_needs or self.project.may_be_scattered
         has_old_copy = any("open" in command["words"] for command in condition.get("commands", ()))
         return tells_of_loss(condition) and (bool(self.ledger.losses) or not has_old_copy)  # else JACO cannot tell
 

@@ -103,3 +103,11 @@ def test_volume_that_another_deployment_has_taken_is_listed_as_in_use(shop):
     assert "data of heir/web" in said and "again" not in said
     row, = json.loads(shop.jaco("volume", "list", "heir", "-o", "json"))
     assert (row["volume"], row["used_by"]) == ("jaco_gen_files", "heir-web-0")
+
+
+@pytest.mark.parametrize("shop", [""], indirect=True)
+def test_forgotten_profile_removes_no_service(shop):
+    deploy(shop, {"web": app(), "worker": app(profiles=["work"])}, "--profile", "work")
+    assert "worker is deployed, but its profile is not chosen" in refusal(shop, "apply")
+    assert "up to date" in shop.jaco("apply", "--profile", "work")
+    assert "REMOVED" in shop.jaco("apply", "--yes")

@@ -367,6 +367,7 @@ struct jaco_resolved {
 	const char *env; /* which variables are from a .env that nobody names; NULL: none */
 	const char *original; /* the name in jaco.yaml, if --name is another one; else NULL */
 	struct jaco_strings profiles; /* of chosen services: service, profile, service, ... */
+	struct jaco_strings unchosen; /* if no profile is chosen: the services that need one */
 	struct jaco_source *sources;
 	size_t n_sources;
 };

@@ -414,6 +414,8 @@ int jaco_manifest_resolve(const struct jaco_manifest_options *options,
 	render(&client, root, &resolved);
 	resolved.tree = root;
 	resolved.profiles = client.profiles_of;
+	if (client.profiles.n == 0)
+		resolved.unchosen = client.inactive;
 	*out = resolved;
 	return 0;
 }

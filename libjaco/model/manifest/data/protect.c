@@ -43,7 +43,7 @@ bool jaco_protect_is_cache(const struct jaco_service *service, bool by_default)
 }
 
 /* They run as root, and often make more databases, accounts or routines. */
-static bool protect_has_init_scripts(const struct jaco_service *service)
+bool jaco_protect_has_init_scripts(const struct jaco_service *service)
 {
 	static const char directory[] = "/docker-entrypoint-initdb.d";
 	bool has = false;
@@ -66,7 +66,7 @@ static const char *protect_find_no_dump(const struct jaco_manifest *manifest,
 		return "JACO has no dump for this database";
 	if (recipe->find_obstacle && recipe->find_obstacle(service, &remedy))
 		return recipe->find_obstacle(service, &remedy);
-	if (jaco_recipe_uses_own_login(recipe, service) && protect_has_init_scripts(service))
+	if (jaco_recipe_uses_own_login(recipe, service) && jaco_protect_has_init_scripts(service))
 		return "it has init scripts, and its root password is not available";
 	if (jaco_recipe_uses_own_login(recipe, service) && !jaco_mounts_find_only_data(service))
 		return "its root password is not available";

@@ -51,3 +51,6 @@ bool jaco_protect_is_excluded(const struct jaco_manifest *manifest, const struct
 
 /* Was the absolute @path on a network file system when @manifest got its keys? */
 bool jaco_protect_was_shared(const struct jaco_manifest *manifest, const char *path);
+
+/* Does @service mount something in /docker-entrypoint-initdb.d? */
+bool jaco_protect_has_init_scripts(const struct jaco_service *service);
