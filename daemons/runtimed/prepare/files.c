@@ -226,7 +226,8 @@ const char *files_missing_certificate(const struct slot *slot)
 	for (size_t i = 0; !slot->spec->manifest->preview_of && i < slot->service->n_files; i++) {
 		const char *domain = slot->service->files[i].domain;
 
-		if (domain && !files_find_certificate(slot, domain))
+		if (domain && !jaco_str_eq(domain, JACO_COPY_DOMAIN) &&
+		    !files_find_certificate(slot, domain))
 			return domain;
 	}
 	return NULL;
