@@ -84,29 +84,31 @@ static void fill_gen(const struct slot *slot, struct addresses *a, struct wire_o
 	bool is_up = slot->has_container && engine_container_is_up(&slot->c);
 	int64_t now = runtimed_now(slot->rt);
 
-	*gen = (struct wire_obs_gen){.generation = slot->generation,
-				     .state = r->state,
-				     .healthy = r->state == JACO_REPLICA_RUNNING && is_up &&
-						r->health.verdict == HEALTH_GOOD,
-				     .code = *r->reason.code ? r->reason.code : NULL,
-				     .message = *r->reason.message ? r->reason.message : NULL,
-				     .waits_for = *r->reason.waits_for ? r->reason.waits_for : NULL,
-				     .since = (uint64_t)r->since_wall_ms,
-				     .image = *slot->image ? slot->image : NULL,
-				     .spec_hash = *slot->spec_hash ? slot->spec_hash : NULL,
-				     .revision = slot->revision,
-				     .restarts = r->restarts,
-				     .failures = r->restart.count,
-				     .crashes = budget_count_crashes(slot),
-				     .oom_kills = slot->oom.kills,
-				     .oom_killed = (uint64_t)slot->oom.wall_ms,
-				     .fence_ms = (uint64_t)slot->fence.ms,
-				     .gone = cgroup_proves_stopped(slot),
-				     .unhealthy = r->state == JACO_REPLICA_STARTING && is_up &&
-						  slot->rule.kind == HEALTH_ENGINE &&
-						  slot->c.health == ENGINE_HEALTH_BAD,
-				     .unchecked = slot->has_health_begun &&
-						  health_is_unchecked(&r->health, &slot->rule)};
+	*gen = (struct wire_obs_gen){
+		.generation = slot->generation,
+		.state = r->state,
+		.healthy = r->state == JACO_REPLICA_RUNNING && is_up &&
+			   r->health.verdict == HEALTH_GOOD,
+		.code = *r->reason.code ? r->reason.code : NULL,
+		.message = *r->reason.message ? r->reason.message : NULL,
+		.waits_for = *r->reason.waits_for ? r->reason.waits_for : NULL,
+		.since = (uint64_t)r->since_wall_ms,
+		.image = *slot->image ? slot->image : NULL,
+		.spec_hash = *slot->spec_hash ? slot->spec_hash : NULL,
+		.revision = slot->revision,
+		.restarts = r->restarts,
+		.failures = r->restart.count,
+		.crashes = budget_count_crashes(slot),
+		.oom_kills = slot->oom.kills,
+		.oom_killed = (uint64_t)slot->oom.wall_ms,
+		.fence_ms = (uint64_t)slot->fence.ms,
+		.gone = cgroup_proves_stopped(slot),
+		.unhealthy = r->state == JACO_REPLICA_STARTING && is_up &&
+			     slot->rule.kind == HEALTH_ENGINE &&
+			     slot->c.health == ENGINE_HEALTH_BAD && slot->service &&
+			     diagnose_is_listening(slot, slot->service->default_probe_port),
+		.unchecked =
+			slot->has_health_begun && health_is_unchecked(&r->health, &slot->rule)};
 	if (slot->image_port.is_known)
 		JACO_SET(gen, obs_gen, image_port, slot->image_port.port);
 	if (!slot->service || slot->service->is_one_shot)

@@ -87,6 +87,16 @@ char *diagnose_read_sockets(const struct slot *slot, bool is_udp)
 	return both;
 }
 
+bool diagnose_is_listening(const struct slot *slot, unsigned port)
+{
+	struct procfs_listeners listeners;
+	char ignored[128];
+
+	return diagnose_has_process(slot) && diagnose_read_listeners(slot, &listeners) &&
+	       listeners.n > 0 && !listeners.has_more &&
+	       !procfs_explain_port(&listeners, port, ignored, sizeof(ignored));
+}
+
 enum jaco_faults_id diagnose_port(const struct slot *slot, unsigned port, char *out, size_t size)
 {
 	struct procfs_listeners listeners;

@@ -14,6 +14,9 @@ int64_t diagnose_check(struct slot *slot, int64_t now_ms);
 /* The findings for the slot's record, or NULL.  Borrowed until the next diagnose_check(). */
 struct wire_diagnosis *diagnose_findings(const struct slot *slot);
 
+/* Is its TCP @port known to be open? */
+bool diagnose_is_listening(const struct slot *slot, unsigned port);
+
 /* A probe of @port failed: write what the container listens on instead.  NONE: nothing to say. */
 enum jaco_faults_id diagnose_port(const struct slot *slot, unsigned port, char *out, size_t size);
 

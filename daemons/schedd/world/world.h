@@ -271,7 +271,7 @@ struct world_observed {
 	bool is_gone;        /* no process of it is left, and no engine could start one */
 	bool lacks_container; /* it was not created, or it was removed */
 	bool has_no_check;   /* healthy only means that it runs */
-	bool is_unhealthy;   /* it is starting, and the engine has given up on its check */
+	bool is_unhealthy;   /* its port is open, but the engine has given up on its first check */
 	bool listens_elsewhere; /* than at the port of its check */
 	const char *listener; /* an address that it listens on, if it fails; NULL: unknown */
 	struct world_requests requests;
