@@ -432,7 +432,7 @@ size_t record_draining(const struct world_replica *replica, uint64_t out_generat
 		break;
 	case WORLD_GATING:
 	case WORLD_MONITORING:
-		if (replica->is_suspended)
+		if (replica->is_suspended && replica->now.fence_ms)
 			out_generations[n++] = replica->now.generation;
 		break;
 	case WORLD_PENDING:
@@ -461,12 +461,12 @@ static struct wire_replica_gen gen_of(const struct world_replica *replica,
 		.fence_ms = (uint64_t)shape->fence_ms,
 		.fence_before = shape->fence_before_ms,
 		.ran_before = shape->ran_before,
+		.suspended = replica->is_suspended && shape == &replica->now,
 	};
 
 	for (size_t i = 0; i < n; i++)
 		if (draining[i] == shape->generation) {
 			gen.intent = JACO_INTENT_DRAIN;
-			gen.suspended = replica->is_suspended;
 			gen.drain_until = (uint64_t)(replica->since_ms + drain_ms);
 		}
 	if (shape == &replica->now && world_is_prepared(replica))
