@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cli/deploy/profiles.h"
 
+#include "cli/deploy/pushed.h"
 #include "cli/follow/revision.h"
 #include "libjaco/wire/records.h"
 
@@ -8,7 +9,8 @@ int profiles_confirm(struct cli *cli, const struct jaco_resolved *files, struct 
 {
 	struct wire_deployment deployed;
 
-	if (files->unchosen.n == 0 ||
+	if (files->unchosen.n == 0 || files->manifest->preview_of || pushed_checkout(cli) ||
+	    cli_opt(cli, "plan") ||
 	    !revision_current(cli, files->manifest->deployment, true, &deployed))
 		return 0;
 	for (size_t i = 0; i < files->unchosen.n; i++) {
