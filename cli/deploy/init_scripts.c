@@ -20,9 +20,9 @@ static int init_scripts_check_service(struct cli *cli, const char *deployment, c
 		if (rows[i].restarts > 0)
 			return jaco_err_set(
 				err, JACO_CONTAINER_EXITED,
-				"%s/%s runs, but exited during its first start, so its init "
-				"scripts may be incomplete. They do not run again on this data: "
-				"run the rest by hand. For the error, run: jaco logs %s/%s",
+				"%s/%s runs, but exited during its first start. If its data was "
+				"new, its init scripts may be incomplete, and they do not run "
+				"again. To see whether one has failed, run: jaco logs %s/%s",
 				deployment, service, deployment, service);
 	return 0;
 }
