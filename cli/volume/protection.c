@@ -326,6 +326,8 @@ static int protection_print(struct protection *p, struct jaco_err *err)
 		struct wire_service *service = &record->services.v[i];
 		const struct wire_service *running = jaco_records_service(deployed, service->name);
 
+		if (running && !p->is_plan)
+			service->replicas = running->replicas;
 		service->together = running && running->replicas > 1
 					    ? running->together
 					    : service->placement != JACO_PLACE_GLOBAL;

@@ -81,7 +81,7 @@ int data_check_replace(struct cli *cli, const struct data_volume *volume, struct
 {
 	if (data_check_import(cli, volume, err) < 0)
 		return -(int)err->code;
-	if (volume->n_nodes > 1 && cli_opt(cli, "node"))
+	if (volume->n_nodes > 1 && volume->has_copies && cli_opt(cli, "node"))
 		fprintf(stderr,
 			"warning: replicas on other nodes than %s continue with an empty volume. "
 			"Their previous ones are kept\n",

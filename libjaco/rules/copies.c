@@ -537,6 +537,8 @@ bool jaco_copies_is_split(const struct jaco_copies *copies, const char *place)
 {
 	const struct wire_piece *piece = jaco_records_piece(copies->deployment, place);
 
+	if (__builtin_popcountll(jaco_copies_locate(copies, NULL, place)) == 1)
+		return false;
 	for (size_t i = 0; piece && copies->n_members > 1 && i < piece->writers.n; i++) {
 		const struct wire_service *writer =
 			jaco_records_service(copies->deployment, piece->writers.v[i]);
