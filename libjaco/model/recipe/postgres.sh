@@ -69,7 +69,9 @@ dump_extensions() {
 # pg_dump leaves them out, and no statement sets them.  An application's migration may drop or update its extension.
 dump_extension_owners() {
 	sql -c "select format('WITH e AS (UPDATE pg_extension e SET extowner = r.oid FROM pg_roles r '
-		'WHERE extname = %L AND rolname = %L RETURNING e.tableoid AS class, e.oid AS id, extowner) '
+		'WHERE extname = %L AND rolname = %L RETURNING e.tableoid AS class, e.oid AS id, extowner), '
+		'o AS (DELETE FROM pg_shdepend USING e, pg_database d WHERE datname = current_database() '
+		'AND (dbid, classid, objid, deptype) = (d.oid, class, id, ''o'')) '
 		'INSERT INTO pg_shdepend SELECT d.oid, class, id, 0, ''pg_authid''::regclass, extowner, ''o'' '
 		'FROM e, pg_database d WHERE datname = current_database();', extname, rolname)
 		from pg_extension join pg_roles r on r.oid = extowner where not rolsuper order by 1"
