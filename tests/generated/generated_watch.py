@@ -3,6 +3,7 @@
 
 Each program connects to a socket when it starts, and the connection ends with it.  One thread reads and writes the data
 of all of them, through /proc, so the events are in their true order."""
+import contextlib
 import itertools
 import os
 import pathlib
@@ -15,6 +16,8 @@ import tempfile
 import threading
 import time
 
+THAW_S = 1      # the engine also thaws a container that it has killed
+
 
 class Container:
     def __init__(self, connection):
@@ -22,6 +25,10 @@ class Container:
         proc = pathlib.Path("/proc/%d" % self.pid)
         self.root, mounts = proc / "root", (proc / "mountinfo").read_text()
         node, name = re.search(r"jaco-e2e-\d+-(\w+?)-\w+/data/containers/(\w+)/hostname", mounts).groups()
+        groups = dict(line.split(":", 2)[1:] for line in (proc / "cgroup").read_text().splitlines())
+        self.freezer = pathlib.Path("/sys/fs/cgroup/freezer%s/freezer.state" % groups["freezer"] if "freezer" in groups
+                                    else "/sys/fs/cgroup%s/cgroup.freeze" % groups[""])
+        self.last_frozen = None     # while it counts as paused
         self.facts = {
             "id": name, "node": node,
             "env": dict(word.split("=", 1) for word in (proc / "environ").read_text().split("\0")[:-1]),
@@ -110,10 +117,22 @@ class Watch:
             self.part(connection)
         return self.listener in ready
 
+    def check_pause(self, container):
+        if container.freezer.read_text().strip() in ("FROZEN", "1"):
+            if not container.last_frozen:
+                self.record("pause", container)
+            container.last_frozen = time.monotonic()
+        elif container.last_frozen and time.monotonic() > container.last_frozen + THAW_S:
+            self.record_write("resume", container)
+            container.last_frozen = None
+
     def attend(self):
         while self.is_open:
             self.selector.select(0.2)
             with self.lock:
+                for container in self.running.values():
+                    with contextlib.suppress(OSError):      # it has ended
+                        self.check_pause(container)
                 if self.handle(0):
                     self.greet(self.listener.accept()[0])
 
@@ -127,7 +146,8 @@ class Watch:
         with self.lock:
             self.handle(0)
             for container in self.running.values():
-                self.record_write("write", container)
+                if not container.last_frozen:
+                    self.record_write("write", container)
 
     def look(self, project):
         """By "service fact".  A task reports what it saw in its last run."""
