@@ -29,3 +29,9 @@ def successor_without_a_check_counts_as_ready(life, service, facts):
     is_probed = service.port and service.restart != "no"
     return (service.is_slow and not service.has_check and not is_probed and not service.pieces
             and facts.extra_s <= service.start_s and any(f.kind == "network" for f in life.failures))
+
+
+@known("data")
+def reinstalled_node_starts_a_reader_without_its_settings(life, service, facts):
+    """No node has the files any more, so the path counts as the system's."""
+    return facts.piece == "settings" and life.happened[-1:] == ["reinstall"]

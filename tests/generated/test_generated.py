@@ -7,7 +7,8 @@ import generated_known
 from generated_simulator import Simulated
 
 SEEDS = range(100)
-RARE_SEEDS = [149, 152, 527, 1479, 1484, 20336, 50071, 310655, 400638, 401645]     # for faults that these miss
+# They find faults that these miss.
+RARE_SEEDS = [149, 152, 527, 1479, 1484, 20336, 50071, 310655, 400638, 401645, 411014]
 
 
 def play(seeds):
