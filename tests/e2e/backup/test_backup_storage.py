@@ -351,17 +351,13 @@ def test_the_lock_of_a_lost_server_does_not_delay_a_backup(host, recovery):
     assert backups(host, "shop/uploads")[0]["id"] != before
 
 
-def test_a_job_removes_the_lock_of_its_killed_run(host, recovery):
-    before = backups(host, "shop/uploads")[0]["id"]
-    leave_lock(host, recovery, 0)
-    obstacle, = os.listdir(host.dir + "/storage/locks")
-    run = lab.begin(*host.enter(lab.JACO, "--root", host.root, "backup", "run", "shop/uploads"))
-    victim, = lab.wait_for("the job", lambda: [one for one in host.api.inspected() if one["State"]["Running"]
-                                               and one["Config"]["Hostname"].startswith("shop-backup-uploads-")])
-    host.api.call("POST", "/containers/%s/kill" % victim["Id"])
-    assert run.wait(lab.WAIT_S) != 0
-    os.unlink(host.dir + "/storage/locks/" + obstacle)
-    leave_lock(host, recovery, 0, holder=victim["Config"]["Hostname"])
+def test_a_job_removes_the_lock_of_its_failed_run(host, recovery):
+    before, config = backups(host, "shop/uploads")[0]["id"], host.dir + "/storage/config"
+    os.rename(config, config + ".away")
+    assert host.jaco("backup", "run", "shop/uploads").returncode != 0
+    os.rename(config + ".away", config)
+    failed = max(host.get("job", "history", "shop/backup-uploads"), key=lambda run: run["started"])
+    leave_lock(host, recovery, 0, holder=failed["replica"])
     run = lab.begin(*host.enter(lab.JACO, "--root", host.root, "backup", "run", "shop/uploads"))
     assert run.wait(2 * lab.WAIT_S) == 0 and backups(host, "shop/uploads")[0]["id"] != before
 
