@@ -69,6 +69,8 @@ def break_and_correct(life, dice):
     life.apply(good.change(service.name, fault=fault), may_fail=True)
     if fault in LATE_CRASHES:
         life.wait(LOSS_S - SETTLE_S + service.start_s)     # for the third crash
+        if life.cluster.judge:      # which does not wait while all is well
+            life.wait(LATE_CRASHES[fault] + service.start_s * 2)
     life.settle(SETTLE_S, life.check_outage_is_reported)
     check_bad_release(life, service)
     life.apply(good.change(service.name, release=service.release + dice.randrange(2)))

@@ -278,7 +278,8 @@ class Life:
     def check_requests(self, domains):
         """Two containers cannot share data or a device, so such a service is away while it starts."""
         for s in self.project.active:
-            wait_s = max(HOLD_S, s.start_s + 5 if s.pieces or s.has_device else 0)
+            old = self.before and self.before.find(s.name) or s
+            wait_s = max(HOLD_S, s.start_s + 5 if s.pieces or s.has_device or old.own else 0)
             if s.domain in domains and (failed := self.availability.find_failed_requests(
                     s.domain, self.began, self.cluster.now, wait_s)):
                 self.report(Violation("requests", "requests to %s are %s for %.2f s" % (s.domain, *failed),
@@ -301,6 +302,7 @@ class Life:
         for check in self.last_checks:
             check()
         if self.cluster.judge:
-            self.cluster.compare(self.project)
+            migrations = {name for s in self.project.active for name, kind in s.depends if kind == "completed"}
+            self.cluster.compare(self.project, migrations if "roll_back" in self.happened else ())  # it runs none
         elif self.failures:
             self.check_outages()

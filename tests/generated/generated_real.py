@@ -114,15 +114,15 @@ class Real:
         for host in getattr(self.nodes, node), self.reference.host:
             lab.sh(*host.enter("install", "-D", "/dev/null", path + "/0"))
 
-    def compare(self, project):
-        """Names follow a container after a moment."""
+    def compare(self, project, skipped):
+        """Except for the @skipped services.  Names follow a container after a moment."""
         def find_difference():
             try:
                 theirs, ours = self.reference.watch.look(project), self.watch.look(project)
             except (FileNotFoundError, ProcessLookupError):
                 return "a container", "running", "ending"
             return next(((key, theirs.get(key), ours.get(key)) for key in sorted({*theirs, *ours})
-                         if theirs.get(key) != ours.get(key)), None)
+                         if theirs.get(key) != ours.get(key) and key.split()[0] not in skipped), None)
         self.reference.bring_up(project)
         poll(COMPARE_S, lambda: not find_difference())
         if difference := find_difference():
