@@ -4,6 +4,8 @@
  * it. */
 #include "cli/volume/data.h"
 
+#include <stdio.h>
+
 #include "cli/commands.h"
 #include "cli/volume/inventory.h"
 #include "libjaco/base/str.h"
