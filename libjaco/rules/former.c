@@ -61,12 +61,14 @@ const struct wire_kept_volume *jaco_former_find_current(const struct jaco_view *
 	const struct wire_operation_volume *volume = &takeover->volumes.v[index];
 	const char *prefix =
 		jaco_keys_volume(arena, jaco_arena_printf(arena, "%s/", takeover->deployment));
+	const struct wire_kept_volume *last = NULL; /* a path can have records under two names */
 
 	JACO_VIEW_FOREACH_RECORD(view, prefix, wire_kept_volume, kept)
-		if (kept->engine_name[0] == '/' ? jaco_str_eq(kept->engine_name, volume->from)
-						: jaco_str_eq(kept->volume, volume->name))
-			return kept->node ? kept : NULL;
-	return NULL;
+		if ((kept->engine_name[0] == '/' ? jaco_str_eq(kept->engine_name, volume->from)
+						 : jaco_str_eq(kept->volume, volume->name)) &&
+		    (!last || kept->revision > last->revision))
+			last = kept;
+	return last && last->node ? last : NULL;
 }
 
 bool jaco_former_is_comparable(const struct jaco_view *view, const struct wire_operation *takeover)
