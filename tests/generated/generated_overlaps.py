@@ -73,7 +73,8 @@ def fail_meanwhile(life, dice):
         for command in alarm.get("commands", ()):
             if "--cancel" in command["words"]:
                 life.must(*command["words"][1:])
-    if words[0] == "apply" and life.find_current() != life.project:
+    may_have_failed = any(s.depends for s in life.project.active)   # while a dependency was down
+    if words[0] == "apply" and (may_have_failed or life.find_current() != life.project):
         life.apply(life.project)
-    if words[0] == "restart" and any(s.depends for s in life.project.active):
-        life.must("restart", NAME, *WAIT)   # it fails while a dependency is down
+    if words[0] == "restart" and may_have_failed:
+        life.must("restart", NAME, *WAIT)
