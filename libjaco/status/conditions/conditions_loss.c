@@ -4,6 +4,7 @@
  * that takeovers have left behind. */
 #include <inttypes.h>
 
+#include "libjaco/base/path.h"
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"
 #include "libjaco/daemon/keys.h"
@@ -54,8 +55,10 @@ static bool loss_includes(const struct loss *loss, const struct wire_piece *piec
 		if (one != loss->operation && (one->rewound <= loss_get_start(loss->operation) ||
 					       loss_get_start(one) >= loss->operation->rewound))
 			continue;
-		if (JACO_FIND(one->volumes.v, one->volumes.n, .from, piece->place) ||
-		    JACO_FIND(one->volumes.v, one->volumes.n, .to, piece->place) ||
+		for (size_t i = 0; i < one->volumes.n; i++)
+			if (jaco_path_is_below(piece->place, one->volumes.v[i].from))
+				return true;
+		if (JACO_FIND(one->volumes.v, one->volumes.n, .to, piece->place) ||
 		    (piece->name && JACO_FIND(one->volumes.v, one->volumes.n, .name, piece->name)))
 			return true;
 	}
