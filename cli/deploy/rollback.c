@@ -4,6 +4,7 @@
 #include <stdio.h>
 
 #include "cli/commands.h"
+#include "cli/deploy/mounted.h"
 #include "cli/deploy/release.h"
 #include "cli/deploy/upgrade.h"
 #include "cli/follow/revision.h"
@@ -56,6 +57,22 @@ static void rollback_warn_crossed(const struct wire_applied *got)
 		(unsigned long long)to->revision);
 }
 
+/* No node reports a path that only the earlier revision mounts. */
+static void rollback_look(struct cli *cli, struct wire_rollback *req)
+{
+	const struct jaco_manifest *manifest;
+	struct wire_apply looked = {.has = 0};
+	struct wire_deployment record;
+
+	if (!revision_current(cli, req->deployment, true, &record) ||
+	    revision_read(cli, req->deployment, req->to ? req->to : record.previous, NULL,
+			  &manifest, &JACO_ERR_INIT) < 0)
+		return;
+	mounted_look(cli, manifest, &looked);
+	req->seen.v = looked.seen.v;
+	req->seen.n = looked.seen.n;
+}
+
 int deploy_rollback(struct cli *cli, struct jaco_err *err)
 {
 	struct wire_rollback req = {.deployment = cli_arg(cli, 0)};
@@ -69,6 +86,7 @@ int deploy_rollback(struct cli *cli, struct jaco_err *err)
 	if (to && !jaco_str_to_u64(to, INT64_MAX, &req.to))
 		return jaco_err_set(err, JACO_VALIDATION_FAILED, "--to %s is not a revision", to);
 	req.failing = revision_is_failing(cli, req.deployment);
+	rollback_look(cli, &req);
 	while (release_request(cli, &wire_raftd_deploy_rollback, &req, req.deployment, &got,
 			       ms >= 0 ? &traffic : NULL, err) < 0) {
 		if (req.discard || !upgrade_is_question(err) ||

@@ -93,6 +93,8 @@ int raftd_on_deploy_rollback(struct raftd *raftd, struct jaco_call *call,
 	cause.is_pooled = restored.pooled;
 	apply.jaco = restored.jaco;
 	apply.compose = restored.compose;
+	apply.seen.v = req->seen.v;
+	apply.seen.n = req->seen.n;
 	apply.message = jaco_arena_printf(call->arena, "rollback to revision %llu",
 					  (unsigned long long)rolled_back->revision);
 	return deploy_run(raftd, call, &apply, &cause, err);
