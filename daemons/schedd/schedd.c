@@ -484,6 +484,7 @@ int schedd_on_without(struct schedd *schedd, struct jaco_call *call,
 								 .message = rows[i].message};
 	for (size_t i = 0; i < answer.replicas.n && !req->planned; i++)
 		standby_predict(&answer.replicas.v[i], &daemon->view, &world, call->arena);
+	standby_predict_waits(&answer, &world, req->host, call->arena);
 	jaco_call_reply(call, schedd_without, &answer);
 	return 0;
 }

@@ -63,3 +63,52 @@ void standby_predict(struct wire_without_row *row, const struct jaco_view *view,
 			row->deployment, owner->name, seen.record->node, loss);
 	}
 }
+
+/* A dependency of @task whose only replica would be missing; or NULL. */
+static const char *standby_find_missed(const struct wire_without_answer *answer,
+				       const struct world *world, const struct world_service *task)
+{
+	for (size_t i = 0; i < answer->replicas.n; i++) {
+		const struct wire_without_row *row = &answer->replicas.v[i];
+		size_t n;
+
+		if (row->to || !jaco_str_eq(row->deployment, task->deployment) ||
+		    !JACO_FIND(task->depends, task->n_depends, .service, row->service))
+			continue;
+		(void)world_replicas(world, row->deployment, row->service, &n);
+		if (n == 1)
+			return row->service;
+	}
+	return NULL;
+}
+
+void standby_predict_waits(struct wire_without_answer *answer, const struct world *world,
+			   const char *host, struct jaco_arena *arena)
+{
+	for (size_t i = 0; i < answer->replicas.n; i++) {
+		struct wire_without_row *row = &answer->replicas.v[i];
+		const struct world_service *service =
+			jaco_str_eq(row->code, "standby")
+				? world_service(world, row->deployment, row->service)
+				: NULL;
+
+		for (size_t k = 0; service && row->to && k < service->n_depends; k++) {
+			const struct world_service *task =
+				world_service(world, row->deployment, service->depends[k].service);
+			const char *missed;
+
+			if (!task || service->depends[k].need != JACO_DEPEND_COMPLETED ||
+			    task->n_volumes == 0 ||
+			    !jaco_str_is_in(host, task->holders, task->n_holders))
+				continue;
+			missed = standby_find_missed(answer, world, task);
+			if (!missed)
+				continue;
+			row->to = NULL;
+			row->message = jaco_arena_printf(
+				arena,
+				"its standby takes over, but %s must run again first, and needs %s",
+				task->name, missed);
+		}
+	}
+}
