@@ -263,12 +263,12 @@ class Life:
     def check_outages(self):
         """One server under docker compose is down while it is away, and after a boot until the service has started."""
         for s in self.project.active:
-            back = max((f.ended for f in self.failures), default=self.cluster.now) + s.start_s + MARGIN_S
+            start_s = s.start_s + max((self.project.find(name).start_s for name, kind in s.depends
+                                       if kind == "healthy"), default=0)       # it is of no use before those
+            back = max((f.ended for f in self.failures), default=self.cluster.now) + start_s + MARGIN_S
             homes = {node for node, ready, _ in self.availability.runs[s.name] if self.began < ready <= back}
             if s.role != "server" or (s.pieces and homes - self.homes[s.name]):
                 continue        # its data was taken over before its server was back
-            start_s = s.start_s + max((self.project.find(name).start_s for name, kind in s.depends
-                                       if kind == "healthy"), default=0)       # it is of no use before those
             plain_s = sum(f.ended - f.began + start_s * (f.kind == "power") for f in self.failures)
             down_s = self.availability.count_down_s(s, self.began, self.cluster.now, self.failures)
             if down_s > plain_s + MARGIN_S:

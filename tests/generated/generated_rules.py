@@ -10,7 +10,7 @@ import math
 from generated_outage import subtract
 from generated_project import SHARED
 
-ROUNDING_S = 0.001
+ROUNDING_S = 0.0015     # as in the comparison of simulator/disk.c
 LAST = "last"   # among the marks: the last write of a container that has ended
 
 

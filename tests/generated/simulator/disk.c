@@ -193,7 +193,7 @@ void comparison_begin(struct comparison *comparison, struct runtimed *rt,
 		double until_s = json_real_value(json_object_get(old, "until"));
 
 		n += (sim_now_s() - until_s) * 1000 <=
-		     (double)(jaco_time_wall_ms() - (int64_t)takeover->copied) + 1;
+		     (double)(jaco_time_wall_ms() - (int64_t)takeover->copied) - 1.5;
 	}
 	ops->on_line(ctx, jaco_arena_printf(&arena, "compared 0 %u 0", n));
 }
