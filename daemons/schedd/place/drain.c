@@ -69,7 +69,8 @@ static bool drain_may_revive(const struct plan_pass *pass, const struct world_re
 
 	return node && !node->is_reachable && !replica->is_global && seen &&
 	       (seen->state == JACO_REPLICA_RUNNING || seen->state == JACO_REPLICA_STARTING) &&
-	       drain_is_spare(pass, &before);
+	       drain_is_spare(pass, &before) && !data_is_replaced(pass->service, shape) &&
+	       !data_is_gone_from(pass->placement, shape);
 }
 
 bool drain_awaits_successor(const struct plan_pass *pass, const struct world_replica *replica)
