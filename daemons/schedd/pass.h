@@ -270,7 +270,7 @@ bool replace_has_ended(const struct plan_pass *pass, const struct world_replica 
 /* Start replacing @pass->work[i]; false if it must wait.  Then advance it once per pass. */
 bool replace_begin(struct plan_pass *pass, size_t i, const char *why);
 void replace_advance(struct plan_pass *pass, size_t i);
-/* Call off the replacements whose node went down before their start.  They begin again later. */
+/* Call off the replacements whose node went down during their start.  They begin again later. */
 void replace_leave_down_nodes(struct plan_pass *pass);
 
 /* Why the first container of @replica has not become healthy in time; NULL: it has, or may. */

@@ -427,6 +427,16 @@ static void replace_call_off(struct plan_pass *pass, size_t i, const char *why)
 		replica->nonce--;
 }
 
+/* Does the old container of @replica still exist, and has the new one no data of its own? */
+static bool replace_can_repeat(const struct plan_pass *pass, const struct world_replica *replica)
+{
+	if (world_is_prepared(replica))
+		return true;
+	return replica->phase == WORLD_STARTING &&
+	       !absence_has_data(pass->world, pass->service, replica) &&
+	       (!pass->service->is_job || !world_seen(pass->world, replica));
+}
+
 void replace_leave_down_nodes(struct plan_pass *pass)
 {
 	for (size_t i = 0; i < pass->n_work; i++) {
@@ -434,10 +444,7 @@ void replace_leave_down_nodes(struct plan_pass *pass)
 		const struct world_node *node =
 			replica->old.generation ? world_node(pass->world, replica->now.host) : NULL;
 
-		if (node && node->is_down &&
-		    (world_is_prepared(replica) ||
-		     (replica->phase == WORLD_STARTING && !pass->service->is_stateful &&
-		      !world_seen(pass->world, replica))))
+		if (node && node->is_down && replace_can_repeat(pass, replica))
 			replace_call_off(pass, i, "the new one's node is down");
 	}
 }
