@@ -35,3 +35,9 @@ def successor_without_a_check_counts_as_ready(life, service, facts):
 def reinstalled_node_starts_a_reader_without_its_settings(life, service, facts):
     """No node has the files any more, so the path counts as the system's."""
     return facts.piece == "settings" and life.happened[-1:] == ["reinstall"]
+
+
+@known("trial")
+def wrong_port_without_a_probe_counts_as_healthy(life, service, facts):
+    """A service with restart: no is not probed, so a rollback may return to its first, wrong route."""
+    return service.fault == "route" and service.restart == "no" and life.happened[-1:] == ["roll_back"]
