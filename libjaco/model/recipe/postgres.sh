@@ -67,8 +67,9 @@ dump_extensions() {
 }
 
 # pg_dump leaves them out, and no statement sets them.  An application's migration may drop or update its extension.
+# The empty path keeps the superuser from calling a function of the application.
 dump_extension_owners() {
-	sql -c "select format('WITH e AS (UPDATE pg_extension e SET extowner = r.oid FROM pg_roles r '
+	sql -c "set search_path = ''; select format('WITH e AS (UPDATE pg_extension e SET extowner = r.oid FROM pg_roles r '
 		'WHERE extname = %L AND rolname = %L RETURNING e.tableoid AS class, e.oid AS id, extowner), '
 		'o AS (DELETE FROM pg_shdepend USING e, pg_database d WHERE datname = current_database() '
 		'AND (dbid, classid, objid, deptype) = (d.oid, class, id, ''o'')) '

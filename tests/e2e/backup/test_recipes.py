@@ -249,6 +249,7 @@ def test_postgres_restores_paths_and_versions_and_names_what_is_missing(host):
 def test_postgres_restores_the_owner_of_an_extension(host):
     old, new = postgres(host).wait(), postgres(host)
     psql(old, 'create role rss; grant create on database "Shop" to rss; set role rss; create extension hstore')
+    psql(old, "create function public.format(text, name, name) returns text language sql as $$select ''$$")
     new.run("load", old.run("dump"))
     assert psql(new, "set role rss; drop extension hstore; select 'dropped'")[-1] == "dropped"
 
