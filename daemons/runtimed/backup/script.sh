@@ -334,7 +334,7 @@ drill_files() {
 		cat /tmp/errors >&2
 		return 1
 	fi
-	echo "$part: read $(((bytes + 999999) / 1000000)) MB back; the backup is readable, but no program has checked its files"
+	echo "$part: read $(((bytes + 999999) / 1000000)) MB back; a drill does not check what the files contain"
 }
 
 # Write data/ to $1, with its owner and mode.
