@@ -83,7 +83,8 @@ static bool gate_awaits_others(const struct plan_pass *pass, const struct world_
 {
 	static const char *const waits[] = {"depends_on_unmet", "isolation_pending", ""};
 
-	return pass->service->n_depends > 0 && data_is_replaced(pass->service, &replica->old) &&
+	return pass->service->n_depends > 0 && replica->old.generation &&
+	       replica->old.revision < pass->service->switched_in &&
 	       jaco_str_is_in(observed->code, waits, JACO_ARRAY_SIZE(waits));
 }
 
