@@ -92,6 +92,47 @@ static bool world_is_starting(const struct jaco_view *view, const struct wire_re
 	return !seen || !seen->code || jaco_str_is_in(seen->code, steps, JACO_ARRAY_SIZE(steps));
 }
 
+/* Does @replica wait for a dependency, even if that is down? */
+static bool world_waits_strictly(const struct jaco_view *view, const struct wire_replica *replica)
+{
+	const struct wire_replica_gen *wanted = &replica->generations.v[replica->generations.n - 1];
+	const struct wire_obs_gen *seen = world_find_observed(view, replica->id, wanted);
+
+	return !wanted->ran_before && seen && jaco_str_eq(seen->code, "depends_on_unmet");
+}
+
+static const struct jaco_dependency *
+world_first_unmet(const struct jaco_view *view, const struct jaco_manifest *manifest,
+		  uint64_t revision, const struct jaco_service *service, bool skips_down);
+
+/* Is a replica of the service @name about to start, and so is whatever it waits for? */
+static bool world_will_start(const struct jaco_view *view, const struct jaco_manifest *manifest,
+			     uint64_t revision, const char *name)
+{
+	for (size_t hops = 0; hops <= manifest->n_services; hops++) {
+		const struct jaco_service *service = jaco_manifest_service(manifest, name);
+		const struct jaco_dependency *awaited;
+		char prefix[PREFIX_BYTES];
+		bool waits = false;
+
+		jaco_str_format(prefix, sizeof(prefix), "/replica/%s/%s/", manifest->deployment,
+				name);
+		JACO_VIEW_FOREACH_RECORD(view, prefix, wire_replica, replica) {
+			if (!world_is_starting(view, replica))
+				continue;
+			if (!service || !world_waits_strictly(view, replica))
+				return true;
+			waits = true;
+		}
+		awaited =
+			waits ? world_first_unmet(view, manifest, revision, service, false) : NULL;
+		if (!awaited)
+			return waits;
+		name = awaited->service;
+	}
+	return false;
+}
+
 static bool world_blocks(const struct jaco_view *view, const struct jaco_manifest *manifest,
 			 uint64_t revision, const struct jaco_dependency *d, bool skips_down)
 {
@@ -99,7 +140,7 @@ static bool world_blocks(const struct jaco_view *view, const struct jaco_manifes
 	const struct wire_deployment *now = jaco_keys_find_deployment(view, manifest->deployment);
 	uint64_t born = now && now->born <= revision ? now->born : 0;
 	bool is_strict = !skips_down || d->condition == JACO_CONDITION_COMPLETED;
-	bool blocks = is_strict && d->required;
+	bool blocks = d->required;
 	char prefix[PREFIX_BYTES];
 
 	jaco_str_format(prefix, sizeof(prefix), "/replica/%s/%s/", manifest->deployment,
@@ -107,9 +148,9 @@ static bool world_blocks(const struct jaco_view *view, const struct jaco_manifes
 	JACO_VIEW_FOREACH_RECORD(view, prefix, wire_replica, replica) {
 		if (world_replica_meets(view, replica, d->condition, spec_hash, born, revision))
 			return false;
-		blocks |= is_strict || world_is_starting(view, replica);
+		blocks = true;
 	}
-	return blocks;
+	return is_strict ? blocks : world_will_start(view, manifest, revision, d->service);
 }
 
 /* A migration passes its dependencies on: it may have completed before they last stopped. */
@@ -135,17 +176,25 @@ world_find_unmet(const struct jaco_view *view, const struct jaco_manifest *manif
 	return NULL;
 }
 
+static const struct jaco_dependency *
+world_first_unmet(const struct jaco_view *view, const struct jaco_manifest *manifest,
+		  uint64_t revision, const struct jaco_service *service, bool skips_down)
+{
+	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
+
+	if (service->n_depends_on == 0)
+		return NULL;
+	return world_find_unmet(view, manifest, revision, service, skips_down,
+				jaco_arena_alloc_n(&arena, manifest->n_services + 1, sizeof(bool)));
+}
+
 bool world_unmet(const struct jaco_view *view, const struct jaco_manifest *manifest,
 		 uint64_t revision, const struct jaco_service *service, bool skips_down, char *out,
 		 size_t bytes)
 {
-	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
-	const struct jaco_dependency *d;
+	const struct jaco_dependency *d =
+		world_first_unmet(view, manifest, revision, service, skips_down);
 
-	if (service->n_depends_on == 0)
-		return false;
-	d = world_find_unmet(view, manifest, revision, service, skips_down,
-			     jaco_arena_alloc_n(&arena, manifest->n_services + 1, sizeof(bool)));
 	if (d)
 		jaco_str_format(out, bytes, "%s (%s)", d->service,
 				jaco_condition_name(d->condition));
