@@ -6,7 +6,7 @@ libschedd_plan = static_library('schedd-plan',
           'release/job.c',
           'release/order.c',
           'release/progress.c',
-          'release/replace.c', 'release/restart.c', 'release/rollout.c',
+          'release/gate.c', 'release/replace.c', 'release/restart.c', 'release/rollout.c',
           'release/routes.c', 'release/serving.c', 'release/sleep.c',
           'release/trial.c', 'release/verdict.c', 'replica.c', 'world/clock.c', 'world/world.c'),
     implicit_include_directories: false, dependencies: dep_model)

@@ -260,6 +260,20 @@ const char *serving_describe_closed(const struct world_observed *seen, struct ja
 /* Why the verdict is SERVING_BAD or SERVING_DOUBTED. */
 const char *serving_describe(const struct plan_pass *pass, const struct world_replica *replica);
 
+/* gate.c: the health gate of a new container. */
+
+enum gate { GATE_WAITING, GATE_PASSED, GATE_FAILED };
+
+/* Has the present generation become healthy?  Time spent pulling does not count.  Only a container
+ * that is running gets the whole timeout. */
+enum gate gate_of(const struct plan_pass *pass, const struct world_replica *replica);
+
+/* Why the new container of @replica has failed, in its gate or later. */
+const char *gate_describe(const struct plan_pass *pass, const struct world_replica *replica);
+
+/* Why the first container of @replica has not become healthy in time; NULL: it has, or may. */
+const char *gate_find_failure(const struct plan_pass *pass, const struct world_replica *replica);
+
 /* replace.c: replaces a replica with its next generation. */
 /* Is the draining container unused on all nodes, or has the drain timed out? */
 bool replace_is_drained(const struct plan_pass *pass, const struct world_replica *replica);
@@ -272,9 +286,6 @@ bool replace_begin(struct plan_pass *pass, size_t i, const char *why);
 void replace_advance(struct plan_pass *pass, size_t i);
 /* Call off the replacements whose node went down during their start.  They begin again later. */
 void replace_leave_down_nodes(struct plan_pass *pass);
-
-/* Why the first container of @replica has not become healthy in time; NULL: it has, or may. */
-const char *replace_find_failure(const struct plan_pass *pass, const struct world_replica *replica);
 
 /* trial.c: a release whose rollout has completed. */
 

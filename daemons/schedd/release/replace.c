@@ -30,11 +30,9 @@
 
 #include "daemons/schedd/pass.h"
 #include "daemons/schedd/place/absence.h"
-#include "daemons/schedd/place/constraint.h"
 #include "daemons/schedd/place/data.h"
 #include "daemons/schedd/release/verdict.h"
 #include "libjaco/base/assert.h"
-#include "libjaco/base/skew.h"
 #include "libjaco/base/str.h"
 #include "libjaco/model/ids.h"
 
@@ -45,105 +43,6 @@
 
 /* After its drain, until a container on a node that is not heard is no longer waited for. */
 #define STOP_MAX_MS 60000
-
-/* A program may exit a few times while what it needs is starting. */
-#define CRASH_RESTARTS 2
-
-#define LACK_MS 2000 /* for a node to look again at what it has lacked */
-
-enum gate { GATE_WAITING, GATE_PASSED, GATE_FAILED };
-
-/* The wait for a certificate, or for a job with @older-data, does not count. */
-static enum gate gate_deadline(const struct plan_pass *pass, int64_t from_ms, int64_t limit_ms)
-{
-	if (!jaco_skew_is_future(pass->service->certified_ms, pass->world->now_ms))
-		from_ms = JACO_MAX(from_ms, pass->service->certified_ms);
-	if (!jaco_skew_is_future(pass->service->prepared_ms, pass->world->now_ms))
-		from_ms = JACO_MAX(from_ms, pass->service->prepared_ms);
-	return plan_is_due(pass->plan, pass->world, from_ms + limit_ms) ? GATE_FAILED
-									: GATE_WAITING;
-}
-
-/* What its node lacks to start the new container of @replica; or NULL. */
-static const char *gate_find_lack(const struct plan_pass *pass, const struct world_replica *replica)
-{
-	const struct world_observed *observed = world_seen(pass->world, replica);
-	bool has_started = observed && observed->state != JACO_REPLICA_PENDING &&
-			   observed->state != JACO_REPLICA_PULLING;
-
-	return !has_started && pass_is_current(pass, &replica->now)
-		       ? constraint_find_lack(pass->service, replica->now.host)
-		       : NULL;
-}
-
-/* After a switch there is nothing to return to, and a dependency may be down for any time.  The
- * steps that follow such a wait are not late either. */
-static bool gate_awaits_others(const struct plan_pass *pass, const struct world_replica *replica,
-			       const struct world_observed *observed)
-{
-	static const char *const waits[] = {"depends_on_unmet", "isolation_pending", ""};
-
-	return pass->service->n_depends > 0 && replica->old.generation &&
-	       replica->old.revision < pass->service->switched_in &&
-	       jaco_str_is_in(observed->code, waits, JACO_ARRAY_SIZE(waits));
-}
-
-/* Has the present generation become healthy?  Time spent pulling does not count.  Only a container
- * that is running gets the whole timeout. */
-static enum gate gate_of(const struct plan_pass *pass, const struct world_replica *replica)
-{
-	const struct world_observed *observed = world_seen(pass->world, replica);
-	const struct world_node *node = world_node(pass->world, replica->now.host);
-	int64_t timeout_ms = pass->service->timeout_ms, patience_ms = pass->service->patience_ms;
-
-	if (node && node->is_down && !replica->is_global)
-		return GATE_WAITING; /* that is no verdict on the release; drain.c ends the wait */
-	if (gate_find_lack(pass, replica))
-		return gate_deadline(pass, replica->since_ms, LACK_MS);
-	if (!observed)
-		return gate_deadline(pass, replica->since_ms,
-				     failure_is_starting(pass, replica) ? timeout_ms : patience_ms);
-	if (pass->service->awaits_job && strcmp(observed->code, "depends_on_unmet") == 0)
-		return GATE_WAITING;
-	if (observed->state == JACO_REPLICA_DEGRADED && observed->failures &&
-	    observed->restarts >= CRASH_RESTARTS)
-		return gate_deadline(pass, replica->since_ms, patience_ms);
-	switch (observed->state) {
-	case JACO_REPLICA_RUNNING:
-		return pass->service->is_job ? GATE_WAITING : GATE_PASSED;
-	case JACO_REPLICA_COMPLETED:
-		return GATE_PASSED;
-	case JACO_REPLICA_FAILED:
-		return GATE_FAILED;
-	case JACO_REPLICA_PULLING:
-		return GATE_WAITING;
-	case JACO_REPLICA_PENDING:
-		/* it may not start before an older one has stopped, or without its files */
-		if (strcmp(observed->code, JACO_REPLICA_DATA_IN_USE) == 0 ||
-		    strcmp(observed->code, JACO_REPLICA_DATA_MISSING) == 0 ||
-		    strcmp(observed->code, JACO_REPLICA_CERTIFICATE_MISSING) == 0)
-			return GATE_WAITING;
-		if (gate_awaits_others(pass, replica, observed))
-			return GATE_WAITING;
-		if (replica->phase == WORLD_PREPARING &&
-		    strcmp(observed->code, JACO_REPLICA_PREPARED) == 0)
-			return GATE_PASSED;
-		if ((replica->phase == WORLD_PREPARING || replica->phase == WORLD_STARTING) &&
-		    strcmp(observed->code, jaco_code_name(JACO_VALIDATION_FAILED)) == 0)
-			return GATE_FAILED; /* its node will not change its mind */
-		return gate_deadline(pass, replica->since_ms, patience_ms);
-	case JACO_REPLICA_END:
-		return gate_deadline(pass, replica->since_ms, patience_ms);
-	case JACO_REPLICA_STARTING:
-	case JACO_REPLICA_DEGRADED:
-	case JACO_REPLICA_UPDATING:
-	case JACO_REPLICA_DRAINING:
-	case JACO_REPLICA_STOPPED:
-		return gate_deadline(pass, JACO_MAX(replica->since_ms, observed->since_ms),
-				     failure_limit_ms(pass, observed, timeout_ms));
-	}
-	return GATE_WAITING;
-}
 
 /* Is what drains idle everywhere, or its time over? */
 bool replace_is_drained(const struct plan_pass *pass, const struct world_replica *replica)
@@ -211,37 +110,6 @@ bool replace_has_ended(const struct plan_pass *pass, const struct world_replica 
 	       (!replica->old.generation || has_stopped(pass, replica, &replica->old));
 }
 
-static const char *reason_text(const struct plan_pass *pass, const struct world_replica *replica)
-{
-	const struct world_observed *observed = world_seen(pass->world, replica);
-	bool was_healthy = replica->is_compared || replica->phase == WORLD_YIELDING ||
-			   replica->phase == WORLD_MONITORING || replica->phase == WORLD_SETTLED;
-	const char *message = observed && observed->message[0] ? observed->message
-			      : was_healthy ? "it was healthy, but did not keep running"
-					    : "not healthy in time";
-
-	if (serving_judge(pass, replica) == SERVING_BAD)
-		message = serving_describe(pass, replica);
-	if (gate_find_lack(pass, replica))
-		message = jaco_arena_printf(pass->plan->arena, "this node lacks %s",
-					    gate_find_lack(pass, replica));
-	return jaco_arena_printf(pass->plan->arena, "%s on %s%s: %s", replica->id,
-				 replica->now.host,
-				 failure_is_half_done(pass, replica)
-					 ? " may have changed part of the data before it failed"
-					 : "",
-				 message);
-}
-
-const char *replace_find_failure(const struct plan_pass *pass, const struct world_replica *replica)
-{
-	const struct world_observed *observed = world_seen(pass->world, replica);
-
-	if (observed && strcmp(observed->code, "depends_on_unmet") == 0)
-		return NULL;
-	return gate_of(pass, replica) == GATE_FAILED ? reason_text(pass, replica) : NULL;
-}
-
 /* The spec of before, as a new generation where it was.  A number is left out, as if there had been
  * a later one: it tells that the next try has to wait. */
 static void start_old_again(struct plan_pass *pass, size_t i, const char *why)
@@ -305,7 +173,7 @@ static void fail(struct plan_pass *pass, size_t i)
 {
 	const struct world_service *service = pass->service;
 	struct world_replica *replica = &pass->work[i];
-	const char *reason = plan_text(pass->plan, reason_text(pass, replica));
+	const char *reason = plan_text(pass->plan, gate_describe(pass, replica));
 	const char *host = replica->now.host;
 	bool was_restart = is_restart(pass, replica);
 	bool is_old_up = replica->phase == WORLD_STARTING || replica->phase == WORLD_PREPARING;

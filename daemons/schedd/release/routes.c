@@ -138,7 +138,7 @@ static const char *routes_find_absence(const struct plan_pass *pass,
 		if (routes_find_healthy(pass, &pass->work[i]))
 			return NULL;
 	if (replica->now.generation)
-		return replace_find_failure(pass, replica);
+		return gate_find_failure(pass, replica);
 	return routes_runs(pass->world, pass->deployment, pass->name)
 		       ? NULL
 		       : jaco_arena_printf(pass->plan->arena, "%s has no node: %s", replica->id,
@@ -155,7 +155,7 @@ static const char *routes_find_failure(const struct plan_pass *pass,
 
 	if (!seen)
 		return replica->now.generation && replica->now.placed_ms >= pass->rollout.started_ms
-			       ? replace_find_failure(pass, replica)
+			       ? gate_find_failure(pass, replica)
 			       : routes_find_absence(pass, replica);
 	if (routes_ask(pass, seen) != ROUTES_CLOSED)
 		return NULL;
