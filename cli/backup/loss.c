@@ -2,7 +2,6 @@
  *
  * loss.c - jaco loss export, open and dismiss: recovers what a takeover has left on the old node,
  * and ends the alarm about lost writes. */
-#include <fcntl.h>
 #include <inttypes.h>
 #include <unistd.h>
 
@@ -150,9 +149,9 @@ int loss_export(struct cli *cli, struct jaco_err *err)
 		return jaco_err_pass(err);
 	if (jaco_str_eq(path, "-"))
 		return loss_copy_archive(cli, takeover, STDOUT_FILENO, err);
-	fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+	fd = stream_create_output(path, err);
 	if (fd < 0)
-		return jaco_err_errno(err, "%s", path);
+		return fd;
 	rc = loss_copy_archive(cli, takeover, fd, err);
 	if (close(fd) < 0 && rc >= 0)
 		rc = jaco_err_errno(err, "%s", path);

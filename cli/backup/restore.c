@@ -2,7 +2,6 @@
  *
  * restore.c - jaco backup restore: has the cluster restore a backup over the current data or next
  * to it, or writes the backup to a file. */
-#include <fcntl.h>
 #include <inttypes.h>
 #include <string.h>
 #include <unistd.h>
@@ -17,6 +16,7 @@
 #include "cli/commands.h"
 #include "cli/follow/revision.h"
 #include "cli/follow/wait.h"
+#include "cli/stream/stream.h"
 #include "cli/terminal/out.h"
 #include "cli/volume/data.h"
 #include "cli/volume/operation.h"
@@ -63,9 +63,9 @@ static int restore_write_file(struct channel *channel, const char *path, struct 
 
 	if (jaco_str_eq(path, "-"))
 		return restore_copy_to_fd(channel, STDOUT_FILENO, err);
-	fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+	fd = stream_create_output(path, err);
 	if (fd < 0)
-		return jaco_err_errno(err, "%s", path);
+		return fd;
 	rc = restore_copy_to_fd(channel, fd, err);
 	if (close(fd) < 0 && rc >= 0)
 		rc = jaco_err_errno(err, "%s", path);

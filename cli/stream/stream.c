@@ -2,6 +2,8 @@
 #include "cli/stream/stream.h"
 
 #include <errno.h>
+#include <fcntl.h>
+#include <string.h>
 #include <unistd.h>
 
 #include "libjaco/io/sock.h"
@@ -81,4 +83,15 @@ int stream_copy_in(struct channel *channel, struct jaco_err *err)
 
 	*reader = (struct tar_reader){.read = tar_pass, .ctx = &pass};
 	return tar_skip_all(reader, err) < 0 ? -(int)err->code : channel_finish(channel, err);
+}
+
+int stream_create_output(const char *path, struct jaco_err *err)
+{
+	int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+
+	if (fd >= 0)
+		return fd;
+	return jaco_err_set(err, JACO_VALIDATION_FAILED,
+			    "cannot create %s: %s. Choose another file with --output", path,
+			    strerror(errno));
 }

@@ -18,3 +18,6 @@ int stream_drain(struct channel *channel, struct jaco_err *err);
  * only if the archive was complete. */
 int stream_copy_out(struct channel *channel, struct jaco_err *err);
 int stream_copy_in(struct channel *channel, struct jaco_err *err);
+
+/* Create the private file that --output names, and return its descriptor.  It must not exist. */
+int stream_create_output(const char *path, struct jaco_err *err);

@@ -95,6 +95,8 @@ def test_latest_and_older_dumps_can_be_restored(host):
     assert host.do("backup", "restore", "shop/db", "--output", "-", "--id", rows[1]["id"]) == "first\n"
     r = host.jaco("backup", "restore", "shop/uploads", "--output", "-", "--id", rows[1]["id"])
     assert r.returncode != 0 and "shop/uploads has no backup" in r.stderr
+    r = host.jaco("backup", "restore", "shop/db", "--output", host.dir)
+    assert r.returncode != 0 and "File exists. Choose another file" in r.stderr
 
 
 def test_a_dump_is_loaded_into_a_new_volume(host):
