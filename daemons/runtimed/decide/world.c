@@ -77,6 +77,12 @@ static const char *world_spec_hash(const struct jaco_view *view,
 	return stored || !service ? stored : service->spec_hash;
 }
 
+static void world_format_prefix(char out[static PREFIX_BYTES], const char *deployment,
+				const char *service)
+{
+	jaco_str_format(out, PREFIX_BYTES, "/replica/%s/%s/", deployment, service);
+}
+
 /* Is @replica about to start, with nothing against that so far? */
 static bool world_is_starting(const struct jaco_view *view, const struct wire_replica *replica)
 {
@@ -115,8 +121,7 @@ static bool world_will_start(const struct jaco_view *view, const struct jaco_man
 		char prefix[PREFIX_BYTES];
 		bool waits = false;
 
-		jaco_str_format(prefix, sizeof(prefix), "/replica/%s/%s/", manifest->deployment,
-				name);
+		world_format_prefix(prefix, manifest->deployment, name);
 		JACO_VIEW_FOREACH_RECORD(view, prefix, wire_replica, replica) {
 			if (!world_is_starting(view, replica))
 				continue;
@@ -143,8 +148,7 @@ static bool world_blocks(const struct jaco_view *view, const struct jaco_manifes
 	bool blocks = d->required;
 	char prefix[PREFIX_BYTES];
 
-	jaco_str_format(prefix, sizeof(prefix), "/replica/%s/%s/", manifest->deployment,
-			d->service);
+	world_format_prefix(prefix, manifest->deployment, d->service);
 	JACO_VIEW_FOREACH_RECORD(view, prefix, wire_replica, replica) {
 		if (world_replica_meets(view, replica, d->condition, spec_hash, born, revision))
 			return false;
@@ -207,8 +211,7 @@ bool world_is_dependency_changing(const struct jaco_view *view, const struct wir
 	char prefix[PREFIX_BYTES];
 
 	for (size_t i = 0; i < service->depends_on.n; i++) {
-		jaco_str_format(prefix, sizeof(prefix), "/replica/%s/%s/", now->name,
-				service->depends_on.v[i].service);
+		world_format_prefix(prefix, now->name, service->depends_on.v[i].service);
 		JACO_VIEW_FOREACH_RECORD(view, prefix, wire_replica, replica)
 			if (replica->generations.n != 1 ||
 			    replica->generations.v[0].revision != now->revision ||
