@@ -64,20 +64,23 @@ void standby_predict(struct wire_without_row *row, const struct jaco_view *view,
 	}
 }
 
-/* A dependency of @task whose only replica would be missing; or NULL. */
+/* A dependency of @task whose replicas would all be missing; or NULL. */
 static const char *standby_find_missed(const struct wire_without_answer *answer,
 				       const struct world *world, const struct world_service *task)
 {
-	for (size_t i = 0; i < answer->replicas.n; i++) {
-		const struct wire_without_row *row = &answer->replicas.v[i];
-		size_t n;
+	for (size_t k = 0; k < task->n_depends; k++) {
+		const char *name = task->depends[k].service;
+		size_t n, n_missing = 0;
 
-		if (row->to || !jaco_str_eq(row->deployment, task->deployment) ||
-		    !JACO_FIND(task->depends, task->n_depends, .service, row->service))
-			continue;
-		(void)world_replicas(world, row->deployment, row->service, &n);
-		if (n == 1)
-			return row->service;
+		for (size_t i = 0; i < answer->replicas.n; i++) {
+			const struct wire_without_row *row = &answer->replicas.v[i];
+
+			n_missing += !row->to && jaco_str_eq(row->service, name) &&
+				     jaco_str_eq(row->deployment, task->deployment);
+		}
+		(void)world_replicas(world, task->deployment, name, &n);
+		if (n > 0 && n_missing == n)
+			return name;
 	}
 	return NULL;
 }
