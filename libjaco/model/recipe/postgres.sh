@@ -12,6 +12,11 @@ sql() {
 	psql -X -w -qAt -v ON_ERROR_STOP=1 "$@"
 }
 
+# Run a query.  The empty path keeps the superuser from calling a function or an operator of the application.
+query_catalog() {
+	sql -F ' ' -c "set search_path = ''; $1"
+}
+
 is_ready() {
 	is_final_server || return 1
 	if lock=$(cat "${PGDATA:-/var/lib/postgresql/data}/postmaster.pid"); then
@@ -43,7 +48,7 @@ connect() {
 
 # Run the command once for each database, which is then in PGDATABASE.
 for_each_database() {
-	names=$(sql -c "select datname from pg_database where datallowconn and datconnlimit <> -2
+	names=$(query_catalog "select datname from pg_database where datallowconn and datconnlimit <> -2
 		and datname <> 'template0' order by 1")
 	printf '%s\n' "$names" | while IFS= read -r PGDATABASE; do
 		"$@" </dev/null || exit
@@ -54,7 +59,7 @@ for_each_database() {
 dump_roles() {
 	if command -v pg_dumpall >/dev/null; then
 		pg_dumpall -w --globals-only -l template1
-	elif [ "$(sql -c "select count(*) from (select oid from pg_roles where rolname <> 'jaco_standby'
+	elif [ "$(query_catalog "select count(*) from (select oid from pg_roles where rolname <> 'jaco_standby'
 		union all select oid from pg_tablespace) own where oid >= 16384")" != 0 ]; then
 		fail "the image has no pg_dumpall, so the roles cannot be saved"
 	fi
@@ -62,14 +67,13 @@ dump_roles() {
 
 dump_extensions() {
 	number=$((number + 1))
-	sql -F ' ' -c "select '$extension $number', extname, extversion from pg_extension
+	query_catalog "select '$extension $number', extname, extversion from pg_extension
 		where extname || extversion ~ '^[A-Za-z0-9_.+-]+\$' order by 2"
 }
 
 # pg_dump leaves them out, and no statement sets them.  An application's migration may drop or update its extension.
-# The empty path keeps the superuser from calling a function of the application.
 dump_extension_owners() {
-	sql -c "set search_path = ''; select format('WITH e AS (UPDATE pg_extension e SET extowner = r.oid FROM pg_roles r '
+	query_catalog "select format('WITH e AS (UPDATE pg_extension e SET extowner = r.oid FROM pg_roles r '
 		'WHERE extname = %L AND rolname = %L RETURNING e.tableoid AS class, e.oid AS id, extowner), '
 		'o AS (DELETE FROM pg_shdepend USING e, pg_database d WHERE datname = current_database() '
 		'AND (dbid, classid, objid, deptype) = (d.oid, class, id, ''o'')) '
@@ -323,7 +327,7 @@ load() {
 
 # Tables of extensions do not count, nor do the default databases while they are empty.
 check() {
-	sizes=$(for_each_database sql -F ' ' -c "select count(*), coalesce(sum(pg_total_relation_size(oid)), 0)
+	sizes=$(for_each_database query_catalog "select count(*), coalesce(sum(pg_total_relation_size(oid)), 0)
 		from pg_class where relkind = 'r' and oid >= 16384
 		and oid not in (select objid from pg_depend where classid = 'pg_class'::regclass and deptype = 'e')
 		having count(*) > 0 or current_database() not in ('postgres', 'template1')")

@@ -254,6 +254,15 @@ def test_postgres_restores_the_owner_of_an_extension(host):
     assert psql(new, "set role rss; drop extension hstore; select 'dropped'")[-1] == "dropped"
 
 
+def test_postgres_calls_no_operator_of_the_application(host):
+    db = postgres(host).wait()
+    for operator, left, right in ("||", "name", "text"), (">=", "oid", "int"):
+        psql(db, """create function refuse({1}, {2}) returns bool language plpgsql as $$begin raise 'called'; end$$;
+                    create operator {0} (function = refuse, leftarg = {1}, rightarg = {2})""".format(operator, left, right))
+    assert b" plpgsql 1.0\n" in db.run("dump")
+    assert b"table" in db.run("check")
+
+
 PG_SETTINGS = """
     set password_encryption = md5; create role app login password 'app';
     create table t(system_user text); insert into t values ('kept'); grant select on t to app;
