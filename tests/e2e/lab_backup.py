@@ -53,9 +53,11 @@ def seal(key, data):
 
 
 def add_file(directory, data):
-    """restic names a file by its hash."""
-    with open("%s/%s" % (directory, hashlib.sha256(data).hexdigest()), "wb") as f:
+    """restic names a file by its hash.  Returns its path."""
+    path = "%s/%s" % (directory, hashlib.sha256(data).hexdigest())
+    with open(path, "wb") as f:
         f.write(data)
+    return path
 
 
 def lower_key_cost(storage, recovery):

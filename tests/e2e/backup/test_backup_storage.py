@@ -303,13 +303,14 @@ def test_backups_follow_their_data_to_a_new_name(host, recovery, old, part):
 
 
 def leave_lock(host, recovery, seconds, exclusive=True, holder="gone"):
-    """As a restic that was killed so long ago while it pruned.  Its hostname is not that of the next container."""
-    keys = json.loads(restic(host, recovery, "cat", "masterkey").stdout)
+    """As a restic that was killed so long ago while it pruned.  Its hostname is not that of the next container.
+    Returns the lock's file: the state's job may have another one at any time."""
+    keys = json.loads(restic(host, recovery, "cat", "masterkey", "--no-lock").stdout)
     then = datetime.datetime.now(datetime.timezone.utc) - datetime.timedelta(seconds=seconds)
     text = json.dumps({"time": then.isoformat(), "exclusive": exclusive, "hostname": holder, "username": "root",
                        "pid": 1})
     key = b"".join(map(base64.b64decode, (keys["encrypt"], keys["mac"]["k"], keys["mac"]["r"])))
-    lab_backup.add_file(host.dir + "/storage/locks", lab_backup.seal(key, text.encode()))
+    return lab_backup.add_file(host.dir + "/storage/locks", lab_backup.seal(key, text.encode()))
 
 
 def test_an_earlier_dump_is_not_restored_as_an_empty_volume(host, recovery):
@@ -324,30 +325,28 @@ def test_an_earlier_dump_is_not_restored_as_an_empty_volume(host, recovery):
 
 
 def test_stale_lock_does_not_prevent_reading_backups(host, recovery):
-    leave_lock(host, recovery, 0)
+    lock = leave_lock(host, recovery, 0)
     try:
         assert backups(host, "shop/uploads")
         host.do("backup", "restore", "shop/uploads", "--output", host.dir + "/locked.tar")
         with tarfile.open(host.dir + "/locked.tar") as archive:
             assert any(name.endswith("/a") for name in archive.getnames())
     finally:
-        for name in os.listdir(host.dir + "/storage/locks"):
-            os.unlink(host.dir + "/storage/locks/" + name)
+        os.unlink(lock)
 
 
 def test_the_lock_of_a_lost_server_does_not_delay_a_backup(host, recovery):
     """A server that fails while it saves its WAL leaves a shared lock.  That only blocks the removal of backups."""
     before = backups(host, "shop/uploads")[0]["id"]
     host.apply(lab.write_manifest(host, "twin", APP, OVERLAY.replace(": shop", ": twin")))
-    leave_lock(host, recovery, 0, exclusive=False)
+    lock = leave_lock(host, recovery, 0, exclusive=False)
     try:
         runs = [lab.begin(*host.enter(lab.JACO, "--root", host.root, "backup", "run", part))
                 for part in ("shop/uploads", "twin/uploads")]
         assert [run.wait(2 * lab.WAIT_S) for run in runs] == [0, 0], "the jobs wait for each other"
     finally:
         host.delete("twin")
-        for name in os.listdir(host.dir + "/storage/locks"):
-            os.unlink(host.dir + "/storage/locks/" + name)
+        os.unlink(lock)
     assert backups(host, "shop/uploads")[0]["id"] != before
 
 
@@ -367,8 +366,7 @@ def test_a_restore_waits_for_a_prune_that_replaces_the_index(host, recovery):
         return any("--retry-lock=30s" in str(host.api.call("GET", "/containers/%s/top" % one["Id"], ok=(200, 404, 409)))
                    for one in host.containers())
     storage = host.dir + "/storage"
-    leave_lock(host, recovery, 0)
-    lock, = os.listdir(storage + "/locks")
+    lock = leave_lock(host, recovery, 0)
     os.rename(storage + "/index", storage + "/replaced")
     os.mkdir(storage + "/index")
     try:
@@ -376,8 +374,9 @@ def test_a_restore_waits_for_a_prune_that_replaces_the_index(host, recovery):
                                         "--output", host.dir + "/pruned.tar"))
         lab.wait_for("the wait for the lock", lambda: restore.poll() is not None or is_waiting())
     finally:
-        os.rename(storage + "/replaced", storage + "/index")
-        os.unlink(storage + "/locks/" + lock)
+        for name in os.listdir(storage + "/replaced"):
+            os.rename(storage + "/replaced/" + name, storage + "/index/" + name)
+        os.unlink(lock)
     assert restore.wait(lab.WAIT_S) == 0
     with tarfile.open(host.dir + "/pruned.tar") as archive:
         assert any(name.endswith("/a") for name in archive.getnames())
