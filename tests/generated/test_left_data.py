@@ -111,3 +111,16 @@ def test_forgotten_profile_removes_no_service(shop):
     assert "worker is deployed, but its profile is not chosen" in refusal(shop, "apply")
     assert "up to date" in shop.jaco("apply", "--profile", "work")
     assert "REMOVED" in shop.jaco("apply", "--yes")
+
+
+def test_rollback_gets_its_directory_back_after_the_advised_move(site):  # noqa: F811
+    site.more = "protect: true"
+    mark = deploy(site, {"web": app("files:/files", "/srv/gen-absolute:/old")})["mark"]
+    deploy(site, {"web": app("files:/files")}, "--no-adopt")
+    site.jaco("promote", "gen/web", "--yes")
+    site.cluster.settle(SETTLE_S, None)
+    site.jaco(*refusal(site, "rollback", "gen").split("first run: jaco ")[1].split(), "--yes")
+    site.cluster.settle(SETTLE_S, None)
+    site.jaco("rollback", "gen", "--wait")
+    found = [event for event in site.cluster.take_events() if event["event"] == "start"][-1]["found"]
+    assert mark in found["/old"] and mark in found["/files"]
