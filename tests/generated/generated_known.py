@@ -41,3 +41,10 @@ def reinstalled_node_starts_a_reader_without_its_settings(life, service, facts):
 def wrong_port_without_a_probe_counts_as_healthy(life, service, facts):
     """A service with restart: no is not probed, so a rollback may return to its first, wrong route."""
     return service.fault == "route" and service.restart == "no" and life.happened[-1:] == ["roll_back"]
+
+
+@known("requests")
+def renamed_volume_counts_as_replaced(life, service, facts):
+    """So its service stops before a slow dependency has been replaced, as under docker compose."""
+    return (service.pieces and life.before.generation != life.project.generation
+            and any(kind == "healthy" and life.project.find(name).is_slow for name, kind in service.depends))
