@@ -258,7 +258,8 @@ def test_postgres_calls_no_operator_of_the_application(host):
     db = postgres(host).wait()
     for operator, left, right in ("||", "name", "text"), (">=", "oid", "int"):
         psql(db, """create function refuse({1}, {2}) returns bool language plpgsql as $$begin raise 'called'; end$$;
-                    create operator {0} (function = refuse, leftarg = {1}, rightarg = {2})""".format(operator, left, right))
+                    create operator {0} (function = refuse, leftarg = {1}, rightarg = {2})
+                 """.format(operator, left, right))
     assert b" plpgsql 1.0\n" in db.run("dump")
     assert b"table" in db.run("check")
 
