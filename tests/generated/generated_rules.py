@@ -131,6 +131,9 @@ class Ledger:
         """Of its running containers."""
         return sorted(one["env"]["RELEASE"] for one in self.running.values() if one["env"]["SERVICE"] == service)
 
+    def has_mount(self, service, target):
+        return any(target in one["found"] for one in self.running.values() if one["env"]["SERVICE"] == service)
+
     def nodes_of(self, service):
         return {one["node"] for one in self.running.values() if one["env"]["SERVICE"] == service}
 
