@@ -32,8 +32,12 @@ class Container:
         self.facts = {
             "id": name, "node": node,
             "env": dict(word.split("=", 1) for word in (proc / "environ").read_text().split("\0")[:-1]),
-            "mounts": {target: {"is_writable": mode == "rw"}
-                       for target, mode in re.findall(r"(?m)^(?:\S+ ){4}(/data(?:/\S+)?) (r.)", mounts)}}
+            "mounts": self.list_directories(mounts)}
+
+    def list_directories(self, mounts):
+        """JACO sends a small read-only directory as one mount for each file."""
+        return {os.path.dirname(target) if (self.root / target[1:]).is_file() else target: {"is_writable": mode == "rw"}
+                for target, mode in sorted(re.findall(r"(?m)^(?:\S+ ){4}(/data(?:/\S+)?) (r.)", mounts))}
 
     def add_mark(self, mark):
         """Returns the marks that it found."""
