@@ -3,6 +3,7 @@
 
 Each is a function of the life, the service that the violation names, and the violation's facts.  Delete it with the
 fix: test_generated.py fails for one that no history finds any more."""
+import re
 import types
 
 KNOWN = {}      # name: (the rules that it breaks, function)
@@ -48,3 +49,17 @@ def renamed_volume_counts_as_replaced(life, service, facts):
     """So its service stops before a slow dependency has been replaced, as under docker compose."""
     return (service.pieces and life.before.generation != life.project.generation
             and any(kind == "healthy" and life.project.find(name).is_slow for name, kind in service.depends))
+
+
+@known("alarm")
+def downtime_of_a_node_counts_against_a_gate(life, service, facts):
+    """If the replica waits for its anonymous volume.  It runs again, but the rollout is paused."""
+    return life.happened[-1:] == ["fail_meanwhile"] and any(
+        s.own and re.search(r"gen-%s-\d+ on \S+ not healthy in time" % s.name, facts.output)
+        for s in life.project.active)
+
+
+@known("requests")
+def wrong_port_stays_after_a_migration(life, service, facts):
+    """If the image changes too, and no request has shown that the old release still works."""
+    return service.fault == "route" and any("it may have migrated data" in line for line in life.transcript[-5:])

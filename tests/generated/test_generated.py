@@ -9,7 +9,7 @@ from generated_simulator import Simulated
 SEEDS = range(100)
 # They find faults that these miss.
 RARE_SEEDS = [149, 152, 527, 1479, 1484, 20336, 50071, 310655, 400638, 401645, 411014, 500153, 503751, 505977, 508665,
-              509857, 509961, 510984, 514504, 515201, 516842]
+              509857, 509961, 510984, 514504, 515201, 516842, 603504, 606616]
 
 
 def play(seeds):
