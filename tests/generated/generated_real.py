@@ -13,7 +13,7 @@ from generated_rules import Violation
 from generated_watch import Watch
 
 NODES = "n1", "n2", "n3"
-DISKS = {"srv": "1m"}       # which gives a host its own mounts
+DISKS = {"srv": "64m"}      # which gives a host its own mounts; a standby keeps 8 MB free
 COMPARE_S = 30
 
 
