@@ -19,6 +19,7 @@ def allow_takeover(life, is_automatic=True):
 def begin_failure(life, kind, node):
     allow_takeover(life)
     life.failures.append(Failure(kind, node, life.cluster.now))
+    life.failed_nodes.append(node)
 
 
 def cut_power(life, node):

@@ -52,6 +52,7 @@ class Life:
         self.project, self.applied, self.files = None, [], {}
         self.ended = {}             # the marks of the volumes that are no longer mounted
         self.newest_version = 1     # of the tags in the registry
+        self.failed_nodes = []      # once for each failure so far
         self.happened = []          # the names of the steps so far
         self.is_over, self.known = False, set()
         self.has_moved_data = self.is_releasing = False
@@ -236,6 +237,8 @@ class Life:
     def is_true_alarm(self, condition):
         if condition.get("code") in ("standby_missing", "standby_unfit"):
             return self.project.has_local_needs or self.project.may_be_scattered
+        if condition.get("code") == "node_flaps":     # real histories skip the quiet minutes
+            return self.failed_nodes.count(condition["node"]) >= 4
         has_old_copy = any("open" in command["words"] for command in condition.get("commands", ()))
         return tells_of_loss(condition) and (bool(self.ledger.losses) or not has_old_copy)  # else JACO cannot tell
 
