@@ -266,8 +266,7 @@ class Life:
     def check_outages(self):
         """One server under docker compose is down while it is away, and after a boot until the service has started."""
         for s in self.project.active:
-            start_s = s.start_s + max((self.project.find(name).start_s for name, kind in s.depends
-                                       if kind == "healthy"), default=0)       # it is of no use before those
+            start_s = self.project.count_start_s(s)
             back = max((f.ended for f in self.failures), default=self.cluster.now) + start_s + MARGIN_S
             homes = {node for node, ready, _ in self.availability.runs[s.name] if self.began < ready <= back}
             if s.role != "server" or (s.pieces and homes - self.homes[s.name]):
