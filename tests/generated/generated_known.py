@@ -62,4 +62,5 @@ def downtime_of_a_node_counts_against_a_gate(life, service, facts):
 @known("requests")
 def wrong_port_stays_after_a_migration(life, service, facts):
     """If the image changes too, and no request has shown that the old release still works."""
-    return service.fault == "route" and any("it may have migrated data" in line for line in life.transcript[-5:])
+    return service.fault == "route" and service.image and any(
+        kind == "completed" for s in life.project.active for _, kind in s.depends)
