@@ -266,7 +266,7 @@ class Life:
     def check_outages(self):
         """One server under docker compose is down while it is away, and after a boot until the service has started."""
         for s in self.project.active:
-            start_s = self.project.count_start_s(s)
+            start_s = s.start_s + self.project.count_wait_s(s)
             back = max((f.ended for f in self.failures), default=self.cluster.now) + start_s + MARGIN_S
             homes = {node for node, ready, _ in self.availability.runs[s.name] if self.began < ready <= back}
             if s.role != "server" or (s.pieces and homes - self.homes[s.name]):

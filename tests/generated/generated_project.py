@@ -113,10 +113,10 @@ class Project:
     def find(self, name):
         return next((service for service in self.services if service.name == name), None)
 
-    def count_start_s(self, service):
-        """With the services that must be healthy first: it is of no use before those."""
-        return service.start_s + max((self.count_start_s(self.find(name)) for name, kind in service.depends
-                                      if kind == "healthy"), default=0)
+    def count_wait_s(self, service):
+        """For the services that must be healthy first: it is of no use before those."""
+        return max((self.count_wait_s(self.find(name)) + self.find(name).start_s * (kind == "healthy")
+                    for name, kind in service.depends), default=0)
 
     def joined_pieces(self, service):
         """Its data, and all that must be on the same node because a service uses both."""
