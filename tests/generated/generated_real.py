@@ -93,7 +93,8 @@ class Real:
         host.power_on()
         if node not in self.nodes.members(next(other for other in self.nodes.alive() if other != host)):
             self.nodes.join(host, by=next(other for other in self.nodes.alive() if other != host))
-        self.nodes.wait_state(node, "ready")
+        lab.wait_for(node + " to be back",
+                     lambda: self.nodes.state(node) in ("ready", "cordoned", "draining", "drain_timeout"))
 
     def network(self, node, is_up):
         self.cut = None if is_up else node
