@@ -64,3 +64,10 @@ def wrong_port_stays_after_a_migration(life, service, facts):
     """If the image changes too, and no request has shown that the old release still works."""
     return service.fault == "route" and service.image and any(
         kind == "completed" for s in life.project.active for _, kind in s.depends)
+
+
+@known("overlap")
+def migration_without_data_delays_a_takeover(life, service, facts):
+    """If it runs on the primary's node when that fails, it moves only after reschedule_after."""
+    return any(kind == "completed" and life.project.find(name).reads and not life.project.find(name).writes
+               for name, kind in service.depends)
