@@ -10,6 +10,7 @@ import subprocess
 import tempfile
 
 from lab import BUILD, JACO, TOP, Refused, clean, kill, sh, sweep, wait_for
+from lab_disk import Disk
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 with open("/proc/self/cgroup") as own:  # only cgroup v1 has a hierarchy for the CPU alone
@@ -66,6 +67,8 @@ class Machine(Place):
         super().__init__(wire, name, address)
         self.key = key
         self.process = None
+        self.disk = self.dir + "/disk"
+        self.disks = [Disk(self.disk)]
 
     def launcher(self):
         """The command that ./machine runs under."""
@@ -78,7 +81,14 @@ class Machine(Place):
             self.process = subprocess.Popen(self.launcher() + [HERE + "/machine", self.ns, self.name, self.dir],
                                             stdin=subprocess.DEVNULL, stdout=console, stderr=console)
         wait_for("systemd on " + self.name, lambda: "running" in self.run("systemctl is-system-running"))
-        self.run("mkdir -p -m 700 /root/.ssh && echo '%s' >/root/.ssh/authorized_keys" % self.key)
+        if not os.path.exists(self.disk + "/root/.ssh/authorized_keys"):
+            self.run("mkdir -p -m 700 /root/.ssh && echo '%s' >/root/.ssh/authorized_keys" % self.key)
+            self.flush()
+
+    def flush(self):
+        """For what a test writes in the provider's place.  JACO and the applications must flush their own files."""
+        for disk in self.disks:
+            disk.flush()
 
     def pid(self):
         with open("/proc/%d/task/%d/children" % (self.process.pid, self.process.pid)) as f:
@@ -100,19 +110,31 @@ class Machine(Place):
         """@parts: engine, kernel."""
         self.run("sh -s " + " ".join(parts), HERE + "/offer-updates")
 
-    def close(self):
-        if self.process:
-            kill(int(self.pid()))
-            self.process.wait()
+    def halt(self):
+        """A machine that has shut down keeps all its writes, and any other only those that it has flushed."""
+        if not self.process:
+            return
+        if self.process.poll() is None:
+            init = int(self.pid())
+            for disk in self.disks:
+                disk.cut()
+            kill(init)
+        self.process.wait()
+        self.process = None
         remove_cgroups(self.ns)
+
+    def close(self):
+        self.halt()
         super().close()
+        for disk in self.disks:
+            disk.close()
 
 
 class Laptop(Place):
     """`jaco` and `ssh` of a person: one key, own contexts, nothing else."""
 
-    def __init__(self, wire, address):
-        super().__init__(wire, "laptop", address)
+    def __init__(self, wire, address, name="laptop"):
+        super().__init__(wire, name, address)
         self.engine = "/nowhere"
         os.mkdir(self.dir + "/bin")
         sh("ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", self.dir + "/key")

@@ -1,15 +1,13 @@
 # SPDX-License-Identifier: Apache-2.0
-"""A machine with a power switch: its disks outlive a reboot and a power cut."""
+"""A machine with a power switch: a reboot keeps all its files, and a power cut only what was flushed."""
 import json
-import os
 import subprocess
 import tempfile
 
-from lab import WAIT_S, Refused, kill, sh, wait_for
-from lab_machine import Machine, plug_address, remove_cgroups
+from lab import WAIT_S, Refused, sh, wait_for
+from lab_disk import remount
+from lab_machine import Machine, plug_address
 
-STATE, ENGINE = "var/lib/jaco", "var/lib/docker"
-DISK_SIZE = "size=6g"
 REPORT = """for command in status explain 'cluster status' 'get replicas' 'volume list'; do
     timeout 5 jaco $command
 done
@@ -23,12 +21,6 @@ class Server(Machine):
         self.wire, self.gateway = wire, gateway
         self.target = "root@" + self.address
         self.mac = "02:00:00:00:00:%02x" % int(address.rpartition(".")[2])
-        self.disk = self.dir + "/disk"
-        os.mkdir(self.disk)
-        sh("mount", "-t", "tmpfs", "-o", "mode=755", "disk", self.disk)
-        for path in (STATE, ENGINE):
-            os.makedirs("%s/%s" % (self.disk, path))
-            sh("mount", "-t", "tmpfs", "-o", "mode=755," + DISK_SIZE, "disk", "%s/%s" % (self.disk, path))
 
     # --- power ---
 
@@ -49,11 +41,8 @@ class Server(Machine):
         if not self.process:
             return
         self.wire.switch_port(self.name, "down")     # no peer sees a connection close
-        if self.process.poll() is None:
-            kill(int(self.pid()))
-        self.process.wait()
-        self.process = None
-        remove_cgroups(self.ns)
+        self.halt()
+        remount(self.disks)
 
     def reboot(self):
         """As `systemctl reboot` does it: systemd stops every unit first."""
@@ -86,10 +75,6 @@ class Server(Machine):
 
     def wait_for_jaco(self):
         wait_for("JACO on " + self.name, lambda: self.get("cluster status"))
-
-    def close(self):
-        self.power_cut()
-        super().close()
 
 
 def save_logs(servers):

@@ -80,8 +80,8 @@ def digest_of(data):
 class OnlineLaptop(Laptop):
     """Its programs use the world's DNS and trust its authorities."""
 
-    def __init__(self, world):
-        super().__init__(world.wire, LAPTOP)
+    def __init__(self, world, name, address):
+        super().__init__(world.wire, address, name)
         sh("ip", "-n", self.ns, "route", "add", "default", "via", GATEWAY)
         self.world = world
 
@@ -100,12 +100,16 @@ class World:
             self.dir = self.place.dir
             self.run("sysctl", "-qw", "net.ipv4.ip_forward=1")      # so that other addresses fail at once
             self.start_services()
-            self.laptop = self.stack.enter_context(contextlib.closing(OnlineLaptop(self)))
+            self.laptop = self.add_laptop("laptop", LAPTOP)
             self.stack.callback(lambda: each(Server.close, self.servers))
             self.stack = self.stack.pop_all()
 
     def close(self):
         self.stack.close()
+
+    def add_laptop(self, name, address=NETWORK + "102"):
+        """The servers accept only the SSH key of the first one."""
+        return self.stack.enter_context(contextlib.closing(OnlineLaptop(self, name, address)))
 
     def write(self, name, text):
         with open(os.path.join(self.dir, name), "w") as f:

@@ -124,6 +124,7 @@ class Company:
         if not os.path.exists(archive):
             life_shop.make_image(new[0], archive, self.image_script)
         each(lambda server: server.run("docker image inspect %s || docker load" % life_shop.IMAGE, archive), new)
+        each(Server.flush, new)
         return new
 
     def discard(self, server):

@@ -30,7 +30,7 @@ services:
     volumes: ["data:/var/lib/postgresql/data"%(init_script)s]%(db_networks)s
   files:
     image: %(image)s
-    command: [nginx, -e, stderr, -c, /etc/nginx/files.conf]
+    command: [start-files]
     expose: ["8080"]
     volumes: ["uploads:/srv/uploads", "./files.conf:/etc/nginx/files.conf:ro"]
   web:

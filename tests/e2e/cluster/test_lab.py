@@ -1,11 +1,14 @@
 # SPDX-License-Identifier: Apache-2.0
 """The rig itself: what a test ends is its own."""
+import contextlib
 import os
 import subprocess
 
 import pytest
 
-from lab import processes_of, running, sh, wait_for
+from lab import begin, processes_of, running, sh, wait_for
+from lab_cluster import Wire
+from lab_server import Server
 
 ENTER = """mount --bind "$1" "$1" && cd "$1" && mkdir usr proc old tmp && mount --bind /usr usr && ln -s usr/lib lib &&
 mount --rbind "$2" tmp && ln -s usr/lib64 lib64 && pivot_root . old && cd / && exec /usr/bin/sh -c '
@@ -31,6 +34,19 @@ def test_host_cleanup_kills_only_its_own_containers(tmp_path):
             process.kill()
             process.wait()
         sh("umount", path + "/data")
+
+
+@pytest.mark.skipif(os.geteuid() != 0, reason="needs root: a machine in namespaces")
+def test_a_power_cut_loses_what_was_not_flushed_and_a_reboot_does_not():
+    with contextlib.closing(Wire()) as wire, contextlib.closing(Server(wire, "n1", "10.96.0.1", "")) as server:
+        server.power_on()
+        server.run("echo rebooted >/root/a")
+        server.reboot()
+        begin("unshare", "-m", "sleep", "600")      # like another test, it gets a copy of the disk's mount
+        server.run("echo flushed >/root/b; sync -f /root; echo lost >/root/c")
+        server.power_cut()
+        server.power_on()
+        assert server.run("cat /root/[abc]").split() == ["rebooted", "flushed"]
 
 
 def asleep(pid):
