@@ -147,9 +147,9 @@ def notes(release, *versions):
         rm -r usr/lib/python3/dist-packages/django/contrib/gis
         ln -s python3 usr/bin/python""")
     for version in versions:
-        top = Layer(top, files={"/app": "notes/" + version})
+        top = Layer(top, files={"/app": version})
     # The commands compile Python's modules, which Debian does when it installs them.
-    top = Layer(top, files={ENTRYPOINT: "start/django"}, script=add_user("app", 1000, "/app"),
+    top = Layer(top, files={ENTRYPOINT: "projects/notes/entrypoint"}, script=add_user("app", 1000, "/app"),
                 inside="cd /app; python manage.py check; python manage.py help migrate; gunicorn -v; rq --help")
     return image(top, ["gunicorn", "--bind", "0.0.0.0:8000", "notes.wsgi"], ["docker-entrypoint.sh"], expose=[8000],
                  User="app", WorkingDir="/app", env={"DJANGO_SETTINGS_MODULE": "notes.settings", "LANG": "C.UTF-8"})
@@ -175,8 +175,8 @@ IMAGES = {
     "mediawiki:1.43": mediawiki(13, "8.4"),
     "wordpress:6.1": wordpress(12, "8.2"),
     "wordpress:6.8": wordpress(13, "8.4"),
-    "example/notes:1": notes(12, "1"),
-    "example/notes:2": notes(13, "1", "2"),
+    "example/notes:1": notes(12, "projects/notes"),
+    "example/notes:2": notes(13, "projects/notes", "releases/2"),
     "gitea/gitea:1.25.4": gitea("1.25.4"),
     "gitea/gitea:1.25.5": gitea("1.25.5"),
     # The published image is Alpine's: its shell and tools are those of busybox.
