@@ -38,6 +38,7 @@
 #include "daemons/raftd/admission/upgrade.h"
 #include "libjaco/base/str.h"
 #include "libjaco/model/engine_api.h"
+#include "libjaco/model/manifest/advice.h"
 #include "libjaco/model/manifest/compare/rerun.h"
 #include "libjaco/model/manifest/data/pieces.h"
 #include "libjaco/model/manifest/yaml/read.h"
@@ -262,12 +263,13 @@ static void admission_warn_volume_options(struct apply *apply)
 		if (before && !now->is_external && !before->is_external &&
 		    jaco_pieces_access_by_any(old, now->engine_name) && (device || former) &&
 		    !jaco_str_eq(device, former))
-			jaco_findings_warn(
+			jaco_advice_add(
 				&apply->findings, now->pos, "volumes",
 				"to move its data, add a new volume and copy the files to it",
-				"where volume %s already exists, it keeps the device that it was "
-				"created with",
-				now->name);
+				jaco_arena_printf(apply->arena,
+						  "where volume %s already exists, it keeps "
+						  "the device that it was created with",
+						  now->name));
 	}
 }
 

@@ -6,6 +6,7 @@
 #include "daemons/raftd/admission/feature_gate.h"
 #include "libjaco/daemon/keys.h"
 #include "libjaco/model/imageref.h"
+#include "libjaco/model/manifest/advice.h"
 #include "libjaco/rules/liveness.h"
 #include "libjaco/rules/operation.h"
 #include "libjaco/wire/pins.h"
@@ -275,7 +276,7 @@ static struct wire_pin images_choose(const struct apply *apply, const struct jac
 }
 
 /* A new tag with pull_policy: always needs no answer: each of its containers pulls it. */
-static int images_check_pull(const struct apply *apply, const struct jaco_service *service,
+static int images_check_pull(struct apply *apply, const struct jaco_service *service,
 			     const struct admission_tag *tag, struct jaco_err *err)
 {
 	if (!tag || !tag->is_pulled || tag->pulled ||
@@ -284,6 +285,14 @@ static int images_check_pull(const struct apply *apply, const struct jaco_servic
 	jaco_err_set(err, JACO_IMAGE_PULL_FAILED, "cannot pull %s%s%s: %s", tag->image,
 		     tag->puller ? " on " : "", tag->puller ? tag->puller : "",
 		     tag->problem ? tag->problem : "no node has an engine that is ready");
+	if (!apply->req->pull) {
+		jaco_advice_add(&apply->findings, service->pos,
+				jaco_arena_printf(apply->arena, "services.%s.image", service->name),
+				"the service keeps its image. To stop instead, add --pull",
+				jaco_arena_strdup(apply->arena, err->text));
+		jaco_err_clear(err);
+		return 0;
+	}
 	jaco_err_detail(err, "hint",
 			"nothing was changed. Try again when the registry answers, or after jaco "
 			"registry login; to skip the pull, set pull_policy: never for %s",

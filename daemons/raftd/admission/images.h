@@ -16,7 +16,7 @@
 /* List in @out what the nodes must be asked before images_decide().  It may stay empty. */
 void images_list_questions(const struct apply *apply, struct admission_tags *out);
 
-/* Fill @apply->next.images.  Errors: those of a pull. */
+/* Fill @apply->next.images.  Errors: those of --pull. */
 int images_decide(struct apply *apply, const struct admission_tags *tags, struct jaco_err *err);
 
 /* Add a row for each tag that gets another image. */

@@ -4,6 +4,7 @@
 #include "daemons/raftd/admission/feature_gate.h"
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/keys.h"
+#include "libjaco/model/manifest/advice.h"
 #include "libjaco/model/manifest/data/mounts.h"
 #include "libjaco/model/manifest/data/pieces.h"
 #include "libjaco/rules/expected.h"
@@ -162,12 +163,14 @@ void renamed_warn(struct apply *apply)
 			continue;
 		for (size_t k = 0; k < record.former.n; k++)
 			if (renamed_find_job(apply->manifest, record.former.v[k]))
-				jaco_findings_warn(&apply->findings, job->backup->pos, "backup",
-						   "to keep them apart, choose another name",
-						   "%s was named %s, so its backups of that time "
-						   "will count as those of the new %s",
-						   record.part, record.former.v[k],
-						   record.former.v[k]);
+				jaco_advice_add(
+					&apply->findings, job->backup->pos, "backup",
+					"to keep them apart, choose another name",
+					jaco_arena_printf(apply->arena,
+							  "%s was named %s, so its backups of that "
+							  "time will count as those of the new %s",
+							  record.part, record.former.v[k],
+							  record.former.v[k]));
 	}
 }
 

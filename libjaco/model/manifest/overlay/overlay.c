@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "libjaco/base/str.h"
+#include "libjaco/model/manifest/advice.h"
 #include "libjaco/model/manifest/compose/compose.h"
 #include "libjaco/model/name.h"
 
@@ -328,8 +329,9 @@ static void fill_protect(struct jaco_read *read, const struct jaco_yaml_node *no
 	struct overlay *overlay = out;
 
 	if (read->is_client && jaco_yaml_is_null(node))
-		jaco_read_error(read, node->pos, "write protect: true, or protect: false",
-				"it has no value, so nothing would be protected");
+		jaco_advice_add(read->findings, node->pos, "protect",
+				"write protect: true, or protect: false",
+				"it has no value, so nothing is protected");
 	overlay->is_protected = node->kind == JACO_YAML_MAP;
 	if (overlay->is_protected)
 		jaco_fill_rows(read, node, protect_rows, &overlay->protect_exclude, "protect");

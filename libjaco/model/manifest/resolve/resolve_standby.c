@@ -3,6 +3,7 @@
  * resolve_standby.c - applies standby: finds the data that a standby covers, its kind, and the
  * services that move with it. */
 #include "libjaco/base/str.h"
+#include "libjaco/model/manifest/advice.h"
 #include "libjaco/model/manifest/data/mounts.h"
 #include "libjaco/model/manifest/data/pieces.h"
 #include "libjaco/model/manifest/resolve/resolve.h"
@@ -192,8 +193,11 @@ static void standby_add_member(struct group *group, struct jaco_service *s)
 	standby_take_limit(group, s);
 	s->failover_stay = true;
 	if (!s->job && s->rollout.order_is_set && s->rollout.order == JACO_ORDER_START_FIRST)
-		jaco_resolve_warn(
-			group->resolve, group->pos, s->name, "standby",
+		jaco_advice_add(
+			group->resolve->read->findings, group->pos,
+			jaco_arena_printf(group->resolve->read->arena, "services.%s.standby",
+					  s->name),
+			NULL,
 			"start-first has no effect: with a standby, the old container stops "
 			"first. For releases without a pause, write standby: false");
 	s->rollout.order = JACO_ORDER_STOP_FIRST;
