@@ -9,7 +9,6 @@
 #include "cli/command/deployment_view.h"
 #include "cli/deploy/plan.h"
 #include "cli/deploy/prepare.h"
-#include "cli/deploy/profiles.h"
 #include "cli/deploy/readable.h"
 #include "cli/deploy/release.h"
 #include "cli/deploy/warnings.h"
@@ -196,8 +195,7 @@ static int apply(struct cli *cli, struct deploy_request *request, struct traffic
 	if (resolved.env)
 		out_say(cli, "%s", resolved.env);
 	deploy_set_files(cli, &resolved, &req);
-	if ((!dry_run && profiles_confirm(cli, &resolved, err) < 0) ||
-	    deploy_announce_pull(cli, &req, resolved.manifest, err) < 0 ||
+	if (deploy_announce_pull(cli, &req, resolved.manifest, err) < 0 ||
 	    mounted_check_deployed(cli, resolved.manifest, !dry_run, err) < 0 ||
 	    mounted_check_copy(cli, &resolved, err) < 0 ||
 	    pushed_check_nodes(cli, resolved.manifest, err) < 0 ||

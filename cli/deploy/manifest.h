@@ -21,6 +21,7 @@ struct manifest_request {
 	bool is_for_cluster;             /* the result goes to deploy.apply */
 	bool is_imported;                /* docker compose has run the files on this machine */
 	struct jaco_pairs kept_paths;    /* see jaco_manifest_options */
+	bool has_warned_of_profiles;
 };
 
 /* For @path: a jaco.yaml or its directory; NULL: the current directory. */

@@ -12,6 +12,7 @@
  * - A directory that keeps the path of earlier data (deploy.c). */
 #include "cli/deploy/prepare.h"
 
+#include "cli/deploy/profiles.h"
 #include "cli/follow/revision.h"
 #include "cli/image/build.h"
 #include "libjaco/base/str.h"
@@ -88,5 +89,5 @@ int prepare_files(struct cli *cli, struct manifest_request *files, bool dry_run,
 	rc = prepare_resolve_with_images(cli, files, findings, out, err);
 	while (rc >= 0 && !bundle_send_all(cli)) /* ends, since each bundle has one turn */
 		rc = prepare_resolve(cli, files, findings, out, err);
-	return rc;
+	return rc < 0 ? rc : profiles_keep(cli, files, out, err);
 }

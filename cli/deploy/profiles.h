@@ -3,10 +3,13 @@
  * profiles.h - keeps a forgotten --profile from removing services; docker compose leaves them. */
 #pragma once
 
-#include "cli/command/cli.h"
-#include "libjaco/model/manifest/manifest.h"
+#include "cli/deploy/manifest.h"
 
-/* Ask if @files choose no profile, and a service that needs one is deployed.
- * A push has no option to forget, and a plan has shown the removal.
- * Errors: VALIDATION_FAILED - not confirmed. */
-int profiles_confirm(struct cli *cli, const struct jaco_resolved *files, struct jaco_err *err);
+/* If @files choose no profile, add the deployed services that need one, as they are deployed.  It
+ * warns once for each @request.
+ *
+ * --yes removes them, and so do a preview and a push, which has no option to forget.  --plan does
+ * what its plan has shown.  They are also removed if the apply would fail only because of them.
+ * Errors: those of a call. */
+int profiles_keep(struct cli *cli, struct manifest_request *request, struct jaco_resolved *files,
+		  struct jaco_err *err);

@@ -105,14 +105,6 @@ def test_volume_that_another_deployment_has_taken_is_listed_as_in_use(shop):
     assert (row["volume"], row["used_by"]) == ("jaco_gen_files", "heir-web-0")
 
 
-@pytest.mark.parametrize("shop", [""], indirect=True)
-def test_forgotten_profile_removes_no_service(shop):
-    deploy(shop, {"web": app(), "worker": app(profiles=["work"])}, "--profile", "work")
-    assert "worker is deployed, but its profile is not chosen" in refusal(shop, "apply")
-    assert "up to date" in shop.jaco("apply", "--profile", "work")
-    assert "REMOVED" in shop.jaco("apply", "--yes")
-
-
 def test_rollback_gets_its_directory_back_after_the_advised_move(site):  # noqa: F811
     site.more = "protect: true"
     mark = deploy(site, {"web": app("files:/files", "/srv/gen-absolute:/old")})["mark"]

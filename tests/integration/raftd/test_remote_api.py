@@ -372,3 +372,24 @@ def test_backup_key_keeps_an_existing_file(three, person):
     person.fails("validation_failed", 65, "keys already exists", *key, "keys")
     person.fails("validation_failed", 65, "cannot create", *key, "missing/keys")
     node.rpc().call("backup.setup")
+
+
+def test_forgotten_profile_fails_for_no_token(three, person):
+    def run(name, *words, **rights):
+        got = person.context(node, name, issue(node, name, **rights)).run("--context", name, *words)
+        assert got.returncode == 0, got.stderr
+        return got.stderr
+
+    def deploy_with_profile(keys):
+        with open(person.home + "/compose.yaml", "w", encoding="ascii") as file:
+            file.write("services: {web: {image: x}, debug: {image: x, profiles: [debug], %s}}" % keys)
+        person.ok("--socket", node.path(), "apply", "--profile", "debug")
+
+    node = three.nodes[0]
+    with open(person.home + "/jaco.yaml", "w", encoding="ascii") as file:
+        file.write("deployment: tools")
+    deploy_with_profile("environment: {KEY: secret}")
+    assert "debug stays" in run("confined", "diff", "--exit-code", deployments=["tools"])
+    assert "An apply without --plan keeps it" in run("reviewer", "diff", read_only=True)
+    deploy_with_profile("volumes: ['/etc:/host']")
+    assert "the plan removes debug" in run("unprivileged", "apply", deployments=["tools"])

@@ -253,18 +253,19 @@ static struct jaco_yaml_node *load_documents(struct jaco_client *client)
 	return root;
 }
 
-static void render(struct jaco_client *client, const struct jaco_yaml_node *root,
-		   struct jaco_resolved *out)
+void jaco_client_render(struct jaco_arena *arena, struct jaco_yaml_node *root,
+			struct jaco_resolved *out)
 {
 	jaco_auto(jaco_buf) struct jaco_buf text = JACO_BUF_INIT;
-	struct jaco_yaml_lines lines = {.arena = client->arena};
+	struct jaco_yaml_lines lines = {.arena = arena};
 
 	jaco_yaml_render_lines(&text, root, &lines);
 	out->compose = (struct jaco_document){
 		.name = "compose.yaml",
-		.data = jaco_arena_memdup(client->arena, jaco_buf_str(&text), text.n + 1),
+		.data = jaco_arena_memdup(arena, jaco_buf_str(&text), text.n + 1),
 		.n = text.n,
 	};
+	out->tree = root;
 	out->lines = lines.items;
 	out->n_lines = lines.n;
 }
@@ -411,8 +412,7 @@ int jaco_manifest_resolve(const struct jaco_manifest_options *options,
 	}
 	if (rc < 0)
 		return rc;
-	render(&client, root, &resolved);
-	resolved.tree = root;
+	jaco_client_render(client.arena, root, &resolved);
 	resolved.profiles = client.profiles_of;
 	if (client.profiles.n == 0)
 		resolved.unchosen = client.inactive;

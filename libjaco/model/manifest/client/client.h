@@ -138,6 +138,10 @@ bool jaco_client_assume_backend(struct jaco_client *client, struct jaco_yaml_nod
 void jaco_client_write_backend(struct jaco_client *client, const struct jaco_manifest *manifest,
 			       const struct jaco_yaml_node *jaco, struct jaco_document *document);
 
+/* Make @root the compose document of @out. */
+void jaco_client_render(struct jaco_arena *arena, struct jaco_yaml_node *root,
+			struct jaco_resolved *out);
+
 /* The merged document: profiles, external networks, env_file, configs and secrets. */
 void jaco_client_fold(struct jaco_client *client, struct jaco_yaml_node *root);
 
