@@ -7,6 +7,6 @@
 #include "cli/command/cli.h"
 #include "libjaco/model/manifest/manifest.h"
 
-/* Call after the wait for @applied.  Errors: CONTAINER_EXITED. */
-int init_scripts_check(struct cli *cli, const struct jaco_manifest *manifest,
-		       const struct wire_applied *applied, struct jaco_err *err);
+/* Call after the wait for @applied. */
+void init_scripts_warn(struct cli *cli, const struct jaco_manifest *manifest,
+		       const struct wire_applied *applied);

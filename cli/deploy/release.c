@@ -34,7 +34,7 @@ int release_finish(struct cli *cli, const struct wire_applied *got,
 	int rc = wait_applied(cli, got, wait_ms, err);
 
 	if (rc >= 0 && manifest && wait_ms >= 0)
-		rc = init_scripts_check(cli, manifest, got, err);
+		init_scripts_warn(cli, manifest, got);
 	if (rc >= 0) {
 		traffic_report(cli, traffic, got);
 		(void)out_message(cli, &wire_applied_desc, got);

@@ -190,7 +190,7 @@ volumes: {data: {}}
     drop(host, "stale")
 
 
-def test_a_database_that_exits_in_its_init_script_fails_the_apply(host):
+def test_a_database_that_exits_in_its_init_script_causes_a_warning(host):
     """Like the images of databases, it runs its scripts only on empty data."""
     compose = web(more="""    entrypoint: [sh, -c, "! mkdir /data/base || sh /docker-entrypoint-initdb.d/a && sleep 999"]
     stop_grace_period: 1s
@@ -200,7 +200,7 @@ configs: {init: {content: exit 3}}
 volumes: {data: {}}
 """)
     r = host.jaco("apply", write_manifest(host, "half", compose, "deployment: half\n"), "--wait")
-    assert r.returncode != 0 and "its init scripts may be incomplete" in r.stderr, r
+    assert r.returncode == 0 and "its init scripts may be incomplete" in r.stderr, r
     drop(host, "half")
 
 
