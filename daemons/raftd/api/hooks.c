@@ -23,16 +23,20 @@ int raftd_on_hooks_list(struct raftd *raftd, struct jaco_call *call, const struc
 }
 
 /* Web pages add these to a URL that is copied, and a terminal does not show them. */
-static bool hooks_has_invisible(const char *url)
+static const char *hooks_drop_invisible(const char *url, struct jaco_arena *arena)
 {
 	static const char *const marks[] = {"\u00a0", "\u00ad", "\u2007", "\u2009",
 					    "\u200b", "\u200e", "\u200f", "\u202f",
 					    "\u2060", "\u3000", "\ufeff"};
+	char *clean = jaco_arena_strdup(arena, url);
 
-	for (size_t i = 0; i < JACO_ARRAY_SIZE(marks); i++)
-		if (strstr(url, marks[i]))
-			return true;
-	return false;
+	for (size_t i = 0; i < JACO_ARRAY_SIZE(marks); i++) {
+		size_t n = strlen(marks[i]);
+
+		for (char *at = strstr(clean, marks[i]); at; at = strstr(at, marks[i]))
+			memmove(at, at + n, strlen(at + n) + 1);
+	}
+	return clean;
 }
 
 /* Only URLs: hookd would run a path as a command. */
@@ -41,11 +45,6 @@ static int hooks_add(struct wire_hook_list *list, const char *url, struct jaco_a
 {
 	uint64_t id = list->items.n ? list->items.v[list->items.n - 1].id + 1 : 1;
 
-	if (hooks_has_invisible(url))
-		return jaco_err_set(
-			err, JACO_VALIDATION_FAILED,
-			"cannot add the hook: its URL has a no-break space or another "
-			"invisible character. Copy it again, without what surrounds it");
 	if ((!jaco_str_starts(url, "https://") && !jaco_str_starts(url, "http://")) ||
 	    strpbrk(url, " \t\r\n"))
 		return jaco_err_set(err, JACO_VALIDATION_FAILED,
@@ -63,6 +62,7 @@ int raftd_on_hooks_change(struct raftd *raftd, struct jaco_call *call,
 			  const struct wire_hook_item *req, struct jaco_err *err)
 {
 	const char *key = jaco_keys_secret(call->arena, "hooks");
+	const char *url = req->url ? hooks_drop_invisible(req->url, call->arena) : NULL;
 	struct wire_hook_item items[JACO_HOOKS_MAX], *found = NULL;
 	struct wire_hook_list old = {.has = 0}, list = {.items.v = items};
 	struct wire_sealed record = {.has = 0};
@@ -75,20 +75,20 @@ int raftd_on_hooks_change(struct raftd *raftd, struct jaco_call *call,
 	for (size_t i = 0; i < old.items.n; i++) {
 		struct wire_hook_item *item = &old.items.v[i];
 
-		if (req->url ? jaco_str_eq(item->url, req->url) : item->id == req->id)
+		if (url ? jaco_str_eq(item->url, url) : item->id == req->id)
 			found = item;
-		if (req->url || item != found)
+		if (url || item != found)
 			items[list.items.n++] = *item;
 	}
-	if (!found && !req->url)
+	if (!found && !url)
 		return jaco_err_set(err, JACO_PATH_NOT_FOUND,
 				    "the cluster has no such hook. Run: jaco hooks list");
-	if ((!found && hooks_add(&list, req->url, call->arena, err) < 0) ||
+	if ((!found && hooks_add(&list, url, call->arena, err) < 0) ||
 	    api_seal(raftd, key, &wire_hook_list_desc, &list, call->arena, &record.data, err) < 0)
 		return jaco_err_pass(err);
 	draft_replace(&txn, key, revision, &wire_sealed_desc, &record);
 	draft_audit(&txn, JACO_AUDIT_HOOKS, call->identity,
-		    (const char *const[]){req->url ? "add" : "remove",
+		    (const char *const[]){url ? "add" : "remove",
 					  found ? found->hook : items[list.items.n - 1].hook,
 					  NULL});
 	return api_commit(&txn, call, req, api_reply_changed, NULL, err);

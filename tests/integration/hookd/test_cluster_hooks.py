@@ -94,10 +94,9 @@ def test_only_ten_urls_are_accepted(cluster):  # noqa: F811
     node = cluster.grow(1).nodes[0]
     for url in "/bin/true", "", "file:///etc/passwd", "https://a.test/a b":
         fails("validation_failed", "https://", add, node, url)
-    for url in "https://a.test/a\u00a0", "\u200bhttps://a.test/a":
-        fails("validation_failed", "no-break space", add, node, url)
     for number in range(10):
         add(node, "https://a.test/%d" % number + "x" * 2000)
+    add(node, "\u200bhttps://a.test/0" + "x" * 2000 + "\u00a0\u00a0")     # the first one, as pasted from a page
     fails("limit_exceeded", "10 hooks", add, node, "https://a.test/")
     jaco(node, "hooks", "remove", "3")
     add(node, "https://a.test/")
