@@ -89,3 +89,5 @@ def test_restore_names_another_deployment_that_keeps_the_old_volume(site):
     pathlib.Path(site.cluster.directory, "jaco.yaml").write_text("deployment: reader\n")
     site.jaco("apply", "--wait")
     assert "reader also mounts jaco_gen_files" in request_restore(site)
+    errors = site.cluster.jaco("backup", "restore", "gen/files")[2]
+    assert "Warning: reader also mounts" in errors and "was not restored" in errors     # it ran, but has no storage

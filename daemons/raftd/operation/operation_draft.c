@@ -206,6 +206,7 @@ static void draft_ask_about_device(const struct operation_draft *draft, const ch
 		draft_ask(draft,
 			  jaco_arena_printf(
 				  draft->call->arena,
+				  JACO_OPERATION_NOTE
 				  "%s will be a plain volume on the container engine's disk, and "
 				  "no longer use %.200s. To get only the files, use --output.",
 				  name, device));
@@ -225,6 +226,7 @@ static void draft_ask_about_others(const struct operation_draft *draft)
 				continue;
 			draft_ask(draft,
 				  jaco_arena_printf(draft->call->arena,
+						    JACO_OPERATION_NOTE
 						    "%s also mounts %.200s, and keeps the old data "
 						    "until its compose file names the new volume; "
 						    "jaco volume list shows that.",
