@@ -94,8 +94,10 @@ def unpack_packages(layer, root, downloads):
                                 "Multi-Arch: foreign\nProvides: %s\n" % omitted)
 
     def resolve(layers):
-        plan = run("apt-get", "--simulate", "install", *" ".join(each.packages for each in layers).split(), env=env)
-        return {line.split()[1] for line in plan.splitlines() if line.startswith("Inst ")}
+        """--simulate would also order the packages, which takes three times as long."""
+        names = " ".join(each.packages for each in layers).split()
+        plan = run("apt-get", "-qq", "--print-uris", "install", *names, env=env) if names else ""
+        return {line.split()[1].partition("_")[0] for line in plan.splitlines()}
 
     run("apt-get", "download", *(resolve(stack) - resolve(stack[:-1])), env=env, cwd=downloads)
     for package in sorted(downloads.glob("*.deb")):
