@@ -1,8 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
 """Planned switches and a power cut, for JACO, Swarm and Patroni on the same three nodes.
 
-n1 has every service and primary, and leads JACO and Swarm.  n2 has the standbys, and n3 the clients.  These use libpq's
-defaults, and write ten times a second on a connection that they keep.  An outage is the longest gap between answers.
+n1 has every service and primary.  It is lost once as the leader of JACO and Swarm, and once, in a new cluster, as a
+follower.  n2 has the standbys, and n3 the clients.  These use libpq's defaults, and write ten times a second on a
+connection that they keep.  An outage is the longest gap between answers.
 Swarm's ends when its container runs, since it has no ingress here.  Swarm cannot move data, so the same container is
 the peer of the service with files.  During JACO's switches, users also post rows to an application behind its ingress.
 """
@@ -10,6 +11,7 @@ import collections
 import contextlib
 import json
 import pathlib
+import statistics
 import tempfile
 import threading
 import time
@@ -21,6 +23,8 @@ from lab_cluster import Cluster
 from measure import format_row, server, wait
 from timeline import Timeline
 
+ROLES = "follower", "leader"
+LOST = "seconds that a lost %s stops "
 LOGINS = {"jaco": "host=db user=postgres", "patroni": patroni.LOGIN}
 INSERT = "insert into rows values (extract(epoch from now())) returning at"
 # Each prints the time of every answer.  $0 is a connection string or a domain.
@@ -53,13 +57,31 @@ def deploy(cluster, hosts):
     cluster.n3.apply(write_manifest(cluster.n3, "bench", json.dumps(COMPOSE), json.dumps(overlay)))
 
 
-def start_swarm(cluster):
-    docker(cluster.n1, "swarm", "init", "--advertise-addr", cluster.n1.address)
-    docker(cluster.n1, "service", "create", "--name=page", "--detach", "--no-resolve-image", PAGE["image"], "http")
+def start_swarm(cluster, leader):
+    """The other nodes are paused until the container runs on n1."""
+    def set_others(availability):
+        for host in cluster.n2, cluster.n3:
+            node = docker(host, "info", "-f{{.Swarm.NodeID}}")
+            docker(leader, "node", "update", "--availability", availability, node)
+
+    docker(leader, "swarm", "init", "--advertise-addr", leader.address)
+    token = docker(leader, "swarm", "join-token", "-q", "manager")
+    for host in cluster:
+        if host is not leader:
+            docker(host, "swarm", "join", "--token", token, "--advertise-addr", host.address, leader.address)
+    set_others("pause")
+    docker(leader, "service", "create", "--name=page", "--detach", "--no-resolve-image", PAGE["image"], "http")
     wait_for("Swarm's container", lambda: has_task(cluster.n1))
-    token = docker(cluster.n1, "swarm", "join-token", "-q", "manager")
-    for host in cluster.n2, cluster.n3:
-        docker(host, "swarm", "join", "--token", token, "--advertise-addr", host.address, cluster.n1.address)
+    set_others("active")
+
+
+def confirm_leader(cluster, leader):
+    if cluster.leader() is not leader:
+        cluster.n3.do("cluster", "leader", "transfer", leader.name)
+        time.sleep(10)      # so that the election is no part of the outage
+    leads_swarm = docker(leader, "node", "inspect", "-f{{.ManagerStatus.Leader}}", "self") == "true"
+    if not leads_swarm or cluster.leader() is not leader:
+        raise RuntimeError("%s does not lead both clusters" % leader.name)
 
 
 def has_task(host):
@@ -103,7 +125,8 @@ class Clients:
 
 
 class Scene(Clients):
-    def __init__(self, cluster, directory):
+    def __init__(self, cluster, directory, role):
+        self.role, self.leader = role, cluster.n1 if role == "leader" else cluster.n2
         self.cluster, self.directory, self.figures = cluster, directory, {}
         lab_databases.make_image(cluster.n1.socket, "postgres")
         pathlib.Path(directory, "app").mkdir()
@@ -111,7 +134,7 @@ class Scene(Clients):
         sh("sh", "-c", 'tar -C "$0" -c . | docker -H "unix://$1" import - app:test', directory + "/app",
            cluster.n3.socket)
         patroni.start_all(cluster, directory)
-        start_swarm(cluster)
+        start_swarm(cluster, self.leader)
         for hosts in ["n1"], ["n1", "n2"]:
             deploy(cluster, hosts)
         wait_standbys(cluster.n3)
@@ -174,6 +197,7 @@ class Scene(Clients):
 
     def cut_power(self):
         cluster = self.cluster
+        confirm_leader(cluster, self.leader)
         for name in "page", "files":
             patroni.start(cluster.n3, self.directory + "/" + name, "sh", "-c", VISITOR, name + ".test")
             wait_for("a visitor", lambda: self.read_times(name))
@@ -189,24 +213,41 @@ class Scene(Clients):
                     ("PostgreSQL with a standby", "db", "jaco", "Patroni", theirs),
                     ("a service with a standby of files", "files", "files", "Swarm, without its data", swarm)):
                 ours, end = self.find_gap(client, timeline.began)
-                self.figures["seconds that a lost server stops " + title, peer] = figure, ours
-                timeline.note("lost server: " + title,
+                self.figures[LOST % self.role + title, peer] = figure, ours
+                timeline.note("lost %s: %s" % (self.role, title),
                               {**find_steps(timeline, service, cluster.n2), "first answer": end})
         acknowledged = set(self.read_times("jaco"))
-        self.figures["acknowledged rows that JACO's PostgreSQL has kept", "all rows"] = len(acknowledged), len(
-            acknowledged & set(map(float, self.run("jaco", "psql", "-qAt", "-c", "table rows").split())))
+        kept = acknowledged & set(map(float, self.run("jaco", "psql", "-qAt", "-c", "table rows").split()))
+        self.figures["acknowledged rows that JACO's PostgreSQL has kept, lost " + self.role, "all rows"] = (
+            len(acknowledged), len(kept))
 
 
-def play():
+def play(role):
     with tempfile.TemporaryDirectory() as directory, Cluster(3, config="", engine={"bridge": ""}) as cluster:
-        scene = Scene(cluster, directory)
-        scene.switch("idle", cluster.n1, cluster.n2)
-        scene.switch("under pgbench", cluster.n2, cluster.n1)
+        scene = Scene(cluster, directory, role)
+        if role == "leader":
+            scene.switch("idle", cluster.n1, cluster.n2)
+            scene.switch("under pgbench", cluster.n2, cluster.n1)
         scene.cut_power()
         return scene.figures
 
 
+def format_worse(pairs, title, peer):
+    """The row of the case that is less favourable to JACO."""
+    ratio, role = max((statistics.median(ours / theirs for theirs, ours in pairs[LOST % role + title, peer]), role)
+                      for role in ROLES)
+    winner = "JACO" if ratio < 1 else peer.partition(",")[0]
+    return format_row("less favourable for %s: a lost %s; %s is better" % (title, role, winner), peer,
+                      pairs[LOST % role + title, peer])
+
+
 def rows(rounds):
-    played = [play() for _ in range(rounds)]
-    for key in played[0]:
-        yield format_row(*key, [figures[key] for figures in played])
+    pairs = {}
+    for role in ROLES:
+        played = [play(role) for _ in range(rounds)]
+        for key in played[0]:
+            pairs[key] = [figures[key] for figures in played]
+            yield format_row(*key, pairs[key])
+    for title, peer in pairs:
+        if title.startswith(LOST % "leader"):
+            yield format_worse(pairs, title.removeprefix(LOST % "leader"), peer)
