@@ -9,9 +9,7 @@ import source
 
 sys.path.insert(0, str(source.ROOT / "tests/tools"))
 import suite_jobs  # noqa: E402
-
-# The slowest machines of CI need twice the recorded time, and must finish the short and the long run in 90 minutes.
-BUDGETS_CPU_S = {"short": 1200, "long": 4200, "extra": 1100}
+from suite_budget import BUDGETS_CPU_S, weigh  # noqa: E402
 
 
 def main() -> None:
@@ -21,13 +19,13 @@ def main() -> None:
         verdict.checked += 1
         if name not in jobs:
             verdict.wrong(suite_jobs.TABLE, "there is no job '%s'. Rename or delete its row" % name)
-        if row.run not in BUDGETS_CPU_S:
+        if row.run not in ("short", "long", "extra"):
             verdict.wrong(suite_jobs.TABLE, "the run of '%s' must be short, long or extra" % name)
     for run, budget_s in BUDGETS_CPU_S.items():
-        cpu_s = sum(job.row.cpu_s for job in suite_jobs.select_run(run, jobs))
-        print("the %s run takes %d of %d CPU seconds" % (run, cpu_s, budget_s))
+        cpu_s = weigh({job: job.row.cpu_s for job in suite_jobs.select_run(run, jobs)}).cpu_s
+        print("the run '%s' takes %d of %d CPU seconds" % (run, cpu_s, budget_s))
         if cpu_s > budget_s:
-            verdict.wrong(suite_jobs.TABLE, "the %s run is over its budget. Make a test cheaper, or delete one" % run)
+            verdict.wrong(suite_jobs.TABLE, "the run '%s' is over its budget. Make a test cheaper, or delete one" % run)
     verdict.end(least=100)
 
 

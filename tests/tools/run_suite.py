@@ -13,9 +13,10 @@ import time
 import traceback
 
 import suite_jobs
+from suite_budget import BUDGETS_CPU_S, TOLERANCE, weigh
 from suite_jobs import Job, Kind
 from suite_machine import CpuClock, count_runnable
-from suite_queue import Queue
+from suite_queue import MIN_LOAD, Queue
 from suite_worker import Result, Worker, say
 
 HEARTBEAT_S, TICK_S = 60, 0.25
@@ -40,7 +41,8 @@ def select(options: argparse.Namespace, jobs: dict[str, Job]) -> list[Job]:
             raise CannotRun("cannot compare this tree with the branch main")
         subjects += ["source", "unit", "golden", *changed.stdout.split()]
     if not subjects:
-        return suite_jobs.select_run(options.run or "short", jobs)
+        options.run = options.run or "short"
+        return suite_jobs.select_run(options.run, jobs)
     if options.run:
         raise CannotRun("--%s selects its own jobs, and cannot be combined with others" % options.run)
     chosen = []
@@ -50,6 +52,17 @@ def select(options: argparse.Namespace, jobs: dict[str, Job]) -> list[Job]:
             raise CannotRun("%s is not a test file, a directory with tests or a job of tests/durations" % subject)
         chosen += found
     return suite_jobs.add_needs(list(dict.fromkeys(chosen)), jobs)
+
+
+def can_count_cpu(is_required: bool) -> bool:
+    """It needs root, and a container may forbid it."""
+    try:
+        CpuClock().stop()
+    except OSError:
+        if is_required:
+            raise
+        return False
+    return True
 
 
 def clock_time(seconds: float) -> str:
@@ -116,22 +129,40 @@ class Run:
         return " ".join(["sudo"] * (os.geteuid() == 0) + ["%s=%s" % pair for pair in settings.items()]
                         + ["contrib/check", *dict.fromkeys(job.subject for job in jobs)])
 
-    def report(self, may_skip: bool) -> bool:
-        """Has the run succeeded?"""
+    def fits_budget(self, name: str | None) -> bool:
+        """A run with failures says nothing about the cost of its tests."""
+        if name is None or name not in BUDGETS_CPU_S or self.queue.waiting or any(
+                result.listed or result.cpu_s is None for result in self.results.values()):
+            return True
+        cost = weigh({job: result.cpu_s or 0 for job, result in self.results.items()})
+        say("the tests took %.0f of their %d CPU seconds; this machine needs %.2f times as long"
+            % (cost.cpu_s, BUDGETS_CPU_S[name], cost.slowness))
+        if cost.cpu_s <= BUDGETS_CPU_S[name] * TOLERANCE:
+            return True
+        say("failed: the run is over its budget. Make a test cheaper, or delete one. These have grown the most: "
+            + ", ".join(job.name for job in cost.grown))
+        return False
+
+    def report(self, name: str | None, may_skip: bool) -> bool:
+        """Has the run succeeded?  @name: None for a list of jobs."""
         results = self.results.values()
         passed, failed, skipped, optional = (sum(getattr(result, count) for result in results)
                                              for count in ("passed", "failed", "skipped", "optional"))
         cpu = ", and %.0f s of CPU" % sum(result.cpu_s or 0 for result in results) if self.worker.counts_cpu else ""
-        say("%d jobs took %s%s" % (len(results), clock_time(time.monotonic() - self.began), cpu))
+        say("%d jobs took %s%s; for %s, the load limited the queue to %d %% of the cores" % (
+            len(results), clock_time(time.monotonic() - self.began), cpu, clock_time(self.queue.limited_s),
+            100 * MIN_LOAD))
+        failed += not self.fits_budget(name)
         if self.worker.temp.exists():
             say("the files of the failed tests are kept in %s" % self.worker.temp)
         if optional:
             say("%d tests were skipped: install micromamba to test MySQL, MongoDB, Valkey and Gitea" % optional)
         for line in [line for result in results for line in result.listed][:LISTED_LINES]:
             say(line)
-        bad = [job for job, result in self.results.items()
-               if result.failed or (result.skipped > result.optional and not may_skip)]
-        if skipped > optional and not may_skip:
+        incomplete = [job for job, result in self.results.items()
+                      if not may_skip and result.skipped > (0 if name == "all" else result.optional)]
+        bad = [job for job, result in self.results.items() if result.failed or job in incomplete]
+        if incomplete:
             say("a test that must run here was skipped")
         if self.worker.is_interrupted.is_set():
             say("interrupted: %d jobs did not start" % len(self.queue.waiting))
@@ -139,13 +170,13 @@ class Run:
             say("to repeat: " + self.repeat_command(bad))
         say("%d passed, %d failed, %d skipped" % (passed, failed, skipped))
         has_tests = any(job.kind != Kind.PREPARE for job in self.results)
-        return not bad and (passed > 0 or not has_tests) and not self.worker.is_interrupted.is_set()
+        return not (bad or failed) and (passed > 0 or not has_tests) and not self.worker.is_interrupted.is_set()
 
 
 def main() -> int:
     parser = argparse.ArgumentParser(prog="contrib/check", allow_abbrev=False)
     runs = parser.add_mutually_exclusive_group()
-    for name in "long", "extra":
+    for name in "all", "long", "extra":
         runs.add_argument("--" + name, dest="run", action="store_const", const=name)
     for flag in "--fast", "--changed", "--once", "--dry-run":
         parser.add_argument(flag, action="store_true")
@@ -157,14 +188,13 @@ def main() -> int:
         jobs = select(options, suite_jobs.list_jobs(build))
         if os.geteuid() != 0 and any(job.kind == Kind.PYTEST for job in jobs):
             raise CannotRun("these tests need root. Use sudo, or run contrib/check --fast")
-        if is_recording:
-            CpuClock().stop()
+        counts_cpu = can_count_cpu(is_required=is_recording)
     except (CannotRun, OSError) as error:
         say("%s\n0 passed, 1 failed, 0 skipped" % error)
         return 1
     if options.dry_run:
         return 0
-    worker = Worker(build, options.once, is_recording)
+    worker = Worker(build, options.once, counts_cpu)
     for signo in signal.SIGINT, signal.SIGTERM, signal.SIGHUP:
         if signo != signal.SIGHUP or signal.getsignal(signo) != signal.SIG_IGN:  # nohup
             signal.signal(signo, lambda *_: worker.is_interrupted.set())
@@ -178,7 +208,7 @@ def main() -> int:
         worker.close()
     if is_recording:
         run.record()
-    return 0 if run.report(may_skip=options.fast) else 1
+    return 0 if run.report(options.run, may_skip=options.fast) else 1
 
 
 if __name__ == "__main__":

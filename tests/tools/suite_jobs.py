@@ -93,9 +93,11 @@ def list_build_jobs(build: str, sanitized: str) -> list[Job]:
 
     release = ["sh", "-c", SET_UP_AND_BUILD % 'meson setup "$0" -Dbuildtype=release', build]
     # Sanitizers end a program at its first error.  No fault points, as in a release.  Optimizing the instrumented code
-    # would take far longer than all runs of it.  The precompiled header would hide missing includes.
-    options = "-Dfuzz=true -Dfaults=false -Doptimization=0 -Db_pch=false"
-    fuzz = ["sh", "-c", SET_UP_AND_BUILD % ('CC="ccache clang" meson setup "$0" ' + options), sanitized]
+    # would take far longer than all runs of it.  The precompiled header would hide missing includes.  A report
+    # needs only line numbers, and gold links faster.
+    tools = 'CC="ccache clang" CFLAGS=-gline-tables-only LDFLAGS=-fuse-ld=gold'
+    options = "-Dfuzz=true -Dfaults=false -Doptimization=0 -Ddebug=false -Db_pch=false"
+    fuzz = ["sh", "-c", SET_UP_AND_BUILD % (tools + ' meson setup "$0" ' + options), sanitized]
     return [Job("build", Kind.PREPARE, release),
             Job("build-sanitized", Kind.PREPARE, [*fuzz, "-j%d" % CORES, "fuzz-targets", "programs"],
                 is_background=True),
@@ -141,6 +143,6 @@ def add_needs(chosen: list[Job], jobs: dict[str, Job]) -> list[Job]:
 
 
 def select_run(run: str, jobs: dict[str, Job]) -> list[Job]:
-    """The long run has every test that the other runs lack, whatever its row says."""
+    """The long run has every test that the short and extra runs lack, whatever its row says."""
     return add_needs([job for job in jobs.values() if job.kind != Kind.PREPARE
-                      and run == (job.row.run if job.row.run in ("short", "extra") else "long")], jobs)
+                      and run in ("all", job.row.run if job.row.run in ("short", "extra") else "long")], jobs)

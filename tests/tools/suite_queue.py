@@ -17,15 +17,21 @@ def is_heavy(job: Job) -> bool:
 
 
 class Queue:
-    """The longest job starts first: one that started last would leave the other cores idle."""
+    """The real applications start first.  Then the longest job does: at the end, it would leave cores idle."""
 
     def __init__(self, jobs: list[Job], cores: int) -> None:
         self.cores = cores
         self.dependents = {job: [other for other in jobs if job.name in other.needs] for job in jobs}
-        self.waiting = sorted(jobs, key=lambda job: -job.row.wall_s - self.seconds_after(job))
+        self.waiting = sorted(jobs, key=lambda job: (not job.name.startswith("tests/apps/"),
+                                                     -job.row.wall_s - self.seconds_after(job)))
         self.running: dict[Job, float] = {}  # with the time of its start
         self.succeeded: set[str] = set()
         self.runnable = 0.0  # processes, on average, without those of background jobs
+        self.limited_s = 0.0  # for how long jobs have waited under MIN_LOAD
+
+    @property
+    def is_crowded(self) -> bool:
+        return self.runnable >= MAX_RUNNABLE * self.cores
 
     def seconds_after(self, job: Job) -> int:
         """The longest chain of jobs that wait for this one."""
@@ -35,16 +41,18 @@ class Queue:
         """The machine had that many runnable processes for that long.  A background job has one for each core."""
         runnable -= self.cores * sum(job.is_background for job in self.running)
         self.runnable += (max(0, runnable) - self.runnable) * min(1, seconds / SMOOTHING_S)
+        self.limited_s += seconds * (self.is_crowded and bool(self.waiting))
 
     def start_next(self, now: float) -> Job | None:
-        """A job starts while the recorded CPU shares of the running ones leave room.  Background jobs need none."""
+        """A job starts while the recorded CPU shares of the running ones leave room.  Background jobs need none,
+        nor do preparations: a download waits while a build computes."""
         shares = [job.row.share for job in self.running if not job.is_background]
-        load = MAX_LOAD if self.runnable < MAX_RUNNABLE * self.cores else MIN_LOAD
+        load = MIN_LOAD if self.is_crowded else MAX_LOAD
         has_room = sum(shares) < load * self.cores and len(shares) < MAX_JOBS
         for job in self.waiting:
             if is_heavy(job) and sum(map(is_heavy, self.running)) >= self.cores:
                 continue
-            if self.succeeded.issuperset(job.needs) and (has_room or job.is_background):
+            if self.succeeded.issuperset(job.needs) and (has_room or job.is_background or job.kind == Kind.PREPARE):
                 self.waiting.remove(job)
                 self.running[job] = now
                 if not job.is_background:

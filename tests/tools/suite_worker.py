@@ -27,7 +27,7 @@ from suite_machine import PAUSE_S, CpuClock, CpuGroups, Pauses, in_memory
 LIMIT_S = 900       # for a job, beyond three times its recorded time
 TEARDOWN_S = 60     # after the limit or an interrupt
 POLL_S = 0.2
-PYTEST = ["-p", "suite_plugin", "-p", "no:cacheprovider", "--rootdir=.", "-q", "-rfEs", "--durations=5",
+PYTEST = ["-p", "suite_plugin", "-p", "no:cacheprovider", "--rootdir=.", "-q", "-rfEs", "--durations=20",
           "--durations-min=10"]
 MESON_COUNT = re.compile(r"^([A-Za-z ]+): +(\d+) *$", re.M)
 MESON_FAILURE = re.compile(r"^ *\d+/\d+ (?:\S+ / )?(.*?) +(?:FAIL|TIMEOUT|ERROR|UNEXPECTEDPASS) ", re.M)
@@ -102,6 +102,7 @@ class Worker:
         env = dict(os.environ, PYTHONPATH=path, PYTEST_DISABLE_PLUGIN_AUTOLOAD="1", **GO_SETTINGS, **self.seed_of(job))
         env["JACO_RUN_CACHE"] = self.cache.name
         env.pop("CI", None)  # the tests have terminals
+        env.pop("PYTHONDONTWRITEBYTECODE", None)  # or each job would compile the rigs again
         return env
 
     def execute(self, job: Job, options: list[str], poll: Callable[[], None] = lambda: None) -> int:

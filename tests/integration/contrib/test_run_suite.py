@@ -16,6 +16,7 @@ from waiting import wait_for
 TOP = pathlib.Path(__file__).resolve().parents[3]
 TOOLS = TOP / "tests/tools"
 sys.path.append(str(TOOLS))
+from suite_budget import weigh  # noqa: E402
 from suite_jobs import Job, Kind, Row  # noqa: E402
 from suite_queue import MAX_JOBS, Queue  # noqa: E402
 
@@ -188,7 +189,7 @@ def test_failure_is_named_at_once_a_second_run_waits_and_an_interrupt_tears_down
 # --- the runs and their table ---
 
 
-def test_the_runs_share_all_tests_and_ci_adds_them_up(project):
+def test_the_runs_share_all_tests_and_ci_runs_them_in_one_queue(project):
     def note(name):
         return "def test_%s(): print('%s', os.environ.get('ENGINE', 'old'), file=open('ran', 'a'))\n" % (name, name)
 
@@ -199,18 +200,35 @@ def test_the_runs_share_all_tests_and_ci_adds_them_up(project):
     project.write("tests/life/test_life.py", PRELUDE + note("life"))
     project.write("tests/durations", "short 1 1 unit\nshort 1 1 tests/e2e/a/test_mixed.py\nextra 1 1 sim\n")
     project.write("break-unit", "")
-    status, lines = project.run(".ci/run")
-    assert status == 1 and [line for line in lines if re.match(r"\d+ passed.* skipped", line)] == [
-        "1 passed, 1 failed, 0 skipped", "9 passed, 0 failed, 0 skipped", "1 passed, 0 failed, 0 skipped",
-        "11 passed, 1 failed, 0 skipped"], lines
+    assert [project.run("contrib/check " + run)[1][-1] for run in ("", "--long", "--extra")] == [
+        "1 passed, 1 failed, 0 skipped", "9 passed, 0 failed, 0 skipped", "1 passed, 0 failed, 0 skipped"]
     short, *long = (project.top / "ran").read_text().splitlines()
     assert (short, sorted(long)) == ("plain old", ["life new", "marked new", "no_row new"])
-
-
-def test_ci_names_and_counts_the_jobs_for_which_no_time_is_left(project):
-    project.write("tests/durations", "short 1 1 unit\nextra 1 1 sim\n")
     status, lines = project.run("SECONDS=4000 .ci/run")
-    assert status == 0 and "not run: sim" in lines and lines[-1].endswith(" 0 failed, 1 skipped"), lines
+    assert status == 1 and [line for line in lines if re.match(r"\d+ passed.* skipped", line)] == [
+        "11 passed, 1 failed, 0 skipped"], lines
+
+
+def test_nothing_excuses_a_skip_in_ci(project):
+    project.write(IT, PRELUDE + "def test_a(): pytest.skip('micromamba is missing')\n")
+    status, lines = project.run(".ci/run")
+    assert (status, lines[-1]) == (1, "8 passed, 0 failed, 1 skipped"), lines
+
+
+def test_run_that_measures_more_than_its_budget_fails_whatever_its_rows_say(project):
+    with open(project.top / "tests/tools/suite_budget.py", "a") as budget:
+        budget.write("BUDGETS_CPU_S['short'] = 2\n")
+    project.write("tests/durations", "short 1 1 " + IT)
+    project.write(IT, PRELUDE + "def test_a():\n    while time.process_time() < 2.5: pass\n")
+    status, lines = project.run("contrib/check")
+    assert (status, lines[-1]) == (1, "1 passed, 1 failed, 0 skipped"), lines
+    assert "over its budget" in lines[-2] and IT in lines[-2]
+
+
+def test_slow_machine_and_cold_build_cost_no_budget_but_a_grown_test_does():
+    a, b, grown, build = (make_job(name, 100, 10) for name in ("a", "b", "grown", "build"))
+    build.kind = Kind.PREPARE
+    assert weigh({a: 20, b: 20, grown: 100, build: 900}) == (70, 2, [grown])
 
 
 def test_recording_counts_the_cpu_time_of_orphans_and_keeps_the_rows_of_failures_and_builds(project):
@@ -272,6 +290,12 @@ def test_fewer_jobs_start_while_processes_wait_for_a_core():
     assert start_all(queue) == []
     queue.observe(1, 60)
     assert len(start_all(queue)) == 3
+    assert queue.limited_s == 60.25
+
+
+def test_real_applications_start_first():
+    queue = Queue([make_job("long", 900, 1), make_job("tests/apps/test_apps.py", 100, 1)], 2)
+    assert start_all(queue) == ["tests/apps/test_apps.py", "long"]
 
 
 def test_jobs_that_only_wait_are_limited_in_number():
