@@ -3,6 +3,7 @@
 import itertools
 import json
 import os
+import pathlib
 import re
 import shutil
 
@@ -13,6 +14,13 @@ HERE = os.path.dirname(os.path.abspath(__file__))
 USER, PASSWORD = "alice", "correct-horse-battery"
 ENTRY = r"entry\d+x"
 PIXEL = b"GIF89a\1\0\1\0\x80\0\0\0\0\0\xff\xff\xff!\xfe%c%s\0,\0\0\0\0\1\0\1\0\0\2\2D\1\0;"     # with a comment
+MIGRATION = """from django.db import migrations
+
+
+class Migration(migrations.Migration):
+    dependencies = [("notes", "%s")]
+    operations = [migrations.RunSQL("alter table notes_note add column extra%d text")]
+"""
 
 
 def require(condition, complaint):
@@ -24,7 +32,7 @@ class Application:
     """The directory of this name in projects/ has its files."""
     name: str
     images: list        # the old release, the new one, and those of the other services
-    versions: list      # what the pages of the two releases show
+    versions: list      # what the pages of each release show
     web: str            # the service that the route leads to
     data: list          # the services with data, the database first
     front = "/"
@@ -48,6 +56,12 @@ class Application:
             assert new in text
             f.seek(0)
             f.truncate(f.write(text))
+
+    def prepare_upgrade(self):
+        self.edit(self.images[0], self.images[1])
+
+    def deploy(self):
+        self.jaco("apply --wait")
 
     def draw(self, entry):
         """The path on the laptop of a new picture that contains @entry."""
@@ -155,9 +169,34 @@ class Blog(Application):
 
 
 class Notes(Application):
-    name, web, data = "notes", "web", ["db"]
-    images = ["example/notes:1", "example/notes:2", "postgres:17", "redis:8"]
-    versions = ["Django 3.2", "Django 4.2"]
+    """The reference application: the most common shape of a team's own project."""
+    name, web, data = "notes", "web", ["db", "web"]
+    images = ["example/django:4.2", "postgres:17", "redis:8"]       # the first is the base of its Dockerfile
+    VERSION = "Release {0}, schema {0}."
+
+    def __init__(self, cluster):
+        super().__init__(cluster)
+        self.versions = [self.VERSION.format(1)]
+        self.pictures = set()       # the entries that have one
+
+    def prepare_upgrade(self):
+        """New code with a migration: the files in releases/NUMBER, or else one that adds a column."""
+        number, migrations = len(self.versions) + 1, pathlib.Path(self.directory, "notes/migrations")
+        changes = "%s/releases/%d" % (HERE, number)
+        if os.path.isdir(changes):
+            shutil.copytree(changes, self.directory, dirs_exist_ok=True)
+        else:
+            (migrations / ("%04d_extra.py" % number)).write_text(MIGRATION % (max(migrations.glob("0*")).stem, number))
+        self.edit("RELEASE = %d" % (number - 1), "RELEASE = %d" % number, "notes/__init__.py")
+        self.versions.append(self.VERSION.format(number))
+
+    def deploy(self, developer=None):
+        """A teammate first gets the administrator's files, with the .env."""
+        developer = developer or self.cluster.admin
+        if developer is not self.cluster.admin:
+            shutil.copytree(self.directory, developer.home + "/" + self.name, dirs_exist_ok=True)
+        developer.start_engine()
+        developer.jaco("apply --build --wait", self.name)
 
     def set_up(self):
         self.jaco("run -e DJANGO_SUPERUSER_PASSWORD=%s notes/web -- python manage.py createsuperuser --noinput "
@@ -169,17 +208,26 @@ class Notes(Application):
         return browser
 
     def write(self, entry):
-        self.post(self.log_in(), entry)
+        self.pictures.add(entry)
+        self.post(self.log_in(), entry, {"picture": self.draw(entry)})
 
-    def post(self, browser, entry):
+    def post(self, browser, entry, files=None):
         field = "body" if 'name="body"' in browser.open("/new/") else "text"
-        require(entry in browser.submit("/new/", **{field: "about " + entry}), "the new note is not shown")
+        require(entry in browser.submit("/new/", files, **{field: "about " + entry}), "the new note is not shown")
+
+    def download(self, directory, entries):
+        """Those of @entries whose picture the site serves from @directory."""
+        browser = self.browser()
+        links = ["%s%s/notes-%s.gif" % (browser.site, directory, entry) for entry in entries]
+        return set(re.findall(ENTRY, browser.open(*links, "--no-fail-with-body"))) if links else set()
 
     def read(self):
-        return {"notes": set(re.findall(ENTRY, self.front_page()))}
+        notes = set(re.findall("about (%s)" % ENTRY, self.front_page()))
+        return {"notes": notes, "uploads": self.download("/media", self.pictures) | (notes - self.pictures)}
 
     def wait_for_worker(self, seconds=120):
         wait_for("the worker's count", lambda: self.entries[-1] + ": 2 words" in self.front_page(), seconds)
+        require(self.download("/media/thumbnails", self.entries[-1:]), "the worker's thumbnail is missing")
 
     def use(self):
         super().use()

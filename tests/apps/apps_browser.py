@@ -30,6 +30,14 @@ class Forms(html.parser.HTMLParser):
                 self.forms[-1][1][given["name"]] = given.get("value") or "on"
 
 
+def encode_form(fields, files):
+    """As options of curl."""
+    if not files:
+        return ["--data", urllib.parse.urlencode(fields)]
+    texts = [word for name in fields if name not in files for word in ("--form-string", name + "=" + fields[name])]
+    return texts + ["-F%s=@%s" % pair for pair in files.items()]
+
+
 class Browser:
     def __init__(self, cluster, domain):
         self.cluster, self.site, self.jar = cluster, "https://" + domain, "cookies%d" % next(jars)
@@ -42,10 +50,11 @@ class Browser:
     def open_json(self, path, *options):
         return json.loads(self.open(path, *options))
 
-    def submit(self, path, **values):
-        """Opens the page, fills in the form that has the first of these fields, and returns the next page."""
+    def submit(self, path, files=None, **values):
+        """Opens the page, fills in the form that has the first of these fields, and returns the next page.
+        @files has the path of an upload for each further field."""
         for action, fields in Forms(self.open(path)).forms:
             if next(iter(values)) in fields:
                 return self.open(urllib.parse.urljoin(path, action), "--referer", self.site + path,
-                                 "--data", urllib.parse.urlencode({**fields, **values}))
+                                 *encode_form({**fields, **values}, files))
         raise Refused("%s%s has no form with the field %s" % (self.site, path, next(iter(values))))

@@ -1,17 +1,16 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Three servers that were installed from the package, and the laptop of their administrator, who also is the user."""
+"""Servers that were installed from the package, one at first, and the two laptops of their team."""
 import contextlib
 import json
 import os
 import shlex
-import subprocess
 
 import apps_images
-from lab import Refused, sh, wait_for
+from apps_laptop import Developer
+from lab import sh, wait_for
 from lab_machine import package
-from lab_world import REPOSITORY, World, each
+from lab_world import NETWORK, REPOSITORY, World, each
 
-HOME = "/home/me"       # a directory next to a compose file has the same path on its server
 RESTIC = "restic/restic:0.18.1"
 
 
@@ -22,12 +21,14 @@ class Cluster:
         with contextlib.ExitStack() as stack:
             self.world = stack.enter_context(contextlib.closing(World()))
             self.laptop = self.world.laptop
-            self.home = self.laptop.dir + HOME
-            os.makedirs(self.home)
+            self.admin, self.teammate = (
+                stack.enter_context(contextlib.closing(Developer(one, self.laptop.dir + "/package/usr/bin/jaco", say)))
+                for one in (self.laptop, self.world.add_laptop("ann", NETWORK + "99")))
+            self.home, self.shell, self.jaco = self.admin.home, self.admin.shell, self.admin.jaco
             self.applications = [kind(self) for kind in kinds]
             images = [RESTIC] + [image for kind in kinds for image in kind.images]
             self.servers = each(lambda task: task(), [
-                lambda: self.world.rent(3), self.install_laptop, lambda: self.publish(images)])[0]
+                lambda: self.world.rent(1), self.unpack_package, lambda: self.publish(images)])[0]
             self.add(self.servers)
             self.jaco("backup setup " + REPOSITORY)
             self.world.speed_up_backups()
@@ -40,32 +41,16 @@ class Cluster:
         for name in images:
             self.world.publish(name, apps_images.build(name))
 
-    # --- the laptop ---
+    # --- the laptops ---
 
-    def install_laptop(self):
+    def unpack_package(self):
         os.mkdir(self.home + "/dist")
         sh("dpkg-deb", "-R", package(self.home + "/dist", "1.0+1"), self.laptop.dir + "/package")
-        os.symlink(self.laptop.dir + "/package/usr/bin/jaco", self.laptop.dir + "/bin/jaco")
 
-    def shell(self, line, directory=".", seconds=60):
-        """The output of a command on the laptop.  After @seconds, the user gives up and interrupts it."""
-        script = "mount --bind %s/home /home && cd %s/%s && %s" % (self.laptop.dir, HOME, directory, line)
-        done = subprocess.run(self.laptop.enter("HOME=" + HOME, "timeout", str(seconds), "sh", "-c", script),
-                              stdin=subprocess.DEVNULL, capture_output=True, text=True, errors="replace")
-        if done.returncode != 0:
-            raise Refused("%s: %s\n%s%s" % (line, "timed out" if done.returncode == 124 else "failed",
-                                            done.stdout[-3000:], done.stderr))
-        return done.stdout
-
-    def jaco(self, line, directory="."):
-        typed = "jaco %s 2>&1" % line
-        try:
-            output = self.shell(typed, directory, seconds=1000)
-        except Refused as e:
-            self.say("jaco %s failed" % line, str(e))
-            raise
-        self.say("jaco " + line, output)
-        return output
+    def invite_teammate(self):
+        """With a token, so she needs no login on the servers."""
+        said = self.shell("jaco token issue --name ann --context")
+        self.teammate.shell(next(line for line in said.splitlines() if line.startswith("jaco context import")))
 
     def get(self, line):
         return wait_for("an answer to " + line, lambda: [json.loads(self.shell("jaco -o json " + line))])[0]
@@ -82,8 +67,12 @@ class Cluster:
 
     def add(self, servers, command="add"):
         self.jaco("server %s --package dist " % command + shlex.join(server.target for server in servers))
-        wait_for("three voters", lambda: all(node.get("voter") for node in self.get("get nodes")))
+        wait_for("the voters", lambda: all(node.get("voter") for node in self.get("get nodes")))
         self.use(sorted({*self.servers, *servers}, key=lambda server: server.name))
+
+    def grow(self):
+        if len(self.world.servers) == 1:
+            self.add(self.world.rent(2))
 
     def use(self, servers):
         """Points the domains at these servers only."""

@@ -85,6 +85,17 @@ REDIS = Layer(DEBIAN[13], "redis-tools", files={ENTRYPOINT: "start/redis"},
               ln -s redis-check-rdb usr/bin/redis-server
               install -d -o 999 -g 999 data""")
 
+# Python after `pip install`.  The commands compile the modules in use, which takes less time than compiling all.
+DJANGO = Layer(
+    DEBIAN[13], "python3-django python3-psycopg2 python3-rq gunicorn", script=add_user("app", 1000, "/app") + """
+    find usr/lib/python3/dist-packages/django -path '*/locale/*' ! -path '*/locale/en' ! -path '*/locale/en/*' \
+        ! -path '*/locale/__init__.py' -delete
+    rm -r usr/lib/python3/dist-packages/django/contrib/gis
+    ln -s python3 usr/bin/python""", inside="""
+    python -m django startproject sample; python sample/manage.py migrate; rm -r sample
+    python -c 'import django.db.backends.postgresql.base, gunicorn.app.wsgiapp, gunicorn.workers.sync, rq.cli'
+    """)
+
 GIT = Layer(DEBIAN[13], "git openssh-server", without="liberror-perl git-man libcurl3t64-gnutls runit-helper "
             "openssh-sftp-server libpam-systemd", script=add_user("git", 1000, "/data/git") + """
             echo sshd:x:22:65534::/run/sshd:/usr/sbin/nologin >>etc/passwd
@@ -139,22 +150,6 @@ def wordpress(release, php):
                  volumes=["/var/www/html"], StopSignal="SIGWINCH")
 
 
-def notes(release, *versions):
-    """A company's own Django project.  The files of each version replace those of the one before."""
-    top = Layer(DEBIAN[release], "python3-django python3-psycopg2 python3-rq gunicorn", script="""
-        find usr/lib/python3/dist-packages/django -path '*/locale/*' -type f ! -path '*/locale/en/*' \
-            ! -path '*/locale/__init__.py' -delete
-        rm -r usr/lib/python3/dist-packages/django/contrib/gis
-        ln -s python3 usr/bin/python""")
-    for version in versions:
-        top = Layer(top, files={"/app": version})
-    # The commands compile Python's modules, which Debian does when it installs them.
-    top = Layer(top, files={ENTRYPOINT: "projects/notes/entrypoint"}, script=add_user("app", 1000, "/app"),
-                inside="cd /app; python manage.py check; python manage.py help migrate; gunicorn -v; rq --help")
-    return image(top, ["gunicorn", "--bind", "0.0.0.0:8000", "notes.wsgi"], ["docker-entrypoint.sh"], expose=[8000],
-                 User="app", WorkingDir="/app", env={"DJANGO_SETTINGS_MODULE": "notes.settings", "LANG": "C.UTF-8"})
-
-
 def gitea(version):
     program = Layer(GIT, conda="gitea=" + version, script='install -D "$CONDA/bin/gitea" usr/local/bin/gitea')
     return image(Layer(program, files={"/usr/bin/entrypoint": "start/gitea"}), entrypoint=["/usr/bin/entrypoint"],
@@ -175,8 +170,7 @@ IMAGES = {
     "mediawiki:1.43": mediawiki(13, "8.4"),
     "wordpress:6.1": wordpress(12, "8.2"),
     "wordpress:6.8": wordpress(13, "8.4"),
-    "example/notes:1": notes(12, "projects/notes"),
-    "example/notes:2": notes(13, "projects/notes", "releases/2"),
+    "example/django:4.2": image(DJANGO, ["python"], env={"LANG": "C.UTF-8"}),
     "gitea/gitea:1.25.4": gitea("1.25.4"),
     "gitea/gitea:1.25.5": gitea("1.25.5"),
     # The published image is Alpine's: its shell and tools are those of busybox.

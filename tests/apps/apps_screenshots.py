@@ -5,7 +5,7 @@ import ctypes
 import os
 import subprocess
 
-from apps_cluster import HOME
+from apps_laptop import HOME
 from lab import wait_for
 from lab_dashboard import CLONE_NEWNET, chromium, devtools, go, set_screen
 

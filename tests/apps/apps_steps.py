@@ -7,14 +7,16 @@ import threading
 import time
 import traceback
 
-from apps_applications import Git, Notes, Wiki, require
+from apps_applications import Blog, Git, Notes, Wiki, require
 from lab import Refused, wait_for
 from lab_firmware import firmware
 from lab_world import each
 
 STEPS = {}      # name: function of the cluster and the applications, in the order of a full run
-ONLY = {"slow_upgrade": Wiki, "lose_all_servers": Notes}
+ONLY = {}       # name: the classes of the applications that take this step
+SET_UP = ["begin_on_one_server", "grow_to_three_servers", "install"]       # every run begins with these
 RARE_DRILL = 'drill: "0 0 29 2 *"'
+LOSS_MARGIN = 2     # the promised loss is an estimate
 PASSED, FAILED, NOT_RUN = "passed", "FAILED", "not run"
 Result = collections.namedtuple("Result", "verdict reason", defaults=[""])
 
@@ -40,6 +42,17 @@ def step(function):
     return function
 
 
+def only(*kinds):
+    def restrict(function):
+        ONLY[function.__name__] = kinds
+        return function
+    return restrict
+
+
+def takes_step(kind, name):
+    return issubclass(kind, ONLY.get(name, object))
+
+
 @contextlib.contextmanager
 def visitor(application):
     """Reads the front page over and over.  Yields the list of its errors."""
@@ -60,30 +73,66 @@ def visitor(application):
         thread.join()
 
 
-def without_downtime(application, command):
-    """Only a web service without data can run its old and its new container side by side."""
-    if application.web in application.data:
-        application.jaco(command)
-        return
+@contextlib.contextmanager
+def no_failed_request(application, occasion):
     with visitor(application) as errors:
+        yield
+    require(not errors, "%d requests failed during %s: %s" % (len(errors), occasion, errors[:1]))
+
+
+def without_downtime(application, command):
+    """Only the visitors of the reference application expect that."""
+    is_judged = isinstance(application, Notes)
+    with no_failed_request(application, "jaco " + command) if is_judged else contextlib.nullcontext():
         application.jaco(command)
-    require(not errors, "%d requests failed during jaco %s: %s" % (len(errors), command, errors[:1]))
 
 
-def apply_release(application, number):
-    application.edit(application.images[1 - number], application.images[number])
-    application.jaco("apply --wait")
-    application.shows(application.versions[number])
+def apply_upgrade(application):
+    application.prepare_upgrade()
+    application.deploy()
+    application.shows(application.versions[-1])
     application.use()
 
 
-@step
-def install(application):
-    application.jaco("apply --wait")
+def deploy_first_release(application):
+    application.deploy()
     wait_for("the front page over HTTPS", application.front_page)
     application.set_up()
     application.shows(application.versions[0])
     application.use()
+
+
+def wait_for_standbys(application):
+    """Returns the promise for each piece of its data."""
+    def find():
+        rows = application.cluster.get("status " + application.name).get("standbys", ())
+        states = {row["service"]: row["state"] for row in rows}
+        require(len(states) >= len(application.data) and set(states.values()) == {"current", "synchronous"}, str(rows))
+        return application.cluster.get("status --protection " + application.name)
+    return wait_for("the standbys of " + application.name, find, 180)
+
+
+@step
+@only(Notes)
+def begin_on_one_server(application):
+    deploy_first_release(application)
+
+
+@step
+@only(Notes)
+def grow_to_three_servers(application):
+    """The data gets its standbys without another apply."""
+    with no_failed_request(application, "the growth"):
+        application.cluster.grow()
+        wait_for_standbys(application)
+    application.use()
+
+
+@step_of_cluster
+@only(Blog, Wiki, Git)
+def install(cluster, applications):
+    cluster.grow()
+    for_each(applications, deploy_first_release)
 
 
 @step
@@ -154,7 +203,7 @@ def night_of_backups(application):
 
 @step
 def upgrade(application):
-    apply_release(application, 1)
+    apply_upgrade(application)
 
 
 @step
@@ -164,16 +213,54 @@ def roll_back_upgrade(application):
         application.jaco("rollback --wait " + application.name)
     wait_for("the entries", application.check, 120)
     application.add_entry()
-    apply_release(application, 1)
+    apply_upgrade(application)
 
 
 @step
+@only(Wiki)
 def slow_upgrade(application):
     """The migration of the wiki takes three minutes.  Directly after install, it starts from the old release."""
     application.edit("DB_NAME:", "MW_MIGRATION_SECONDS: 180\n      DB_NAME:")
-    apply_release(application, 1)
+    apply_upgrade(application)
     application.edit("MW_MIGRATION_SECONDS: 180", "MW_MIGRATION_SECONDS: 0")
-    apply_release(application, 1)
+    apply_upgrade(application)
+
+
+@step
+@only(Notes)
+def release_from_second_laptop(application):
+    """After upgrade, the migration only adds a column, so the old release can serve meanwhile."""
+    application.cluster.invite_teammate()
+    application.prepare_upgrade()
+    with no_failed_request(application, "the release"):
+        application.deploy(application.cluster.teammate)
+    application.shows(application.versions[-1])
+    application.use()
+
+
+@step
+@only(Notes)
+def cut_power(application):
+    """Of the servers with the database and the uploads, one at a time.  Each returns after the takeover."""
+    cluster, servers = application.cluster, application.cluster.servers
+    for server in {server for service in application.data for server in cluster.servers_of("notes/" + service)}:
+        promises = wait_for_standbys(application)
+        time.sleep(max(row.get("loss_ms", 0) for row in promises if "standby" in row) / 1000 * LOSS_MARGIN)
+        cluster.use(cluster.without(server))
+        application.add_entry()
+        application.pictures.remove(application.entries[-1])    # only this upload is recent enough to be lost
+        server.power_cut()
+        cluster.say("power cut of " + server.name)
+        wait_for("the entries after the takeover", application.check, 180)
+        cluster.say("the notes are back")
+        application.use()
+        server.power_on()
+        cluster.dismiss_losses()
+        cluster.wait_until_well()
+        wait_for_standbys(application)
+        cluster.use([server])
+        application.use()
+        cluster.use(servers)
 
 
 def use_after_loss(application, had_queue):
@@ -185,7 +272,7 @@ def use_after_loss(application, had_queue):
 
 @step_of_cluster
 def reboot_each_server(cluster, applications):
-    """Only the web server of the notes has no data, so only their visitors may expect no outage."""
+    """Only the visitors of the notes expect no outage."""
     notes = [application for application in applications if isinstance(application, Notes)]
     servers, errors = cluster.servers, []
     for server in servers:
@@ -298,7 +385,7 @@ def judge_loss(application, times, lost_at, rows):
     application.cluster.say("%s lost %d entries, of %.1f s; no write for %.0f s; promised: %s" % (
         application.name, len(missing), loss, max(b - a for a, b in zip(moments, moments[1:])),
         ", ".join("%(data)s %(loss)s, %(outage)s" % row for row in rows) or "it has no data there"))
-    require(loss <= max((row.get("loss_ms", 0) for row in rows), default=0) / 1000 * 2, "too much was lost")
+    require(loss <= max((row.get("loss_ms", 0) for row in rows), default=0) / 1000 * LOSS_MARGIN, "too much was lost")
     application.unacknowledged |= set(missing)
     application.entries = [entry for entry in application.entries if entry in found]
 
@@ -345,14 +432,14 @@ def lose_data_server(cluster, applications):
 
 
 @step
+@only(Notes)
 def lose_all_servers(application):
-    """Two minutes after a release, under writes, and without a backup by hand.  Directly after install, that release
-    has a migration."""
+    """Two minutes after a release with a migration, under writes, and without a backup by hand."""
     cluster = application.cluster
     with author(application) as (_, times):
         before = len(application.entries) - len(times)
-        application.edit(application.images[0], application.images[1])
-        application.jaco("apply --wait")
+        application.prepare_upgrade()
+        application.deploy()
         time.sleep(120)
         each(lambda server: server.power_cut(), cluster.servers)
         lost_at = time.monotonic()
@@ -361,7 +448,8 @@ def lose_all_servers(application):
                         + " ".join(server.target for server in servers))
     cluster.jaco("context use " + re.search(r"jaco --context (\S+) status", said)[1])
     cluster.use(servers)
-    application.shows(application.versions[1])
+    application.shows(application.versions[-1])
+    application.pictures.clear()        # files are saved once an hour
     cluster.dismiss_losses()
     found = application.read()["notes"]
     missing = [moment for entry, moment in zip(application.entries[before:], times) if entry not in found]
@@ -377,7 +465,7 @@ def play(cluster, name):
     results = {application.name: Result(NOT_RUN if application.failure else "-")
                for application in cluster.applications}
     players = [application for application in cluster.applications
-               if not application.failure and isinstance(application, ONLY.get(name, object))]
+               if not application.failure and takes_step(type(application), name)]
     try:
         if players:
             STEPS[name](cluster, players)

@@ -1,25 +1,26 @@
 # SPDX-License-Identifier: Apache-2.0
-"""One short pass: three applications side by side on one cluster.  For all steps, see ./run."""
+"""One short pass: the reference application and two published ones on one cluster.  For all steps, see ./run."""
 import contextlib
 import os
 import shutil
+import time
 
 import pytest
 
 from apps_applications import Blog, Git, Notes
 from apps_cluster import Cluster
-from apps_steps import FAILED, PASSED, play
+from apps_steps import FAILED, PASSED, SET_UP, play, takes_step
 from lab_server import save_logs
 
 pytestmark = pytest.mark.skipif(os.geteuid() != 0, reason="needs root: machines in namespaces")
 
-SHORT_PASS = ["install", "back_up_and_restore", "upgrade"]
+SHORT_PASS = [*SET_UP, "back_up_and_restore", "upgrade", "release_from_second_laptop", "cut_power"]
 APPLICATIONS = [Blog, Notes, Git]
 AVAILABLE = APPLICATIONS if shutil.which("micromamba") else [Notes]
 
 
 def say(line, output=""):
-    print(line, output, sep="\n")
+    print(time.strftime("%T ") + line, output, sep="\n")
 
 
 @pytest.fixture(scope="module")
@@ -37,8 +38,8 @@ def results_of():
         yield play_until
 
 
-@pytest.mark.parametrize("kind", APPLICATIONS, ids=lambda kind: kind.name)
-@pytest.mark.parametrize("step", SHORT_PASS)
+@pytest.mark.parametrize("step, kind", [pytest.param(step, kind, id=step + "-" + kind.name)
+                                        for step in SHORT_PASS for kind in APPLICATIONS if takes_step(kind, step)])
 def test_the_application_works_after_the_step(results_of, step, kind):
     if kind not in AVAILABLE:
         pytest.skip("micromamba is missing. Install it: tests take MySQL and Gitea from conda-forge")

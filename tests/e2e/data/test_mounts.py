@@ -287,6 +287,7 @@ def test_plan_of_an_application_names_its_data_and_fits_on_one_screen(cluster, n
 
     path = shutil.copytree(TOP + "/tests/apps/projects/" + name, "%s/%s" % (cluster.n1.dir, name))
     compose = pathlib.Path(path, "compose.yaml")
+    compose.write_text(compose.read_text().replace("build: .", "image: built"))
     for host in cluster:
         for image in re.findall(r"image: (\S+)", compose.read_text()):
             sh("docker", "-H", "unix://" + host.socket, "tag", "jaco/test:1", image)

@@ -1,14 +1,8 @@
 x-app: &app
-  image: example/notes:1
+  build: .
+  env_file: .env
   environment:
-    DOMAIN: notes.my-company.net
     SITE_NAME: First title
-    SECRET_KEY: 3e8b6f1d0c7a4952b1d4e7a0c3f69b28
-    POSTGRES_HOST: db
-    POSTGRES_DB: notes
-    POSTGRES_USER: notes
-    POSTGRES_PASSWORD: notes-password
-    REDIS_URL: redis://redis:6379/0
 
 services:
   migrate:
@@ -19,6 +13,8 @@ services:
   web:
     <<: *app
     restart: unless-stopped
+    volumes:
+      - uploads:/app/media
     depends_on: &migrated
       migrate:
         condition: service_completed_successfully
@@ -28,14 +24,13 @@ services:
     <<: *app
     restart: unless-stopped
     command: rq worker --config notes.worker
+    volumes:
+      - uploads:/app/media
     depends_on: *migrated
   db:
     image: postgres:17
     restart: unless-stopped
-    environment:
-      POSTGRES_DB: notes
-      POSTGRES_USER: notes
-      POSTGRES_PASSWORD: notes-password
+    env_file: .env
     volumes:
       - pgdata:/var/lib/postgresql/data
   redis:
@@ -44,3 +39,4 @@ services:
 
 volumes:
   pgdata:
+  uploads:

@@ -1,6 +1,6 @@
 services:
   web:
-    image: example/notes:1   # for its Python
+    image: example/django:4.2   # for its Python
     restart: unless-stopped
     init: true
     entrypoint: [python, /server.py]

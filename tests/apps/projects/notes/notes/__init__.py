@@ -1,2 +1,3 @@
 # SPDX-License-Identifier: Apache-2.0
-"""A Django project: users write notes, and a worker counts their words."""
+"""A Django project: users post notes with pictures, and a worker counts the words and makes thumbnails."""
+RELEASE = 1

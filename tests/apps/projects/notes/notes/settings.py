@@ -2,7 +2,7 @@
 """Django's defaults, with addresses and secrets from the environment."""
 import os
 
-SECRET_KEY = os.getenv("SECRET_KEY", "only for building the image")
+SECRET_KEY = os.environ["SECRET_KEY"]
 SITE_NAME = os.getenv("SITE_NAME")
 REDIS_URL = os.getenv("REDIS_URL")
 ALLOWED_HOSTS = [os.getenv("DOMAIN", "localhost")]
@@ -16,5 +16,6 @@ MIDDLEWARE = ["django.contrib.sessions.middleware.SessionMiddleware", "django.mi
               "django.contrib.auth.middleware.AuthenticationMiddleware"]
 TEMPLATES = [{"BACKEND": "django.template.backends.django.DjangoTemplates", "APP_DIRS": True}]
 LOGGING = {"version": 1, "handlers": {"console": {"class": "logging.StreamHandler"}}, "root": {"handlers": ["console"]}}
+MEDIA_ROOT = "/app/media"
 ROOT_URLCONF = "notes.urls"
 LOGIN_REDIRECT_URL = "/"

@@ -7,4 +7,5 @@ class Migration(migrations.Migration):
     initial = True
     operations = [migrations.CreateModel("Note", [("id", models.BigAutoField(primary_key=True)),
                                                   ("text", models.TextField()),
-                                                  ("words", models.IntegerField(null=True))])]
+                                                  ("words", models.IntegerField(null=True)),
+                                                  ("picture", models.FileField(blank=True))])]
