@@ -150,6 +150,10 @@ def roll_back(application):
 
 @step
 def scale(application):
+    """A service with a standby has only one replica, so it gives the standby up meanwhile."""
+    no_standby = "services: [{name: %s, standby: false}]\nprotect:" % application.web
+    application.edit("protect:", no_standby, "jaco.yaml")
+    without_downtime(application, "apply --wait")
     service = "%s/%s" % (application.name, application.web)
     try:
         without_downtime(application, "scale --wait %s 3" % service)
@@ -159,6 +163,8 @@ def scale(application):
         application.check()
     application.use()
     without_downtime(application, "scale --wait --reset " + service)
+    application.edit(no_standby, "protect:", "jaco.yaml")
+    without_downtime(application, "apply --wait")
     application.use()
 
 
