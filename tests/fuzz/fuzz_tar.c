@@ -5,6 +5,7 @@
 
 #include "cli/stream/tar.h"
 #include "daemons/runtimed/engine/owners.h"
+#include "daemons/runtimed/image/inventory.h"
 #include "daemons/runtimed/image/splice.h"
 #include "libjaco/base/assert.h"
 #include "libjaco/model/image_filter.h"
@@ -105,6 +106,21 @@ static bool splice_halves(struct input in, size_t step, struct jaco_buf *out)
 	return rc == 0;
 }
 
+/* The input is both the image and the export. */
+static bool find_damage(struct input in, size_t step, struct jaco_buf *out)
+{
+	struct inventory *inventory = inventory_new();
+	bool is_intact;
+
+	for (size_t at = 0; at < in.n; at += step)
+		(void)inventory_feed_image(inventory, in.data + at, JACO_MIN(step, in.n - at));
+	for (size_t at = 0; at < in.n; at += step)
+		inventory_feed_export(inventory, in.data + at, JACO_MIN(step, in.n - at));
+	is_intact = !inventory_find_damage(inventory);
+	inventory_free(inventory);
+	return is_intact;
+}
+
 /* The id is that of the first file.  The index has no tag, and a reader that knows pax and long
  * names finds a complete archive. */
 static bool verify_image(struct input in, size_t step, struct jaco_buf *out)
@@ -133,7 +149,8 @@ static bool verify_image(struct input in, size_t step, struct jaco_buf *out)
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t n)
 {
-	static filter_fn *const filters[] = {map_owners, drop_layers, splice_halves, verify_image};
+	static filter_fn *const filters[] = {map_owners, drop_layers, splice_halves, verify_image,
+					     find_damage};
 	struct input in = {.data = data, .n = n};
 
 	(void)read_entries(in);

@@ -17,6 +17,9 @@ static void on_call_over(struct jaco_life *life)
 	struct engine_call *call = JACO_CONTAINER_OF(life, struct engine_call, life);
 
 	jaco_http_cancel(call->http);
+	if (call->on_over)
+		call->on_over(call);
+	jaco_free(call->image);
 	TAILQ_REMOVE(&call->engine->calls, call, entry);
 	jaco_buf_fini(&call->line);
 	jaco_buf_fini(&call->then_path);

@@ -30,6 +30,9 @@ struct engine {
 	struct jaco_http *http;
 	char *socket;
 	struct engine_info info;
+	char data_dir[ENGINE_NAME_BYTES]; /* from the last engine_data_dir() */
+	const struct engine_guard *guard;
+	void *guard_ctx;
 	TAILQ_HEAD(, engine_call) calls;
 };
 
@@ -81,6 +84,10 @@ struct engine_call {
 	struct jaco_strings queue;            /* volumes left to remove, create or look up; owned */
 	struct jaco_buf then_path, then_body; /* request to send after the volumes */
 	engine_finish_fn *then_finish;
+	struct engine_image *image; /* inspected, and waiting for the guard; owned */
+	struct flush *flush;
+	struct jaco_timer poll;                    /* until @flush has a result */
+	void (*on_over)(struct engine_call *call); /* before it is freed; may be NULL */
 };
 
 /* Create a call whose reply goes to @finish.  The caller sets done, each and the other members. */
@@ -138,6 +145,12 @@ void engine_call_complete(struct engine_call *call, const struct jaco_err *err);
 
 /* The same for done.id, which gets @id only on success. */
 void engine_call_complete_id(struct engine_call *call, const char *id, const struct jaco_err *err);
+
+/* Pass @image to done.image once the guard admits it.  In guard.c. */
+void engine_call_complete_image(struct engine_call *call, const struct engine_image *image);
+
+/* Tell the guard that @call writes layers until it ends.  In guard.c. */
+void engine_call_writes_image(struct engine_call *call);
 
 /* The JSON object in @reply.  NULL if @err is set, before or by this call. */
 json_t *engine_call_object(const struct jaco_http_reply *reply, struct jaco_err *err);

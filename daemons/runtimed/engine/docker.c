@@ -38,8 +38,10 @@ static void docker_finish_image(struct engine_call *call, const struct jaco_http
 	if (err->code == JACO_OK && call->exact[0] &&
 	    !engine_json_image_has_digest(reply->body, reply->body_bytes, call->exact))
 		jaco_err_set(err, JACO_IMAGE_NOT_FOUND, "no such image: %s", call->exact);
-	if (engine_call_end(call))
-		call->done.image(call->ctx, err->code ? NULL : &image, err->code ? err : NULL);
+	if (err->code == JACO_OK)
+		engine_call_complete_image(call, &image);
+	else if (engine_call_end(call))
+		call->done.image(call->ctx, NULL, err);
 }
 
 static void docker_finish_container(struct engine_call *call, const struct jaco_http_reply *reply,
@@ -129,6 +131,8 @@ static void docker_finish_data_dir(struct engine_call *call, const struct jaco_h
 	if (err->code == JACO_OK)
 		(void)engine_json_info(reply->body, reply->body_bytes, &call->engine->info, path,
 				       err);
+	if (err->code == JACO_OK)
+		memcpy(call->engine->data_dir, path, sizeof(path));
 	engine_call_complete_id(call, path, err);
 }
 

@@ -108,6 +108,11 @@ struct engine_call *engine_container_put(struct engine *engine, const char *id,
 					 const struct jaco_buf *tar, engine_done_fn *done,
 					 void *ctx);
 
+/* Stream the files of a container as a tar archive (docker export). */
+struct engine_call *engine_container_export(struct engine *engine, const char *id,
+					    void (*on_data)(void *ctx, const void *data, size_t n),
+					    engine_done_fn *done, void *ctx);
+
 /* The desired configuration of a JACO network in the engine. */
 struct engine_network_spec {
 	const char *cluster_id, *deployment, *network;
@@ -291,6 +296,30 @@ struct engine_call *engine_volumes_measure(struct engine *engine, const char *cl
  * long as measuring the volumes.  After an error, its bytes are 0. */
 typedef void engine_largest_fn(void *ctx, const struct engine_largest *largest);
 struct engine_call *engine_find_largest(struct engine *engine, engine_largest_fn *done, void *ctx);
+
+/* --- flush.c: the engine's disks --- */
+
+/* Write all images, containers and local volumes to disk.  Errors: INTERNAL. */
+struct engine_call *engine_flush(struct engine *engine, engine_done_fn *done, void *ctx);
+
+/* jaco_fs_replace() for a private file, without blocking the loop. */
+struct engine_call *engine_flush_file(struct engine *engine, const char *path,
+				      const struct jaco_buf *text, engine_done_fn *done, void *ctx);
+
+/* --- guard.c: which images count as present --- */
+
+struct engine_guard {
+	/* An inspection has found the image @id.  1: it succeeds; 0: it waits; < 0: it fails. */
+	int (*admit)(void *ctx, const char *id, struct jaco_err *err);
+	/* A pull, load or import begins, or has ended in any way. */
+	void (*on_write)(void *ctx, bool begins);
+};
+
+/* @guard is borrowed; NULL: every image counts. */
+void engine_set_guard(struct engine *engine, const struct engine_guard *guard, void *ctx);
+
+/* Ask the guard again for each waiting inspection.  With @failure, those without a verdict fail. */
+void engine_resume_inspections(struct engine *engine, const struct jaco_err *failure);
 
 /* --- compose.c: volumes and containers of docker compose --- */
 

@@ -38,6 +38,18 @@ struct engine_call *engine_image_save(struct engine *engine, const char *image,
 	return call;
 }
 
+struct engine_call *engine_container_export(struct engine *engine, const char *id,
+					    void (*on_data)(void *ctx, const void *data, size_t n),
+					    engine_done_fn *done, void *ctx)
+{
+	struct engine_call *call = engine_call_begin(engine, engine_call_finish, done, ctx);
+
+	call->each.data = on_data;
+	engine_call_request(call, "GET", "/containers/", id, "/export",
+			    (struct jaco_http_request){.on_data = image_on_save_data});
+	return call;
+}
+
 #define UNPACK_ERROR "Error unpacking image " /* Docker 29 with containerd; then "NAME: reason" */
 
 static void image_set_unpack_error(struct jaco_err *err, const char *text)
@@ -97,6 +109,7 @@ struct engine_call *engine_image_load(struct engine *engine, void (*on_room)(voi
 
 	call->done.id = done;
 	call->each.taken = on_room;
+	engine_call_writes_image(call);
 	engine_call_request(call, "POST", "/images/load?quiet=1", "", "",
 			    (struct jaco_http_request){.headers = headers,
 						       .is_fed = true,

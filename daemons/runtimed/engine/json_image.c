@@ -354,7 +354,7 @@ int engine_json_info(const char *data, size_t n, struct engine_info *info,
 	}
 	info->image_dir[0] = '\0';
 	if (has_containerd_store(root) && jaco_str_eq(address, "/run/containerd/containerd.sock"))
-		jaco_str_copy(info->image_dir, sizeof(info->image_dir), "/var/lib/containerd");
+		jaco_str_copy(info->image_dir, sizeof(info->image_dir), ENGINE_CONTAINERD_DIR);
 	return jaco_err_pass(err);
 }
 

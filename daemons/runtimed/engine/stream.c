@@ -80,6 +80,7 @@ struct engine_call *engine_image_pull(struct engine *engine, const char *image,
 	const char *headers[2] = {NULL, NULL};
 
 	call->each.progress = progress;
+	engine_call_writes_image(call);
 	engine_image_tagged(image, &tagged);
 	engine_call_path(&path, "/images/create?fromImage=", jaco_buf_str(&tagged), "");
 	if (platform)

@@ -26,6 +26,7 @@
 #define ENGINE_TAGS_MAX       16  /* of an image; those beyond are not told */
 #define ENGINE_PORTS_MAX      16  /* exposed by a container; those beyond are not checked */
 #define ENGINE_VOLUMES_MAX    16 /* of an image; those beyond are made and named by the engine */
+#define ENGINE_CONTAINERD_DIR "/var/lib/containerd" /* its default */
 #define ENGINE_PODMAN_BRIDGE  "jaco.bridge" /* label of a network: what its bridge is called */
 
 enum engine_container_state {
@@ -195,6 +196,12 @@ struct engine_info {
 static inline bool engine_has_api(const struct engine_info *engine, unsigned minor)
 {
 	return engine->api_major > 1 || engine->api_minor >= minor;
+}
+
+/* False once it is known that containerd does not store its images. */
+static inline bool engine_may_use_containerd(const struct engine_info *engine)
+{
+	return !engine->is_classic && !engine->is_podman;
 }
 
 struct engine_usage {

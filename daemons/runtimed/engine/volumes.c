@@ -241,6 +241,7 @@ struct engine_call *engine_image_make_empty(struct engine *engine, const char *n
 	static const char nothing[1024]; /* a tar archive without entries */
 	struct engine_call *call = engine_call_begin(engine, engine_call_finish, done, ctx);
 
+	engine_call_writes_image(call);
 	engine_call_request(call, "POST", "/images/create?fromSrc=-&repo=", name, "",
 			    (struct jaco_http_request){.timeout_ms = ENGINE_SLOW_MS,
 						       .headers = headers,

@@ -26,6 +26,8 @@ struct blob {
 	bool is_inside_frame; /* the compressed stream cannot end here */
 	z_stream gzip;
 	ZSTD_DStream *zstd;
+	void (*on_data)(void *ctx, const void *data, size_t n);
+	void *ctx;
 };
 
 struct blob *blob_new(void)
@@ -46,6 +48,13 @@ void blob_free(struct blob *blob)
 	jaco_sha256_discard(&blob->stored);
 	jaco_sha256_discard(&blob->unpacked);
 	jaco_free(blob);
+}
+
+void blob_set_reader(struct blob *blob, void (*on_data)(void *ctx, const void *data, size_t n),
+		     void *ctx)
+{
+	blob->on_data = on_data;
+	blob->ctx = ctx;
 }
 
 /* RFC 8878 section 3.1: a frame of data, or a skippable one. */
@@ -74,7 +83,10 @@ static void blob_choose_format(struct blob *blob)
 
 static void blob_add_unpacked(struct blob *blob, const void *data, size_t n)
 {
-	jaco_sha256_add(blob->unpacked, data, n);
+	if (blob->unpacked)
+		jaco_sha256_add(blob->unpacked, data, n);
+	if (blob->on_data)
+		blob->on_data(blob->ctx, data, n);
 	blob->unpacked_bytes += n;
 }
 
@@ -126,7 +138,7 @@ static void blob_unpack(struct blob *blob, const uint8_t *data, size_t n)
 	if (n == 0)
 		return;
 	if (blob->format == BLOB_PLAIN)
-		blob->unpacked_bytes += n;
+		blob_add_unpacked(blob, data, n);
 	else if ((blob->format == BLOB_GZIP && !blob_unpack_gzip(blob, data, n)) ||
 		 (blob->format == BLOB_ZSTD && !blob_unpack_zstd(blob, data, n)))
 		blob->format = BLOB_DAMAGED;

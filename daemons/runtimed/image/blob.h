@@ -27,6 +27,10 @@ struct blob_digests {
 struct blob *blob_new(void);
 void blob_free(struct blob *blob); /* accepts NULL */
 
+/* Also pass the unpacked content to @on_data. */
+void blob_set_reader(struct blob *blob, void (*on_data)(void *ctx, const void *data, size_t n),
+		     void *ctx);
+
 /* Hash the next @n bytes.  Returns the number of bytes that they unpack to, a measure of the work.
  * Errors: LIMIT_EXCEEDED - the content is larger than BLOB_UNPACKED_MAX. */
 int64_t blob_feed(struct blob *blob, const void *data, size_t n, struct jaco_err *err);

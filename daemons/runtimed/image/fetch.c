@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "daemons/runtimed/image/disk.h"
+#include "daemons/runtimed/image/durable.h"
 #include "daemons/runtimed/image/layers.h"
 #include "daemons/runtimed/image/loader.h"
 #include "daemons/runtimed/image/holders.h"
@@ -141,6 +142,10 @@ static void fetch_on_result(void *ctx, const struct engine_image *image, const s
 	const struct holder *holder = &fetch->holders.items[fetch->at];
 
 	fetch->engine = NULL;
+	if (durable_is_damage(err)) { /* by local layers: another source would not help */
+		fetch_finish(fetch, holder->id, err);
+		return;
+	}
 	if (!err && holder_has(holder, image)) {
 		jaco_log_info("image copied from another member", KV_STR(image, fetch->image),
 			      KV_STR(host, holder->node),
@@ -163,7 +168,7 @@ static void fetch_on_name_inspected(void *ctx, const struct engine_image *image,
 	const char *id = fetch->loaded[0] ? fetch->loaded : fetch->holders.items[fetch->at].id;
 
 	fetch->engine = NULL;
-	if (err && err->code == JACO_IMAGE_NOT_FOUND)
+	if (err && err->code == JACO_IMAGE_NOT_FOUND && !durable_is_damage(err))
 		fetch->engine = engine_image_inspect(fetch->rt->engine, id, fetch_on_result, fetch);
 	else
 		fetch_on_result(fetch, image, err);

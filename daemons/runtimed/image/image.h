@@ -42,6 +42,7 @@ struct image {
 	struct engine_image info;        /* while PRESENT */
 	char foreign[ENGINE_TEXT_BYTES]; /* message if it is built for another platform */
 	struct backoff backoff;
+	struct backoff last_backoff; /* before the last pull, whose image may prove damaged */
 	struct engine_call *call; /* inspect or pull */
 	struct tag_query *tag;    /* tag check for an apply */
 	struct image_follow follow;

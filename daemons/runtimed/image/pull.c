@@ -9,6 +9,7 @@
 #include "daemons/runtimed/image/prune.h"
 #include "daemons/runtimed/image/credential.h"
 #include "daemons/runtimed/image/disk.h"
+#include "daemons/runtimed/image/durable.h"
 #include "daemons/runtimed/image/lookup.h"
 #include "daemons/runtimed/image/platform.h"
 #include "daemons/runtimed/image/tag.h"
@@ -138,12 +139,21 @@ static const char *pull_get_tracked_name(const struct image *image)
 	return image->id[0] ? image->id : image->here;
 }
 
+static void pull_finish(struct image *image, const struct jaco_err *err, bool is_local);
+
 static void image_on_inspected(void *ctx, const struct engine_image *info,
 			       const struct jaco_err *err)
 {
 	struct image *image = ctx;
 
 	image->call = NULL;
+	if (image->is_fresh && durable_is_damage(err)) { /* the engine has reused damaged layers */
+		image->is_fresh = false;
+		image->presence = PLAN_IMAGE_ABSENT;
+		image->backoff = image->last_backoff;
+		pull_finish(image, err, true);
+		return;
+	}
 	if (info && image->is_fresh && image->info.id[0] && !jaco_str_eq(image->info.id, info->id))
 		prune_track(image->rt, image->name); /* a pull has moved the user's tag */
 	image->info = info ? *info : (struct engine_image){.n_volumes = 0};
@@ -182,8 +192,6 @@ static void pull_report_progress(struct image *image, const char *text)
 	jaco_str_copy(image->progress, sizeof(image->progress), text);
 	jaco_timer_arm_if_idle(&image->rt->later, 200); /* rate-limit progress updates */
 }
-
-static void pull_finish(struct image *image, const struct jaco_err *err, bool is_local);
 
 static void pull_on_progress(void *ctx, const struct engine_pull_line *line)
 {
@@ -283,6 +291,7 @@ static void pull_finish(struct image *image, const struct jaco_err *err, bool is
 	} else {
 		if (image->was_absent)
 			prune_track(rt, pull_get_tracked_name(image));
+		image->last_backoff = image->backoff;
 		image->backoff = BACKOFF_INIT;
 		image->error[0] = '\0';
 		image->presence = PLAN_IMAGE_UNKNOWN; /* inspect it for its volumes */

@@ -134,7 +134,7 @@ static void upload_on_complete(void *ctx, const struct engine_image *image,
 }
 
 /* Inspect the image to learn its local id. */
-static void upload_on_tagged(void *ctx, const struct jaco_err *err)
+static void upload_on_flushed(void *ctx, const struct jaco_err *err)
 {
 	struct image_upload *upload = ctx;
 
@@ -144,6 +144,18 @@ static void upload_on_tagged(void *ctx, const struct jaco_err *err)
 	else
 		upload->engine = engine_image_inspect(upload->rt->engine, upload->image,
 						      upload_on_complete, upload);
+}
+
+/* The tag is new even if the image is not, and other nodes find the image only by it. */
+static void upload_on_tagged(void *ctx, const struct jaco_err *err)
+{
+	struct image_upload *upload = ctx;
+
+	upload->engine = NULL;
+	if (err)
+		upload_fail(upload, err);
+	else
+		upload->engine = engine_flush(upload->rt->engine, upload_on_flushed, upload);
 }
 
 static void upload_tag(struct image_upload *upload)

@@ -10,6 +10,7 @@
 #include "daemons/runtimed/fence/watchdog.h"
 #include "daemons/runtimed/helper/copier.h"
 #include "daemons/runtimed/image/disk.h"
+#include "daemons/runtimed/image/durable.h"
 #include "daemons/runtimed/image/image.h"
 #include "daemons/runtimed/prepare/net.h"
 #include "daemons/runtimed/reconcile/publish.h"
@@ -174,6 +175,7 @@ static void on_networks(void *ctx, const struct jaco_err *err)
 		rt->engine_lost_wall_ms = 0;
 		o->reconnect = BACKOFF_INIT;
 		publish_engine(rt);
+		durable_on_engine_up(rt);
 		volumes_refresh(rt); /* and then with each listing to come */
 		runtimed_poke(rt);
 	}

@@ -10,6 +10,7 @@
 #include "daemons/runtimed/fence/stale.h"
 #include "daemons/runtimed/helper/copier.h"
 #include "daemons/runtimed/image/disk.h"
+#include "daemons/runtimed/image/durable.h"
 #include "daemons/runtimed/image/export.h"
 #include "daemons/runtimed/image/layers.h"
 #include "daemons/runtimed/image/prune.h"
@@ -165,6 +166,7 @@ int runtimed_open(struct runtimed *rt, struct jaco_daemon *daemon, struct jaco_e
 	stale_open(rt);
 	standby_open(rt);
 	prune_open(rt);
+	durable_open(rt);
 	jaco_str_copy(rt->engine_error, sizeof(rt->engine_error),
 		      "JACO is still connecting to it. Try again in a few seconds");
 	jaco_daemon_set_status(daemon, "waiting", "waiting for the cluster's state");
@@ -180,6 +182,7 @@ void runtimed_cleanup(struct runtimed *rt)
 	(void)runtimed_shutdown_error(rt, &why);
 	memory_close(rt);
 	prune_close(rt);
+	durable_close(rt);
 	end_sessions(rt, &why);
 	standby_close(rt);
 	transfer_fini(rt);

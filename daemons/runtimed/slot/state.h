@@ -103,6 +103,7 @@ struct runtimed {
 	struct disk *disk;
 	struct shortage shortage;
 	struct prune *prune;
+	struct durable *durable;
 	bool may_have_sent_files; /* some deployment, image/sent.h */
 	struct layers_refusals *refusals;
 	int64_t last_upload_ms;    /* wall: last image upload to this node */

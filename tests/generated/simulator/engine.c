@@ -402,6 +402,12 @@ struct engine_call *engine_hello(struct engine *engine, engine_done_fn *done, vo
 	return request_plain(engine, READ_MS, request_succeed, "", done, ctx);
 }
 
+/* The model's disks lose nothing. */
+struct engine_call *engine_flush(struct engine *engine, engine_done_fn *done, void *ctx)
+{
+	return request_plain(engine, READ_MS, request_succeed, "", done, ctx);
+}
+
 struct engine_call *engine_events(struct engine *engine, const char *cluster_id,
 				  void (*on_event)(void *ctx, const struct engine_event *event),
 				  engine_done_fn *done, void *ctx)

@@ -9,6 +9,7 @@
 
 #include "daemons/runtimed/fence/watchdog.h"
 #include "daemons/runtimed/image/disk.h"
+#include "daemons/runtimed/image/durable.h"
 #include "daemons/runtimed/prepare/net.h"
 #include "daemons/runtimed/reconcile/agenda.h"
 #include "daemons/runtimed/reconcile/runtimed.h"
@@ -115,6 +116,10 @@ void net_use(struct runtimed *rt, const char *deployment, const char *network, b
 /* --- the host: its processes and sockets are not this machine's --- */
 
 void disk_check(struct runtimed *rt)
+{
+}
+
+void durable_on_engine_up(struct runtimed *rt)
 {
 }
 

@@ -1,0 +1,138 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * flush.c - waits for disks on a thread, since a busy one can take minutes. */
+#include "daemons/runtimed/engine/call.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <pthread.h>
+#include <signal.h>
+#include <stdatomic.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "libjaco/base/mem.h"
+#include "libjaco/base/str.h"
+#include "libjaco/io/fs.h"
+#include "libjaco/io/sock.h"
+
+#define POLL_MS 5
+
+struct flush {
+	int (*work)(const struct flush *flush, struct jaco_err *err);
+	char path[JACO_PATH_MAX + 1];
+	bool has_containerd;
+	struct jaco_buf text;
+	struct jaco_err err;
+	atomic_int n_owners; /* the call, and the thread until it has a result */
+};
+
+/* Volumes, and the images of containerd, may have disks of their own. */
+static int flush_disks(const struct flush *flush, struct jaco_err *err)
+{
+	const char *const others[] = {"volumes", ENGINE_CONTAINERD_DIR};
+	jaco_auto(jaco_fd) int top = open(flush->path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	struct stat own, st;
+
+	CHAOS(engine_flush);
+	if (top < 0 || fstat(top, &own) < 0) { /* the directory is unknown, or hidden from us */
+		sync();
+		return 0;
+	}
+	if (syncfs(top) < 0)
+		return jaco_err_errno(err, "cannot flush %s to disk", flush->path);
+	for (size_t i = 0; i < (flush->has_containerd ? 2 : 1); i++) {
+		jaco_auto(jaco_fd) int fd =
+			openat(top, others[i], O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+
+		if (fd >= 0 && fstat(fd, &st) == 0 && st.st_dev != own.st_dev && syncfs(fd) < 0)
+			return jaco_err_errno(err, "cannot flush %s to disk", others[i]);
+	}
+	return 0;
+}
+
+static int flush_file(const struct flush *flush, struct jaco_err *err)
+{
+	return jaco_fs_replace(flush->path, flush->text.data, flush->text.n, 0600, err);
+}
+
+static void flush_release(struct flush *flush)
+{
+	if (atomic_fetch_sub(&flush->n_owners, 1) > 1)
+		return;
+	jaco_buf_fini(&flush->text);
+	jaco_free(flush);
+}
+
+static void *flush_run(void *ctx)
+{
+	struct flush *flush = ctx;
+
+	(void)flush->work(flush, &flush->err);
+	flush_release(flush);
+	return NULL;
+}
+
+static void flush_on_poll(struct jaco_timer *timer, void *ctx)
+{
+	struct engine_call *call = ctx;
+
+	if (atomic_load(&call->flush->n_owners) > 1)
+		jaco_timer_arm(timer, POLL_MS);
+	else
+		engine_call_complete(call, &call->flush->err);
+}
+
+static void flush_on_call_over(struct engine_call *call)
+{
+	flush_release(call->flush);
+}
+
+static struct engine_call *flush_begin(struct engine *engine, struct flush *take_flush,
+				       engine_done_fn *done, void *ctx)
+{
+	struct engine_call *call = engine_call_begin(engine, NULL, done, ctx);
+	sigset_t all, before;
+	pthread_t thread;
+	int rc;
+
+	call->flush = take_flush;
+	call->on_over = flush_on_call_over;
+	jaco_life_timer(&call->life, &call->poll, flush_on_poll, call);
+	jaco_timer_arm(&call->poll, 1);
+	atomic_init(&take_flush->n_owners, 2);
+	sigfillset(&all); /* signals belong to the loop's thread */
+	pthread_sigmask(SIG_BLOCK, &all, &before);
+	rc = pthread_create(&thread, NULL, flush_run, take_flush);
+	pthread_sigmask(SIG_SETMASK, &before, NULL);
+	if (rc == 0) {
+		pthread_detach(thread);
+		return call;
+	}
+	errno = rc;
+	(void)jaco_err_errno(&take_flush->err, "cannot start a thread to flush the disk");
+	atomic_store(&take_flush->n_owners, 1);
+	return call;
+}
+
+struct engine_call *engine_flush(struct engine *engine, engine_done_fn *done, void *ctx)
+{
+	struct flush *flush = jaco_alloc(sizeof(*flush));
+
+	flush->work = flush_disks;
+	flush->has_containerd = engine_may_use_containerd(&engine->info);
+	(void)jaco_str_copy(flush->path, sizeof(flush->path), engine->data_dir);
+	return flush_begin(engine, flush, done, ctx);
+}
+
+struct engine_call *engine_flush_file(struct engine *engine, const char *path,
+				      const struct jaco_buf *text, engine_done_fn *done, void *ctx)
+{
+	struct flush *flush = jaco_alloc(sizeof(*flush));
+
+	flush->work = flush_file;
+	flush->text = JACO_BUF_INIT;
+	jaco_buf_add(&flush->text, text->data, text->n);
+	(void)jaco_str_copy(flush->path, sizeof(flush->path), path);
+	return flush_begin(engine, flush, done, ctx);
+}

@@ -1,0 +1,351 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * durable.c - works in rounds: list the images, check the suspect ones, remove the damaged ones,
+ * flush, and save the ledger. */
+#include "daemons/runtimed/image/durable.h"
+
+#include <unistd.h>
+
+#include "daemons/runtimed/decide/backoff.h"
+#include "daemons/runtimed/image/disk.h"
+#include "daemons/runtimed/image/ledger.h"
+#include "daemons/runtimed/image/scrub.h"
+#include "daemons/runtimed/slot/state.h"
+#include "libjaco/base/hash.h"
+#include "libjaco/base/log.h"
+#include "libjaco/base/mem.h"
+#include "libjaco/base/str.h"
+#include "libjaco/base/time.h"
+#include "libjaco/io/fs.h"
+
+#define FILE_MAX    (4U << 20)
+#define PATH_BYTES  544
+#define INTERVAL_MS 300000 /* for the images that users add, which a reboot would make suspect */
+#define RETRY_MS    1000
+#define INFO_MS     20 /* while the engine's directory is being queried */
+#define CHECKS_MAX  3  /* in a row that lose the connection, before an image goes unchecked */
+
+struct durable {
+	struct runtimed *rt;
+	struct ledger ledger;
+	char path[PATH_BYTES];
+	char write_mark[PATH_BYTES]; /* exists while the engine may have unflushed layers */
+	char boot_mark[PATH_BYTES];  /* exists once the images of the previous boot are checked */
+	uint64_t saved;              /* hash of the file */
+	bool has_written;            /* a write has ended since the last flush began */
+	bool is_due;                 /* another round follows the current one */
+	int64_t failed_ms;           /* monotonic */
+	unsigned n_lost_checks;
+	struct backoff removal; /* while a damaged image cannot be removed */
+	struct jaco_timer timer;
+	struct engine_call *call;
+	struct scrub *scrub;
+	struct engine_listed_image image; /* being checked; with the tags that are left to remove */
+};
+
+static void durable_request_round(struct durable *durable)
+{
+	int64_t wait_ms = durable->failed_ms + RETRY_MS - runtimed_now(durable->rt);
+
+	durable->is_due = true;
+	jaco_timer_arm(&durable->timer, JACO_MAX(wait_ms, 0));
+}
+
+static void durable_set_mark(const char *path)
+{
+	struct jaco_err err = JACO_ERR_INIT;
+
+	if (!jaco_fs_exists(path) && jaco_fs_replace_cache(path, "", 0, 0600, &err) < 0)
+		JACO_LOG_FAILURE(JACO_LOG_WARNING, "cannot record the state of images", &err);
+}
+
+/* --- the end of a round --- */
+
+static void durable_fail_round(struct durable *durable, const struct jaco_err *err)
+{
+	durable->failed_ms = runtimed_now(durable->rt);
+	jaco_timer_arm(&durable->timer, durable->rt->is_engine_up ? RETRY_MS : INTERVAL_MS);
+	engine_resume_inspections(durable->rt->engine, err);
+}
+
+/* An image without a record is only checked after the next boot, so a full disk blocks nothing. */
+static void durable_on_saved(void *ctx, const struct jaco_err *err)
+{
+	struct durable *durable = ctx;
+	bool has_damage = ledger_find_state(&durable->ledger, LEDGER_DAMAGED);
+
+	durable->call = NULL;
+	if (err) {
+		JACO_LOG_FAILURE(JACO_LOG_WARNING, "cannot record the state of images", err);
+		durable->saved = 0;
+	} else if (!durable->ledger.is_after_boot) {
+		durable_set_mark(durable->boot_mark);
+		if (durable->ledger.n_writes == 0 && !durable->has_written)
+			(void)unlink(durable->write_mark);
+	}
+	if (has_damage)
+		backoff_fail(&durable->removal, runtimed_now(durable->rt), INTERVAL_MS);
+	else
+		durable->removal = BACKOFF_INIT;
+	jaco_timer_arm(&durable->timer, has_damage ? durable->removal.wait_ms : INTERVAL_MS);
+	if (durable->is_due)
+		durable_request_round(durable);
+	engine_resume_inspections(durable->rt->engine, NULL);
+}
+
+static void durable_on_flushed(void *ctx, const struct jaco_err *err)
+{
+	jaco_auto(jaco_buf) struct jaco_buf text = JACO_BUF_INIT;
+	struct durable *durable = ctx;
+	uint64_t before = durable->saved;
+
+	durable->call = NULL;
+	(void)ledger_move(&durable->ledger, LEDGER_FLUSHING, err ? LEDGER_SUSPECT : LEDGER_FLUSHED);
+	if (err) {
+		JACO_LOG_FAILURE(JACO_LOG_WARNING, "cannot flush images, trying again", err);
+		durable->has_written = true;
+		durable_fail_round(durable, err);
+		return;
+	}
+	ledger_render(&durable->ledger, &text);
+	durable->saved = jaco_hash(JACO_HASH_START, text.data, text.n);
+	if (durable->saved == before)
+		durable_on_saved(durable, NULL);
+	else
+		durable->call = engine_flush_file(durable->rt->engine, durable->path, &text,
+						  durable_on_saved, durable);
+}
+
+static void durable_flush(struct durable *durable)
+{
+	bool is_needed = ledger_move(&durable->ledger, LEDGER_WRITTEN, LEDGER_FLUSHING) > 0 ||
+			 durable->has_written;
+
+	durable->has_written = false;
+	if (is_needed)
+		durable->call = engine_flush(durable->rt->engine, durable_on_flushed, durable);
+	else
+		durable_on_flushed(durable, NULL);
+}
+
+/* --- suspect images --- */
+
+static void durable_check_next(struct durable *durable);
+
+static void durable_set_state(struct durable *durable, enum ledger_state state)
+{
+	ledger_get(&durable->ledger, durable->image.id, 0)->state = state;
+}
+
+/* The verdict comes after the removal: a fetch before it would reuse the damaged layers. */
+static void durable_on_removed(void *ctx, const struct jaco_err *err)
+{
+	struct durable *durable = ctx;
+
+	durable_set_state(durable, LEDGER_DAMAGED);
+	engine_resume_inspections(durable->rt->engine, NULL);
+	durable->call = NULL;
+	if (err)
+		JACO_LOG_FAILURE(JACO_LOG_WARNING, "cannot remove a damaged image", err,
+				 KV_STR(image, durable->image.id));
+	else
+		ledger_forget(&durable->ledger, durable->image.id);
+	durable_check_next(durable);
+}
+
+/* Without force, the engine keeps an image that a container uses, or that has several tags. */
+static void durable_remove_next(void *ctx, const struct jaco_err *ignored)
+{
+	struct durable *durable = ctx;
+	struct engine_listed_image *image = &durable->image;
+	struct engine *engine = durable->rt->engine;
+
+	if (image->n_names > 1)
+		durable->call = engine_image_remove(engine, image->names[--image->n_names],
+						    durable_remove_next, durable);
+	else
+		durable->call = engine_image_remove(engine, image->id, durable_on_removed, durable);
+}
+
+static void durable_on_tags(void *ctx, const struct engine_listed_image *image)
+{
+	struct durable *durable = ctx;
+
+	if (jaco_str_eq(image->id, durable->image.id))
+		durable->image = *image;
+}
+
+/* An image that cannot be checked may be intact, and may be the only copy. */
+static void durable_on_checked(void *ctx, const struct jaco_err *err)
+{
+	struct durable *durable = ctx;
+	const char *id = durable->image.id;
+
+	durable->scrub = NULL;
+	if (err && (err->code == JACO_UNAVAILABLE || err->code == JACO_TIMEOUT) &&
+	    ++durable->n_lost_checks < CHECKS_MAX) {
+		durable_fail_round(durable, err);
+		return;
+	}
+	durable->n_lost_checks = 0;
+	if (err && err->code == JACO_VALIDATION_FAILED) {
+		JACO_LOG_FAILURE(JACO_LOG_WARNING, "image is damaged, removing it", err,
+				 KV_STR(image, id));
+		durable->ledger.doubt_ms = jaco_time_wall_ms();
+		durable->call = engine_image_list(durable->rt->engine, durable_on_tags,
+						  durable_remove_next, durable);
+		return;
+	}
+	if (err)
+		JACO_LOG_FAILURE(JACO_LOG_WARNING, "cannot check an image, keeping it", err,
+				 KV_STR(image, id));
+	else
+		jaco_log_info("image is intact", KV_STR(image, id));
+	durable->is_due |= err != NULL; /* it may be gone, which the next listing shows */
+	durable_set_state(durable, LEDGER_WRITTEN);
+	durable_check_next(durable);
+}
+
+static void durable_check_next(struct durable *durable)
+{
+	const struct ledger_entry *entry = ledger_find_state(&durable->ledger, LEDGER_SUSPECT);
+
+	if (!entry) {
+		durable_flush(durable);
+		return;
+	}
+	durable->image.n_names = 0;
+	(void)jaco_str_copy(durable->image.id, sizeof(durable->image.id), entry->id);
+	durable->scrub = scrub_begin(durable->rt, entry->id, durable_on_checked, durable);
+}
+
+/* --- the start of a round --- */
+
+static void durable_on_image(void *ctx, const struct engine_listed_image *image)
+{
+	(void)ledger_get(&((struct durable *)ctx)->ledger, image->id, jaco_time_wall_ms());
+}
+
+/* One broken image can fail the whole listing, which must not block the others.  A damaged image
+ * is checked again before each removal, since a user may have replaced it. */
+static void durable_on_listed(void *ctx, const struct jaco_err *err)
+{
+	struct durable *durable = ctx;
+
+	durable->call = NULL;
+	if (err && err->code == JACO_UNAVAILABLE) {
+		durable_fail_round(durable, err);
+		return;
+	}
+	if (!err)
+		ledger_end_listing(&durable->ledger);
+	(void)ledger_move(&durable->ledger, LEDGER_DAMAGED, LEDGER_SUSPECT);
+	durable_check_next(durable);
+}
+
+static void durable_on_timer(struct jaco_timer *timer, void *ctx)
+{
+	struct durable *durable = ctx;
+
+	if (durable->call || durable->scrub)
+		return;
+	if (disk_is_info_pending(durable->rt)) {
+		jaco_timer_arm(timer, INFO_MS);
+		return;
+	}
+	durable->is_due = false;
+	ledger_begin_listing(&durable->ledger);
+	durable->call = engine_image_list(durable->rt->engine, durable_on_image, durable_on_listed,
+					  durable);
+}
+
+/* --- the guard --- */
+
+static int durable_admit(void *ctx, const char *id, struct jaco_err *err)
+{
+	struct durable *durable = ctx;
+	enum ledger_state state = ledger_get(&durable->ledger, id, jaco_time_wall_ms())->state;
+
+	if (state == LEDGER_DAMAGED) {
+		jaco_err_set(err, JACO_IMAGE_NOT_FOUND,
+			     "a power cut damaged its layers on %s. Try again; if that fails, "
+			     "remove its containers and the build cache there",
+			     durable->rt->daemon->host);
+		jaco_err_detail(err, "damaged", "%s", id);
+		return jaco_err_pass(err);
+	}
+	if (state != LEDGER_FLUSHED && !durable->call && !durable->scrub)
+		durable_request_round(durable); /* else the end of the current round asks again */
+	return state == LEDGER_FLUSHED;
+}
+
+/* The round at the start forgets removed images, one of which may be about to return.  Saving the
+ * ledger also flushes the mark beside it. */
+static void durable_on_write(void *ctx, bool begins)
+{
+	struct durable *durable = ctx;
+
+	if (begins) {
+		durable->ledger.n_writes++;
+		durable->saved = 0;
+		durable_set_mark(durable->write_mark);
+	} else {
+		ledger_end_write(&durable->ledger);
+		durable->has_written = true;
+	}
+	durable_request_round(durable);
+}
+
+bool durable_is_damage(const struct jaco_err *err)
+{
+	return err && jaco_err_get_detail(err, "damaged");
+}
+
+void durable_on_engine_up(struct runtimed *rt)
+{
+	durable_request_round(rt->durable);
+}
+
+static void durable_load(struct durable *durable)
+{
+	jaco_auto(jaco_buf) struct jaco_buf text = JACO_BUF_INIT;
+
+	if (jaco_fs_read(durable->path, FILE_MAX, &text, NULL) < 0)
+		return;
+	ledger_parse(&durable->ledger, jaco_buf_str(&text));
+	durable->saved = jaco_hash(JACO_HASH_START, text.data, text.n);
+	durable->ledger.is_after_boot = !jaco_fs_exists(durable->boot_mark);
+	durable->has_written = jaco_fs_exists(durable->write_mark);
+	if (durable->ledger.is_after_boot && durable->has_written)
+		durable->ledger.doubt_ms = jaco_time_wall_ms();
+}
+
+void durable_open(struct runtimed *rt)
+{
+	static const struct engine_guard guard = {.admit = durable_admit,
+						  .on_write = durable_on_write};
+	struct durable *durable = jaco_alloc(sizeof(*durable));
+	const struct jaco_daemon *daemon = rt->daemon;
+
+	rt->durable = durable;
+	durable->rt = rt;
+	(void)jaco_str_format(durable->path, PATH_BYTES, "%s/images-flushed", daemon->state_dir);
+	(void)jaco_str_format(durable->write_mark, PATH_BYTES, "%s/images-writing",
+			      daemon->state_dir);
+	(void)jaco_str_format(durable->boot_mark, PATH_BYTES, "%s/runtimed/images-checked",
+			      daemon->run_dir);
+	durable_load(durable);
+	jaco_timer_init(rt->loop, &durable->timer, durable_on_timer, durable);
+	engine_set_guard(rt->engine, &guard, durable);
+}
+
+void durable_close(struct runtimed *rt)
+{
+	engine_set_guard(rt->engine, NULL, NULL);
+	engine_cancel(rt->durable->call);
+	scrub_cancel(rt->durable->scrub);
+	jaco_timer_fini(&rt->durable->timer);
+	ledger_fini(&rt->durable->ledger);
+	jaco_free(rt->durable);
+	rt->durable = NULL;
+}
