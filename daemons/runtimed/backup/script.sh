@@ -432,6 +432,7 @@ restore_directory() {
 		rmdir "$new" 2>/dev/null || true
 		return 1
 	fi
+	sync -f "$new" # before the files get their final name
 	if [ ! -e "$old" ] && [ ! -L "$old" ]; then # containers may still have the removed one
 		if [ "${3:-}" ] && [ -d "$new/data" ] && [ "$(ls -A "$new/data")" ]; then
 			path=$3
@@ -458,6 +459,7 @@ restore_directory() {
 			return 1
 		fi
 	fi
+	[ ! -e "$new/moving" ] || sync -f "$old" # it may be another disk
 	rm -r "$new"
 	echo "$path" >&2
 }

@@ -80,6 +80,17 @@ static void container_fill_input(struct slot *slot, struct create_network *netwo
 
 static void container_on_setup_step(void *ctx, const struct jaco_err *err);
 
+/* A container that has started once keeps its configs after a power cut. */
+static void container_on_files_copied(void *ctx, const struct jaco_err *err)
+{
+	struct slot *slot = ctx;
+
+	if (err)
+		container_on_setup_step(slot, err);
+	else
+		slot->call = engine_flush(slot->rt->engine, container_on_setup_step, slot);
+}
+
 /* Connect the remaining networks, then copy the files.  @slot->at tracks the progress. */
 static void container_continue_setup(struct slot *slot)
 {
@@ -104,7 +115,7 @@ static void container_continue_setup(struct slot *slot)
 	if (slot->at == in.n_networks &&
 	    tar_files(slot->service, slot->spec->time_ms / 1000, &body)) {
 		slot->call = engine_container_put(slot->rt->engine, slot->c.id, &body,
-						  container_on_setup_step, slot);
+						  container_on_files_copied, slot);
 		slot->at++;
 		return;
 	}

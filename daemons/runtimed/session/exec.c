@@ -43,6 +43,7 @@ struct exec_session {
 	struct engine_attach *attach;
 	struct once *once;         /* its one-off container; NULL: none */
 	struct transfer *transfer; /* the volume being copied; NULL: none */
+	struct engine_call *flush; /* of that volume, once it is filled */
 	bool is_filling, is_inside, is_holding;
 	struct jaco_err why;                   /* final error, kept while the volume is released */
 	int status;                            /* exit status of a restore, kept likewise */
@@ -76,6 +77,7 @@ static void session_end(struct exec_session *session)
 	if (!session->once) /* else @once owns the attachment */
 		engine_attach_cancel(session->attach);
 	once_end(session->once);
+	engine_cancel(session->flush);
 	transfer_end(session->transfer, false, NULL, NULL);
 	TAILQ_REMOVE(&session->rt->sessions, session, entry);
 	jaco_life_end(&session->life);
@@ -257,6 +259,12 @@ static void session_release_volume(struct exec_session *session, const struct ja
 	transfer_end(session->transfer, !err && !session->status, session_on_released, session);
 }
 
+static void session_on_flushed(void *ctx, const struct jaco_err *err)
+{
+	((struct exec_session *)ctx)->flush = NULL;
+	session_release_volume(ctx, err);
+}
+
 static void session_on_end(void *ctx, int status, const struct jaco_err *err)
 {
 	struct exec_session *session = ctx;
@@ -266,7 +274,9 @@ static void session_on_end(void *ctx, int status, const struct jaco_err *err)
 	session->status = session->backup ? status : 0;
 	/* input that arrives while the volume is released stays queued until the end */
 	session->is_started = session->is_paused = false;
-	if (session->transfer)
+	if (session->transfer && session->is_filling && !err)
+		session->flush = engine_flush(session->rt->engine, session_on_flushed, session);
+	else if (session->transfer)
 		session_release_volume(session, err);
 	else
 		session_reply(session, &status, err);

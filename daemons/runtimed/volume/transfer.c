@@ -306,6 +306,17 @@ static void transfer_remove_volume(struct transfer *transfer)
 						     transfer_on_volume_removed, transfer);
 }
 
+static void transfer_on_flushed(void *ctx, const struct jaco_err *err)
+{
+	struct transfer *transfer = ctx;
+
+	transfer->helper.call = NULL;
+	if (err)
+		JACO_LOG_FAILURE(JACO_LOG_WARNING, "cannot flush the removal of a container", err);
+	transfer_finish(transfer);
+}
+
+/* If a power cut brought back the helper of a new volume, that volume would count as incomplete. */
 static void transfer_on_helper_removed(void *ctx, const struct jaco_err *err)
 {
 	struct transfer *transfer = ctx;
@@ -315,6 +326,9 @@ static void transfer_on_helper_removed(void *ctx, const struct jaco_err *err)
 				 err);
 	if (!err && transfer->is_new && !transfer->is_whole)
 		transfer_remove_volume(transfer);
+	else if (!err && transfer->is_new)
+		transfer->helper.call =
+			engine_flush(transfer->rt->engine, transfer_on_flushed, transfer);
 	else if (transfer->is_moving && !transfer->is_leaving)
 		jaco_timer_arm(&transfer->poll, RETRY_MS);
 	else

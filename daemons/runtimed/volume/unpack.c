@@ -31,6 +31,7 @@ enum unpack_step {
 	UNPACK_COPY,
 	UNPACK_REMOVE_READER,
 	UNPACK_REMOVE_WRITER,
+	UNPACK_FLUSH,
 	UNPACK_LOCATE,
 	UNPACK_READY,
 };
@@ -269,6 +270,9 @@ static void unpack_enter(struct unpack *unpack, enum unpack_step step)
 		break;
 	case UNPACK_COPY:
 		unpack_copy(unpack);
+		break;
+	case UNPACK_FLUSH:
+		unpack->helper.call = engine_flush(engine, unpack_on_step, unpack);
 		break;
 	case UNPACK_LOCATE:
 		unpack->helper.call =
