@@ -469,7 +469,7 @@ static int restore_into(struct restore *restore, struct jaco_daemon *daemon, con
 	if (rename(restore->dir, target) != 0)
 		return jaco_err_errno(err, "%s", target);
 	restore->result.host = host;
-	return 0;
+	return jaco_fs_sync_dir(jaco_arena_printf(&restore->arena, "%s/..", target), err);
 }
 
 static int run(struct restore *restore, struct jaco_daemon *daemon, struct jaco_err *err)
