@@ -153,6 +153,8 @@ int loss_export(struct cli *cli, struct jaco_err *err)
 	if (fd < 0)
 		return fd;
 	rc = loss_copy_archive(cli, takeover, fd, err);
+	if (rc >= 0 && fsync(fd) < 0) /* the user may discard the original next */
+		rc = jaco_err_errno(err, "%s", path);
 	if (close(fd) < 0 && rc >= 0)
 		rc = jaco_err_errno(err, "%s", path);
 	if (rc < 0)

@@ -173,6 +173,7 @@ static int storage_build_env(struct cli *cli, struct wire_dict *env, struct jaco
 static int storage_write_recovery(const char *path, const struct wire_dict *env,
 				  struct jaco_err *err)
 {
+	bool is_written;
 	FILE *out;
 	int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
 
@@ -205,7 +206,8 @@ static int storage_write_recovery(const char *path, const struct wire_dict *env,
 		fprintf(out, "#   restic snapshots\n");
 	for (size_t i = 0; i < env->n; i++)
 		fprintf(out, "%s='%s'\n", env->v[i].key, env->v[i].value);
-	return fclose(out) == 0 ? 0 : jaco_err_errno(err, "%s", path);
+	is_written = fflush(out) == 0 && fsync(fd) == 0;
+	return fclose(out) == 0 && is_written ? 0 : jaco_err_errno(err, "%s", path);
 }
 
 int storage_key(struct cli *cli, struct jaco_err *err)

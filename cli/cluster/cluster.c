@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * cluster.c - jaco cluster ...: the cluster as a whole. */
+#include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
@@ -9,6 +10,7 @@
 #include "cli/commands.h"
 #include "cli/host/forwarding.h"
 #include "cli/terminal/out.h"
+#include "libjaco/io/sock.h"
 
 #define PREFLIGHT_MS 20000
 
@@ -17,6 +19,14 @@ static const struct out_column member_columns[] = {
 	{"LAG", "lag"},   {"SKEW", "skew_ms"},      {"VERSION", "version"}, {"ENGINE", "engine"},
 	{"MESH", "mesh"}, {"ADDRESS", "peer_addr"}, {"REASON", "message"},  {NULL, NULL},
 };
+
+/* Neither systemctl nor an editor of jacod.yaml flushes its files. */
+static bool cluster_flush_settings(void)
+{
+	jaco_auto(jaco_fd) int fd = open("/etc", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+
+	return fd >= 0 && syncfs(fd) == 0;
+}
 
 /* A machine without systemd is left alone.  Waits for the end: a unit's children end with
  * its command. */
@@ -28,7 +38,7 @@ void cluster_set_up_host(struct cli *cli)
 
 	if (cli_opt(cli, "no-systemd-enable") || access("/run/systemd/system", F_OK) != 0)
 		return;
-	if (program_run(argv, &err) != 0)
+	if (program_run(argv, &err) != 0 || !cluster_flush_settings())
 		fprintf(stderr, "Warning: JACO does not start at the next boot. Run: sudo "
 				"systemctl enable jaco.target\n");
 	if (forwarding_keep_ipv6_route(&err) < 0)

@@ -84,7 +84,8 @@ static void git_write_hooks(struct jaco_buf *script)
 				 "grep -qi advertisePushOptions config || "
 				 "printf '[receive]\\n\\tadvertisePushOptions = true\\n' >>config\n"
 				 "hook() { printf %s \"$2\" >hooks/new; chmod 700 hooks/new; "
-				 "chown --reference=. hooks/new; mv hooks/new hooks/$1; }\n"
+				 "chown --reference=. hooks/new; sync -f .; "
+				 "mv hooks/new hooks/$1; sync hooks; }\n"
 				 "hook mounts ");
 	ssh_add_quoted(script, git_mounts_sh);
 	jaco_buf_add_str(script, "\nhook pre-receive ");
@@ -101,7 +102,7 @@ static void git_write_script(struct jaco_buf *script, const char *name, bool has
 			"[ -e %s/HEAD ] || git init -q --bare -b main %s; cd %s\n",
 			name, name, name);
 	if (has_env)
-		jaco_buf_add_str(script, "cat >env.new; mv env.new env\n");
+		jaco_buf_add_str(script, "cat >env.new; sync env.new; mv env.new env\n");
 	jaco_buf_add_str(script, "find . \\( -path './tree/*' -o -path './files/*' \\) -prune -o "
 				 "-exec chown -h \"${SUDO_USER:-root}\" {} +\n");
 	git_write_hooks(script);

@@ -41,7 +41,7 @@ static const char accept_script[] =
 	"refuse 'is damaged or incomplete' 'download it again'\n"
 	"[ \"$name\" = \"$p\" ] || "
 	"refuse \"was renamed: it contains $name\" 'restore its name, or use another package'\n"
-	"mv $d/new.$$ $d/$p\n";
+	"sync $d/new.$$; mv $d/new.$$ $d/$p\n";
 
 /* /tmp may be mounted with noexec. */
 static const char archive_script[] =
@@ -66,6 +66,9 @@ static const char deb_script[] =
 	"get || { ! grep -q '^E: jaco-' $d/log && { finish; update; get; }; } || "
 	"{ grep -shE '^(E:|dpkg:|W: Failed to fetch) ' $d/log $d/update | head -n 3 >&2; "
 	"exit 1; }\n";
+
+/* dpkg flushes the files of a package, but not those that its scripts write. */
+static const char flush_script[] = "sync -f /usr /etc /var/lib $d\n";
 
 static const char prune_script[] = "ls -t $d/jaco_* | tail -n +3 | xargs -r rm";
 
@@ -122,6 +125,7 @@ int install_first(const char *host, const struct install_package *package, struc
 	jaco_buf_printf(&script, head_script, package->name);
 	install_add_receive(&script, package);
 	jaco_buf_add_str(&script, install_choose_script(package));
+	jaco_buf_add_str(&script, flush_script);
 	jaco_buf_add_str(&script, prune_script);
 	if (install_send(host, &script, package, err) >= 0)
 		return 0;

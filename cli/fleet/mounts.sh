@@ -321,6 +321,7 @@ place_all() {
 		copy_committed tree "${arg#@}"
 		printf '%s\t%s\n' "$arg" "$tree${arg#@.}"
 	done
+	sync -f files # before a revision mounts them
 }
 
 # Removes the committed files of version $1, and data that has another link.  The only copy of a file is never removed.
@@ -340,10 +341,12 @@ finish() {
 	[ -e "files/$new/places" ] || return 0
 	read_places "files/$new/places"
 	cp "files/$new/places" files/places.new
+	sync files/places.new
 	mv files/places.new files/places
 	while IFS=$'\t' read -r id path; do # what the old containers saved until they stopped
 		carry_data "$id" "$path" "files/$new/started"
 	done <"files/$new/carried"
+	sync -f files # before the older copies are removed
 	for dir in files/*/index; do
 		id=${dir#files/} id=${id%/index}
 		[ "$id" = new ] || [ "$id" = "$new" ] || grep -q "^$id\b" files/places "files/$new/referenced" || prune_version "$id"

@@ -294,7 +294,7 @@ static int prepare_write_address(const char *host, const char *text, struct jaco
 		&script,
 		"sed -i '/^cluster_addr:/d; /^listen_addr:/d' /etc/jaco/jacod.yaml; "
 		"printf 'cluster_addr: \"%s\"\\nlisten_addr: \"%s\"\\n' >>/etc/jaco/jacod.yaml; "
-		"systemctl try-restart 'jaco-*.service'",
+		"sync -f /etc/jaco; systemctl try-restart 'jaco-*.service'",
 		peers, api);
 	return ssh_run(host, jaco_buf_str(&script), -1, &output, err);
 }
@@ -382,7 +382,7 @@ int prepare_open_firewall(struct cli *cli, const char *host, void *ctx, struct j
 {
 	jaco_auto(jaco_buf) struct jaco_buf output = JACO_BUF_INIT;
 
-	return ssh_run(host, "jaco doctor --fix >/dev/null 2>&1 || true", -1, &output, err);
+	return ssh_run(host, "jaco doctor --fix >/dev/null 2>&1; sync -f /etc", -1, &output, err);
 }
 
 static int prepare_run_doctor(const char *host, const struct prepare *prepare, struct jaco_err *err)

@@ -30,6 +30,7 @@ static const char configure_script[] =
 	" | while read -r line; do grep -q \"^${line%%:*}:\" " CONFIG " || "
 	"{ [ -z \"$(tail -c 1 " CONFIG ")\" ] || echo; printf '%s\\n' \"$line\"; } >>" CONFIG
 	"; done\n"
+	"sync -f /etc/jaco /var/lib/jaco\n"
 	"systemctl try-restart 'jaco-*.service'";
 
 static const char connect_script[] =

@@ -328,7 +328,7 @@ def test_new_machine_gets_an_engine_and_its_cli(fleet, has, wants):
     there = fleet.path / "there"
     there.mkdir()
     for tool in ("sh", "cat", "mv", "mkdir", "mount", "grep", "head", "ls", "tail", "xargs", "rm", "id",
-                 "sha256sum"):
+                 "sha256sum", "sync"):
         os.symlink("/usr/bin/" + tool, there / tool)
     apt = """case "$*" in
 update*) echo x >>{0}/tries; [ $(grep -c x {0}/tries) -gt 1 ] || {{
