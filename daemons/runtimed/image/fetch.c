@@ -153,8 +153,14 @@ static void fetch_on_result(void *ctx, const struct engine_image *image, const s
 		fetch_finish(fetch, image->id, NULL);
 		return;
 	}
-	jaco_err_set(&fetch->failure, JACO_IMAGE_PULL_FAILED,
-		     "node %s sent a different image than it listed", holder->node);
+	if (err && err->code == JACO_IMAGE_NOT_FOUND) /* durable.h may have removed it already */
+		jaco_err_set(&fetch->failure, JACO_IMAGE_PULL_FAILED,
+			     "the copy from node %s is missing after its load; see journalctl -u "
+			     "jaco-runtimed",
+			     holder->node);
+	else
+		jaco_err_set(&fetch->failure, JACO_IMAGE_PULL_FAILED,
+			     "node %s sent a different image than it listed", holder->node);
 	fetch->at++;
 	fetch_next(fetch);
 }
