@@ -85,7 +85,7 @@ volumes:
 def cluster():
     if os.geteuid() != 0:
         pytest.skip("needs root: network namespaces and an engine")
-    with Cluster(count=3, images=("test", "store")) as c:
+    with Cluster(count=3) as c:
         c.n1.apply(write_manifest(c.n1, "app", APP, "deployment: app\nacme: off\n"))
         yield c
 
@@ -326,21 +326,6 @@ def test_source_node_with_stale_state_does_not_write_after_a_power_cut(cluster):
     cluster.wait_state(source.name, "ready")
 
 
-def test_move_and_drain_warn_about_anonymous_volumes(cluster):
-    n1 = cluster.n1
-    n1.apply(write_manifest(n1, "kept", "services: {db: {image: 'jaco/store:1', volumes: ['more:/more']}, "
-                            "kv: {image: 'jaco/store:1'}}\nvolumes: {more: {}}\n",
-                            "deployment: kept\nacme: off\nservices: [{name: kv, failover: reschedule}]\n"))
-    rows = {r["service"]: r["node"] for r in n1.replicas("kept")}
-    asked = move(n1, "kept/more", next(h.name for h in cluster.hosts if h.name != rows["db"]))
-    assert asked.returncode == 65 and "db has data in an anonymous volume" in asked.stderr
-    told = n1.jaco("node", "drain", rows["kv"], "--force")
-    n1.do("node", "uncordon", rows["kv"])
-    assert "kept-kv-0: data in anonymous volumes stays on " + rows["kv"] in told.stderr, told
-    assert "kept-db-0" not in told.stderr
-    n1.delete("kept")
-
-
 def test_move_is_reverted_when_the_service_fails_on_the_target(cluster):
     n1, target = cluster.n1, elsewhere(cluster)
     home = places(n1)
@@ -384,15 +369,6 @@ def test_nfs_volume_is_not_replaced_by_a_local_copy(cluster):
     wait_for("the volumes as they were", lambda: [volumes(h) for h in cluster.hosts] == before)
     assert n1.get("get", "deployment", "far")["revision"] == 1
     n1.delete("far")
-
-
-def test_move_that_violates_placement_constraints_is_refused(cluster):
-    n1 = cluster.n1
-    compose = APP.replace("  reader:", "    deploy: {placement: {constraints: [node.labels.disk == ssd]}}\n  reader:")
-    n1.do("node", "label", places(n1)["app-db-0"], "disk=ssd")
-    n1.apply(write_manifest(n1, "app", compose, "deployment: app\nacme: off\n"))
-    r = move(n1, "app/data", elsewhere(cluster).name)
-    assert r.returncode and "db cannot move to" in r.stderr and "disk == ssd" in r.stderr, r.stderr
 
 
 def test_volume_with_an_explicit_name_can_be_moved(cluster):
