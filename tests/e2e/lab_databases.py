@@ -1,8 +1,13 @@
 # SPDX-License-Identifier: Apache-2.0
 """Images of real database servers, with entry points (databases/) that behave like those of the official images."""
+import base64
 import collections
 import glob
+import hashlib
+import hmac
 import os
+import re
+import struct
 import subprocess
 import tempfile
 
@@ -18,10 +23,16 @@ socket = /tmp/mysql.sock
 datadir = /var/lib/mysql
 innodb_buffer_pool_size = 16M
 innodb_flush_method = nosync
+innodb_doublewrite = off
+innodb_spin_wait_delay = 0
+innodb_use_native_aio = off
+loose_innodb_log_writer_threads = off
 performance_schema = off
 loose_innodb_log_file_size = 8M
 loose_mysqlx = off
 """
+FREQUENT_PASSWORDS = "tiger", "old"
+ICU_KEPT = re.compile(rb"\w+/(coll/root\.res|coll/ucadata\.icu|\w+\.(icu|nrm|spp))")
 # shell: the same /bin/sh as in the official image.  volumes: those that it declares; the first has the data.
 Image = collections.namedtuple("Image", "entry_point command shell volumes stop_signal")
 IMAGES = {
@@ -83,6 +94,53 @@ def find_postgres_files(major):
             + [path for pattern in shared.split() for path in glob.glob(home + "/share/" + pattern)])
 
 
+def trim_icu_package(library):
+    """The package of data in libicudata, with only ICU_KEPT.  It has a header, a table of offsets, names and data."""
+    start = library.index(b"CmnD") - 12
+    table = start + struct.unpack_from("H", library, start)[0]
+    count, = struct.unpack_from("I", library, table)
+    entries = [(table + name, table + data)
+               for name, data in struct.iter_unpack("II", library[table + 4:table + 4 + 8 * count])]
+    kept = [(library[name:library.index(0, name)], library[data:end])
+            for (name, data), (_, end) in zip(entries, entries[1:]) if ICU_KEPT.match(library, name)]
+    package = bytearray(struct.pack("I", len(kept)) + bytes(8 * len(kept)))
+    for i, (name, data) in enumerate(kept):
+        name_offset = len(package)
+        package += name + bytes(16 - (len(package) + len(name)) % 16)
+        struct.pack_into("II", package, 4 + 8 * i, name_offset, len(package))
+        package += data
+    return library[start:table] + package
+
+
+def remove_locales(path):
+    """Links the libicudata at @path again, without its 30 MB of locales."""
+    symbol = "icudt%s_dat" % path.rpartition(".")[2]
+    with open(path, "rb") as library, tempfile.NamedTemporaryFile() as package:
+        package.write(trim_icu_package(library.read()))
+        package.flush()
+        source = '.section .rodata; .balign 16; .globl {0}; {0}: .incbin "{1}"\n'.format(symbol, package.name)
+        subprocess.run(["cc", "-shared", "-nostdlib", "-Wa,--noexecstack", "-o", path, "-x", "assembler", "-"],
+                       input=source, text=True, check=True)
+
+
+def shrink(libraries):
+    """Each byte of an image is hashed for its import, for every node that fetches it, and for its backup."""
+    for path in libraries:
+        if "/libicudata." in path:
+            remove_locales(path)
+        elif "/libstdc++." in path:     # that of conda-forge has 20 MB of debug information
+            lab.sh("strip", path)
+
+
+def make_verifier(password):
+    """For SCRAM (RFC 5803), with one iteration.  The usual 4096 slow down each start of psql."""
+    salt = bytes(16)
+    key = hashlib.pbkdf2_hmac("sha256", password.encode(), salt, 1)
+    client, server = (hmac.digest(key, side + b" Key", "sha256") for side in (b"Client", b"Server"))
+    return "SCRAM-SHA-256$1:%s$%s:%s" % tuple(
+        base64.b64encode(part).decode() for part in (salt, hashlib.sha256(client).digest(), server))
+
+
 def fill_root(root, name, image=None, found=None):
     image = image or IMAGES[name]
     programs, files = found or find_files(name)
@@ -95,11 +153,13 @@ def fill_root(root, name, image=None, found=None):
     needed = subprocess.run(["ldd", *programs.values()], capture_output=True, text=True).stdout
     libraries = {os.path.normpath(word) for word in needed.split() if word[0] == "/" and word[-1] != ":"}
     lab.sh("cp", "-rL", "--parents", "-t", root, *files, *libraries, *set(programs.values()) - {"/bin/busybox"})
+    shrink(root + path for path in libraries)
     for program, path in {**dict.fromkeys(lab.sh("busybox", "--list").split(), "/bin/busybox"), **programs}.items():
         if program != "busybox":
             os.symlink(path, root + "/bin/" + program)
     for path, text in (("passwd", "root:x:0:0::/:/bin/sh\nserver:x:999:999::/tmp:/bin/sh\n"),
-                       ("group", "root:x:0:\nserver:x:999:\n"), ("my.cnf", MY_CNF)):
+                       ("group", "root:x:0:\nserver:x:999:\n"), ("my.cnf", MY_CNF),
+                       *(("verifier." + password, make_verifier(password)) for password in FREQUENT_PASSWORDS)):
         with open(root + "/etc/" + path, "w") as f:
             f.write(text)
     lab.sh("chmod", "-R", "a+rX", root)
