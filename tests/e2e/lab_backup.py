@@ -19,6 +19,7 @@ import lab
 
 RESTIC = shutil.which("restic")  # of tests/tools/with-engines: Debian 12's is too old
 PROGRAMS = [RESTIC, shutil.which("ssh"), shutil.which("flock")]  # Debian's busybox has no flock
+POLYNOMIAL = "25b468838dcb75"  # irreducible, as restic's chunker requires
 
 
 def make_image(host, name="restic/restic:0.18.1"):
@@ -60,28 +61,60 @@ def add_file(directory, data):
     return path
 
 
+def derive_key(password, record):
+    return hashlib.scrypt(password.encode(), salt=base64.b64decode(record["salt"]), n=record["N"], r=record["r"],
+                          p=record["p"], maxmem=1 << 28)
+
+
+def encode(data):
+    return base64.b64encode(data).decode()
+
+
+def add_cheap_key(storage, password, master):
+    """With its own key file, each start of restic spends half a second in scrypt.  This one has the lowest cost."""
+    record = {"kdf": "scrypt", "N": 2, "r": 8, "p": 1, "salt": encode(os.urandom(64))}
+    record["data"] = encode(seal(derive_key(password, record), master))
+    add_file(storage + "/keys", json.dumps(record).encode())
+
+
 def lower_key_cost(storage, recovery):
-    """Each start of restic spends most of its CPU time in scrypt.  This stores the same key with the lowest cost."""
-    def derive():
-        return hashlib.scrypt(password.encode(), salt=base64.b64decode(record["salt"]), n=record["N"], r=record["r"],
-                              p=record["p"], maxmem=1 << 28)
+    """For a repository that restic has created."""
     path, = glob.glob(storage + "/keys/*")
     with open(recovery) as settings, open(path) as f:
         password, record = re.search(r"^RESTIC_PASSWORD='(.*)'$", settings.read(), re.M)[1], json.load(f)
     sealed = base64.b64decode(record["data"])
-    master = Cipher(algorithms.AES(derive()[:32]), modes.CTR(sealed[:16])).decryptor().update(sealed[16:-16])
-    record.update(N=2, p=1)
-    record["data"] = base64.b64encode(seal(derive(), master)).decode()
-    add_file(storage + "/keys", json.dumps(record).encode())
+    cipher = Cipher(algorithms.AES(derive_key(password, record)[:32]), modes.CTR(sealed[:16]))
+    add_cheap_key(storage, password, cipher.decryptor().update(sealed[16:-16]))
     os.unlink(path)
 
 
-def set_up_storage(host, directory=None):
+def create_repository(storage, password):
+    """An empty one with a cheap key.  `jaco backup setup` alone starts restic about ten times."""
+    for name in "data", "index", "keys", "locks", "snapshots":
+        os.makedirs("%s/%s" % (storage, name))
+    key = os.urandom(64)
+    master = {"encrypt": encode(key[:32]), "mac": {"k": encode(key[32:48]), "r": encode(key[48:])}}
+    add_cheap_key(storage, password, json.dumps(master).encode())
+    config = {"version": 2, "id": os.urandom(32).hex(), "chunker_polynomial": POLYNOMIAL}
+    with open(storage + "/config", "wb") as f:
+        f.write(seal(key, json.dumps(config).encode()))
+
+
+def stop_saving_state(host):
+    """Its job would start a container after every release and restore."""
+    host.do("stop", "jaco-backup")
+
+
+def set_up_storage(host, directory=None, saves_state=False):
     """The cluster's backups go to storage/ in @directory, by default the host's.  Returns the recovery file."""
     storage, recovery = ("%s/%s" % (directory or host.dir, name) for name in ("storage", "recovery"))
-    os.mkdir(storage)
-    host.do("backup", "setup", storage, "--recovery", recovery)
-    lower_key_cost(storage, recovery)
+    password = os.urandom(24).hex()
+    create_repository(storage, password)
+    with tempfile.NamedTemporaryFile("w") as settings:
+        print("RESTIC_PASSWORD=%s\nRESTIC_COMPRESSION=off" % password, file=settings, flush=True)
+        host.do("backup", "setup", storage, "--env-file", settings.name, "--recovery", recovery)
+    if not saves_state:
+        stop_saving_state(host)
     return recovery
 
 

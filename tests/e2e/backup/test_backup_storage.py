@@ -162,7 +162,8 @@ def test_noninteractive_sftp_setup_needs_an_authorized_key(host, sshd):
     assert r.returncode != 0 and "--yes needs a key" in r.stderr
     subprocess.run(["ssh-keygen", "-q", "-t", "rsa", "-N", "", "-f", host.dir + "/rsa"], check=True)
     with open(host.dir + "/rsa") as key, open(host.dir + "/env", "w") as f:
-        f.write("SSH_KEY='%s'\n" % key.read())
+        f.write("SSH_KEY='%s'\nRESTIC_PASSWORD=second\n" % key.read())
+    lab_backup.create_repository(sshd[0] + "/storage/second", "second")
     words = ["backup", "setup", address, "--yes", "--env-file", host.dir + "/env", "--recovery", host.dir + "/second"]
     r = host.jaco(*words)
     assert r.returncode != 0 and "Permission denied" in r.stderr, r
@@ -204,7 +205,7 @@ def test_append_only_storage_keeps_all_backups(host):
 @pytest.fixture(scope="module")
 def recovery(host):
     """Storage in a directory."""
-    return lab_backup.set_up_storage(host)
+    return lab_backup.set_up_storage(host, saves_state=True)
 
 
 def test_existing_storage_needs_its_recovery_file(host, recovery):
@@ -270,6 +271,7 @@ def test_a_scheduled_first_backup_saves_the_state_too(host, recovery):
     host.do("run", "blog/backup-uploads")           # the job alone, as its schedule starts it
     lab.wait_for("a backup of the state", lambda: state_runs()[0] != before)
     host.delete("blog")
+    lab_backup.stop_saving_state(host)
 
 
 @pytest.mark.parametrize("old, part", [("uploads", "volumes: [uploads]"),

@@ -17,7 +17,7 @@ from lab_backup import backups, running_host, set_up_storage
 pytestmark = pytest.mark.newer_engine
 
 COMPOSE = """services:
-  db: {image: "restic/restic:0.18.1", command: [sleep, "1000000"], stop_grace_period: 0s, volumes: ["%s:/data"]}
+  db: {image: "jaco/test:1", entrypoint: [sleep, "1000000"], stop_grace_period: 0s, volumes: ["%s:/data"]}
 volumes: {data: {}}
 """
 OVERLAY = """deployment: %s

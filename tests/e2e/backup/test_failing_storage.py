@@ -10,7 +10,7 @@ import lab_backup
 pytestmark = pytest.mark.newer_engine
 
 APP = """services:
-  db: {image: "restic/restic:0.18.1", command: [sleep, "1000000"], stop_grace_period: 1s, volumes: ["data:/data"]}
+  db: {image: "jaco/test:1", volumes: ["data:/data"]}
 volumes: {data: {}}
 """
 OVERLAY = """deployment: shop
@@ -65,10 +65,13 @@ def test_full_storage_fails_an_endless_dump_and_stays_readable(host, place):
 
 def test_unreachable_storage_fails_a_backup_with_its_error(host):
     address = "%s:8081" % host.address
+    lab_backup.create_repository(host.dir + "/rest", "rest")
+    with open(host.dir + "/env", "w") as env:
+        env.write("RESTIC_PASSWORD=rest\n")
     server = lab.begin(*host.enter("rclone", "serve", "restic", "--addr", address, host.dir + "/rest"),
                        stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
-    lab.wait_for("the server", lambda: host.jaco(
-        "backup", "setup", "rest:http://%s/" % address, "--recovery", host.dir + "/rest.recovery").returncode == 0)
+    lab.wait_for("the server", lambda: host.jaco("backup", "setup", "rest:http://%s/" % address, "--env-file", env.name,
+                                                 "--recovery", host.dir + "/rest.recovery").returncode == 0)
     server.kill()
     server.wait()
     reason = failed_backup(host)

@@ -13,8 +13,8 @@ pytestmark = pytest.mark.newer_engine
 
 APP = """services:
   db:
-    image: restic/restic:0.18.1
-    command: [sleep, "1000000"]
+    image: jaco/test:1
+    entrypoint: [sleep, "1000000"]
     stop_signal: SIGKILL
     volumes: ["data:/data", "./init:/etc/init:ro"]
     secrets: [key]

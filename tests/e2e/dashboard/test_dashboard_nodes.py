@@ -8,7 +8,7 @@ import subprocess
 import pytest
 
 from lab import JACO, wait_for, write_manifest
-from lab_backup import make_image
+from lab_backup import make_image, set_up_storage
 from lab_cluster import Cluster
 from lab_dashboard import chromium, click, dialog, finish, go, open_dashboard, ssh_environment, text_of, token_options
 
@@ -30,8 +30,7 @@ def cluster():
     with Cluster(count=2, config="") as two:
         two.each(make_image)
         n1 = two.n1
-        os.makedirs(n1.dir + "/storage")
-        n1.do("backup", "setup", n1.dir + "/storage", "--recovery", n1.dir + "/recovery")
+        set_up_storage(n1, saves_state=True)
         for name, overlay, other in (("shop", SHOP, "n1"), ("blog", "deployment: blog\n", "n2")):
             n1.do("node", "cordon", other)
             n1.do("apply", "--no-wait", write_manifest(n1, name, COMPOSE, overlay))

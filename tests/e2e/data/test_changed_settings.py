@@ -8,7 +8,6 @@ import pytest
 
 import lab
 import lab_databases
-from lab_backup import running_host
 from lab_terminal import Terminal
 
 pytestmark = pytest.mark.newer_engine
@@ -18,7 +17,7 @@ OVERLAY = "deployment: shop\nacme: off\nservices: [{name: db, rollout: {monitor:
 
 @pytest.fixture(scope="module")
 def host():
-    with running_host() as made:
+    with lab.one_node("test") as made:
         yield made
 
 
