@@ -20,6 +20,11 @@ from lab import JACO, wait_for
 CLONE_NEWNET = 0x40000000
 NAME = "const name = (e) => e.getAttribute('aria-label') || e.textContent.trim();"
 CONTROLS = "button, a, summary, label"
+# Otherwise Chromium starts a renderer for each page and for its own toolbar, which doubles its CPU time.
+ONE_RENDERER = ("--disable-site-isolation-trials", "--disable-software-rasterizer", "--disable-extensions",
+                "--disable-features=BackForwardCache,RenderDocument,ProactivelySwapBrowsingInstance,"
+                "SpareRendererForSitePerProcess,WebUIOmniboxPopup,WebUIOmniboxAimPopup,PreloadTopChromeWebUI,"
+                "InitialWebUI,WebUIReloadButton")
 SSH = """#!/bin/bash
 root=$(readlink -e "$HOME/servers/${@: -2:1}") || exit 255
 exec %s --root "$root" dial-stdio
@@ -83,7 +88,7 @@ def ssh_environment(home, *hosts):
 def chromium():
     if not shutil.which("chromedriver") or not shutil.which("chromium"):
         pytest.skip("needs chromium and chromedriver")
-    with contextlib.closing(browser.Browser()) as page:
+    with contextlib.closing(browser.Browser(*ONE_RENDERER)) as page:
         yield page
 
 

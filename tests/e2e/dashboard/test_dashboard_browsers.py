@@ -7,7 +7,7 @@ import pytest
 
 import browser
 from lab import one_node, wait_for, write_manifest
-from lab_dashboard import show, text_of
+from lab_dashboard import chromium, show, text_of
 from test_dashboard import address  # noqa: F401 - the fixture
 
 COMPOSE = """services:
@@ -33,14 +33,9 @@ def host():
 
 @pytest.fixture
 def page(address):  # noqa: F811
-    if not shutil.which("chromedriver") or not shutil.which("chromium"):
-        pytest.skip("needs chromium and chromedriver")
-    b = browser.Browser()
-    try:
+    with chromium() as b:
         b.open(address)
         yield b
-    finally:
-        b.close()
 
 
 def reach(page, name):
