@@ -88,6 +88,8 @@ class Shop:
         return self.by.apply(write_manifest(self.by, "shop", self.compose, overlay))
 
     def host(self, deployment="shop"):
+        if len(self.cluster.hosts) == 1:
+            return self.by
         return getattr(self.cluster, self.by.replicas(deployment + "/db")[0]["node"])
 
     def run(self, *argv, deployment="shop"):

@@ -16,6 +16,7 @@ from lab_cluster import Cluster
 pytestmark = pytest.mark.newer_engine
 
 # An embedded database that JACO cannot recognize: a commit rewrites the first file, and then the last one.
+# It pauses with read, which needs no new process.
 WRITER = """services:
   web:
     image: jaco/test:1
@@ -25,7 +26,8 @@ WRITER = """services:
       cd %(path)s; trap exit TERM; echo >>starts
       [ -e m ] || for name in m n o; do head -c 10000000 /dev/urandom >$$name; done
       chown 7:8 . m
-      while n=$$((n + 1)); do for name in a z; do printf '%%09d\\0' $$n 1<>$$name; done; usleep 3000; done
+      mkfifo /tmp/silent; exec 3<>/tmp/silent
+      while n=$$((n + 1)); do for name in a z; do printf '%%09d\\0' $$n 1<>$$name; done; read -t 0.003 <&3; done
     volumes: ["files:%(path)s"]
 volumes: {files: {}}
 """
@@ -145,7 +147,7 @@ def test_large_volume_needs_a_copy_only_if_a_binary_file_is_rewritten(host):
     leave_free(host, 1300)
     inside(host, "unknown", "rm store; fallocate -l 1100000000 large; touch -d 2020-01-01 large")
     assert "cannot be copied" in back_up(host, "unknown")
-    uploads = WRITER.replace("for name in a z;", "echo line >>log; for name in new$$n;").replace("3000", "3000000")
+    uploads = WRITER.replace("for name in a z;", "echo line >>log; for name in new$$n;").replace("0.003", "3")
     host.apply(lab.write_manifest(host, "unknown", uploads % {"path": "/srv"}, OVERLAY % "unknown"))
     lab.wait_for("two uploads", lambda: "new2" in inside(host, "unknown", "ls"))
     assert "warning" not in back_up(host, "unknown")

@@ -16,6 +16,7 @@ import pytest
 
 import lab
 import lab_backup
+import waiting
 from lab import wait_for
 from lab_cluster import Cluster
 from lab_dashboard import chromium, click, dialog, go, open_dashboard
@@ -137,7 +138,7 @@ def test_failing_storage_is_reported_and_lost_log_starts_a_new_span(shop):
              "checkpoint", "select pg_switch_wal()", "checkpoint", "alter system reset max_slot_wal_keep_size",
              "select pg_reload_conf()")
     os.rename(shop.storage + "/away", shop.storage + "/config")
-    wait_for("the gap", lambda: shop.report().get("gap"), PATIENCE_S, is_brief=True)
+    waiting.wait_for("the gap", lambda: shop.report().get("gap"), PATIENCE_S, pause=0.05, not_yet=lab.NOT_YET)
     shop.wait_saved(lost)
     new, old = shop.spans()
     assert parse_time(old["until"]) <= lost < parse_time(new["time"]) + 1000

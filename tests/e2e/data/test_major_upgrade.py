@@ -14,6 +14,7 @@ import lab
 import lab_backup
 import lab_databases
 import lab_log
+import waiting
 from lab import wait_for, write_manifest
 from lab_cluster import Cluster
 from lab_log import format_time, now
@@ -87,7 +88,8 @@ class Shop:
         host = self.host()
         command = lab.begin(*self.by.enter(lab.JACO, "--root", self.by.root, "apply", self.write(major), "--yes",
                                            "--wait"), stdout=subprocess.DEVNULL)
-        wait_for("the conversion", lambda: [c["State"] for c in self.copies(host)] == ["running"] * 2, is_brief=True)
+        waiting.wait_for("the conversion", lambda: [c["State"] for c in self.copies(host)] == ["running"] * 2,
+                         lab.WAIT_S, pause=0.05, not_yet=lab.NOT_YET)
         return command, host
 
     def copies(self, host):
@@ -147,7 +149,7 @@ def cluster():
     with Cluster(3 if IS_LONG else 2, config="unreachable_after: 3s\n") as made:
         for major in range(13, 19) if IS_LONG else (15, 18):
             lab_databases.make_image(made.n1.socket, "postgres", major)
-        lab_backup.make_image(made.n1)
+        made.each(lab_backup.make_image)
         lab_backup.set_up_storage(made.n1)
         yield made
 

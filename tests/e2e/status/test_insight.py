@@ -78,6 +78,8 @@ def test_explain_and_status_name_the_root_cause_of_a_fault(host, name):
         return root in what and (what.partition(": ")[2] or what) in row.get("reason", "")
     told = explained(host, asked, code, is_right)
     assert remedy in told["remedy"], told
+    if name in ("typo", "deaf"):    # their starts and checks would continue during all other tests
+        host.delete(name)
 
 
 def test_migration_that_is_running_is_no_alarm(host):
@@ -209,7 +211,7 @@ def test_top_sorts_by_key(host, fine):
     terminal = Terminal(host, "top", rows=50, columns=120)
     terminal.expect("REPLICA.*\r\n")
     terminal.type("ss")                     # by memory, by name
-    terminal.expect(r"REPLICA.*\r\n.*deaf-web-0")
+    terminal.expect(r"REPLICA.*\r\n.*endless-db-0")
     terminal.type("\x1b[Bsq")                # keys that arrive together
     assert terminal.exit_status() == 0
 
