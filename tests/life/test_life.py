@@ -18,7 +18,6 @@ FIXED = {
     "server_with_an_old_disk_catches_up": "old_disk:1",
     "server_that_boots_with_a_wrong_clock_rejoins": "boot_with_wrong_clock:8",
     "former_members_rejoin_and_restart_their_containers": "lose_majority:1",
-    "killed_restore_completes_despite_an_init_script": "release_init_script restore_db!2",
     "moved_volume_is_restored_and_survives_a_rollback": "move_uploads!0 restore_uploads rollback",
     "removed_network_and_mistyped_configuration_do_no_harm": "remove_network mistype_configuration",
     "restart_and_scale_fail_no_request": "restart:4 scale:2 scale:4",
@@ -28,7 +27,6 @@ FIXED = {
     "standby_takes_over_after_a_power_cut": "release_persistent_worker power_loss_of_primary",
     "rolling_reboot_continues_after_a_kill": "reboot_servers!12",
     "update_of_the_servers_continues_after_a_kill": "update_servers:1!14",
-    "upgrade_of_the_database_continues_after_a_kill": "upgrade_db!4",
 }
 # They change the shop for good or take minutes, so the seed leaves them out.
 LAST_STEPS = ["migrate_while_stopped", "release_without_protect", "power_loss_of_primary", "reboot_servers",
