@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Boots the servers that a command under test shuts down."""
 import contextlib
+import os
 import threading
 
 from lab import NOT_YET, wait_for
@@ -15,7 +16,7 @@ echo yes"""
 def is_stopping(server):
     """A server that waits for its turn still serves."""
     try:
-        return server.run(STOPPING) == "yes\n"
+        return not os.path.exists("/proc/%s/root/run/up" % server.pid()) and server.run(STOPPING) == "yes\n"
     except (*NOT_YET, OSError, IndexError):
         return server.process.poll() is not None
 

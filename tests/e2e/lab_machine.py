@@ -80,7 +80,8 @@ class Machine(Place):
         with open(self.dir + "/console", "w") as console:
             self.process = subprocess.Popen(self.launcher() + [HERE + "/machine", self.ns, self.name, self.dir],
                                             stdin=subprocess.DEVNULL, stdout=console, stderr=console)
-        wait_for("systemd on " + self.name, lambda: "running" in self.run("systemctl is-system-running"))
+        wait_for("systemd on " + self.name,
+                 lambda: "running" in self.run("timeout 20 systemctl is-system-running --wait"))
         if not os.path.exists(self.disk + "/root/.ssh/authorized_keys"):
             self.run("mkdir -p -m 700 /root/.ssh && echo '%s' >/root/.ssh/authorized_keys" % self.key)
             self.flush()

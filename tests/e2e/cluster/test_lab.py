@@ -40,7 +40,7 @@ def test_host_cleanup_kills_only_its_own_containers(tmp_path):
 def test_a_power_cut_loses_what_was_not_flushed_and_a_reboot_does_not():
     with contextlib.closing(Wire()) as wire, contextlib.closing(Server(wire, "n1", "10.96.0.1", "")) as server:
         server.power_on()
-        server.run("echo rebooted >/root/a")
+        server.run("test -d /run/up && echo rebooted >/root/a")
         server.reboot()
         begin("unshare", "-m", "sleep", "600")      # like another test, it gets a copy of the disk's mount
         server.run("echo flushed >/root/b; sync -f /root; echo lost >/root/c")
