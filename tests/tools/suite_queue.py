@@ -2,10 +2,10 @@
 """Decides which job starts next, and estimates the time left.  It reads no clock and starts nothing."""
 from suite_jobs import Job, Kind
 
-MAX_JOBS = 10  # jobs that mostly wait still need memory and ports, and all may wake up at once
+MAX_JOBS = 12  # jobs that mostly wait still need memory and ports, and all may wake up at once
 # Of the cores.  A share that was recorded on a busy or a faster machine is too small, and a cluster that lacks CPU time
 # runs into timeouts.  So between these two loads, the number of processes that wait for a core decides.
-MIN_LOAD, MAX_LOAD = 0.4, 0.8
+MIN_LOAD, MAX_LOAD = 0.4, 0.85
 MAX_RUNNABLE = 2.5  # for each core
 SMOOTHING_S = 8
 # A test that needs so much has packaged servers, whose load comes in bursts that its average share hides.
