@@ -361,36 +361,32 @@ int operation_plan(struct cli *cli, const struct wire_operation_submit *req,
 static int operation_request_confirmed(struct cli *cli, const struct wire_operation_submit *req,
 				       struct wire_operation_submitted *out, struct jaco_err *err)
 {
-	struct wire_operation_submit confirmed = *req;
-	struct wire_strs open = {.n = 0};
+	struct wire_operation_submit sent = *req;
 
-	if (operation_call(cli, &wire_raftd_operation_submit, req, out, err) < 0)
+	sent.interactive = ask_is_possible(cli);
+	if (operation_call(cli, &wire_raftd_operation_submit, &sent, out, err) < 0)
 		return -(int)err->code;
-	for (size_t i = 0; i < out->questions.n; i++) {
-		const char *question = out->questions.v[i];
-
-		if (!ask_is_possible(cli) && jaco_str_starts(question, JACO_OPERATION_NOTE))
-			fprintf(stderr, "Warning: %s\n", question + strlen(JACO_OPERATION_NOTE));
-		else
-			wire_strs_add(&open, question, &cli->arena);
-	}
+	for (size_t i = 0; i < out->warnings.n; i++)
+		fprintf(stderr, "Warning: %s\n", out->warnings.v[i]);
 	/* the error names only the first question, and --yes answers all */
-	for (size_t i = 1; !cli->is_tty && !cli_opt(cli, "yes") && i < open.n; i++)
-		fprintf(stderr, "Warning: %s\n", open.v[i]);
+	for (size_t i = 1; !cli->is_tty && !cli_opt(cli, "yes") && i < out->questions.n; i++)
+		fprintf(stderr, "Warning: %s\n", out->questions.v[i]);
 	/* every restore needs --yes, so that does not show that these are known */
-	for (size_t i = 0; req->kind == JACO_OPERATION_RESTORE && cli_opt(cli, "yes") && i < open.n;
+	for (size_t i = 0;
+	     req->kind == JACO_OPERATION_RESTORE && cli_opt(cli, "yes") && i < out->questions.n;
 	     i++)
-		fprintf(stderr, "Warning: %s\n", open.v[i]);
-	for (size_t i = 0; i < open.n; i++) {
-		int rc = cli_confirm(cli, jaco_arena_printf(&cli->arena, "%s Continue?", open.v[i]),
-				     "yes", err);
+		fprintf(stderr, "Warning: %s\n", out->questions.v[i]);
+	for (size_t i = 0; i < out->questions.n; i++) {
+		int rc = cli_confirm(
+			cli, jaco_arena_printf(&cli->arena, "%s Continue?", out->questions.v[i]),
+			"yes", err);
 
 		if (rc <= 0)
 			return rc ? rc : jaco_err_set(err, JACO_CONFLICT, "nothing was changed");
 	}
-	confirmed.confirmed = true;
+	sent.confirmed = true;
 	return out->questions.n
-		       ? operation_call(cli, &wire_raftd_operation_submit, &confirmed, out, err)
+		       ? operation_call(cli, &wire_raftd_operation_submit, &sent, out, err)
 		       : 0;
 }
 

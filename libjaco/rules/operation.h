@@ -9,9 +9,6 @@
 #include "libjaco/base/arena.h"
 #include "libjaco/wire/wire.h"
 
-/* Begins a question of operation.submit that risks no data.  A script continues without --yes. */
-#define JACO_OPERATION_NOTE "Note: "
-
 #define JACO_OPERATION_SERIAL "/serial/operation"
 
 /* The number under which the files of an upgrade are stored until its switch applies them. */

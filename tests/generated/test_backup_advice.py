@@ -50,8 +50,8 @@ def test_restore_of_missing_data_points_to_its_standby(site, is_removed):
     assert site.rows()["files"]["node"] != primary
 
 
-def request_restore(site):
-    request = {"deployment": "gen", "kind": "restore", "part": "files"}
+def request_restore(site, **more):
+    request = {"deployment": "gen", "kind": "restore", "part": "files", **more}
     return site.jaco("rpc", "operation.submit", json.dumps(request))
 
 
@@ -88,6 +88,7 @@ def test_restore_names_another_deployment_that_keeps_the_old_volume(site):
     declare_files(site, external=True, name="jaco_gen_files")
     pathlib.Path(site.cluster.directory, "jaco.yaml").write_text("deployment: reader\n")
     site.jaco("apply", "--wait")
-    assert "reader also mounts jaco_gen_files" in request_restore(site)
+    assert "reader also mounts jaco_gen_files" in json.loads(request_restore(site, interactive=True))["questions"][0]
     errors = site.cluster.jaco("backup", "restore", "gen/files")[2]
     assert "Warning: reader also mounts" in errors and "was not restored" in errors     # it ran, but has no storage
+    assert json.loads(request_restore(site))["id"], "a script on the socket needs no confirmation either"

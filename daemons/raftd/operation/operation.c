@@ -125,7 +125,7 @@ int raftd_on_operation_submit(struct raftd *raftd, struct jaco_call *call,
 	if (!facts || feature_gate_require(facts, JACO_FEATURE_OPERATIONS, err) < 0 ||
 	    deploy_read(facts, req->deployment, &deployment, &revision, err) < 0 ||
 	    operation_draft(raftd, facts, call, req, &deployment, serial.next, &operation,
-			    &questions, err) < 0)
+			    &questions, &answer->warnings, err) < 0)
 		return -(int)err->code;
 	rc = operation_find_running(facts, &operation, answer, err);
 	if (rc == 0 && questions.n > 0 && !req->confirmed) {
@@ -155,14 +155,15 @@ int raftd_on_operation_plan(struct raftd *raftd, struct jaco_call *call,
 			    const struct wire_operation_submit *req, struct jaco_err *err)
 {
 	const struct api_facts *facts = api_facts_read(raftd, req->deployment, call->arena, err);
-	struct wire_strs questions = {.n = 0};
+	struct wire_strs questions = {.n = 0}, warnings = {.n = 0};
 	struct wire_deployment deployment;
 	struct wire_operation plan;
 
 	if (req->kind != JACO_OPERATION_PROMOTE)
 		return jaco_err_set(err, JACO_VALIDATION_FAILED, "only a promotion has a dry run");
 	if (!facts || deploy_read(facts, req->deployment, &deployment, NULL, err) < 0 ||
-	    operation_draft(raftd, facts, call, req, &deployment, 0, &plan, &questions, err) < 0)
+	    operation_draft(raftd, facts, call, req, &deployment, 0, &plan, &questions, &warnings,
+			    err) < 0)
 		return jaco_err_pass(err);
 	jaco_call_reply(call, raftd_operation_plan, &plan);
 	return 0;

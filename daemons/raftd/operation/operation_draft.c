@@ -31,7 +31,7 @@ struct operation_draft {
 	const struct jaco_manifest *manifest;
 	const struct wire_deployment *deployment;
 	struct wire_operation *out;
-	struct wire_strs *questions;
+	struct wire_strs *questions, *warnings;
 };
 
 static int draft_add(const struct operation_draft *draft, const char *name, const char *from,
@@ -195,6 +195,15 @@ static void draft_ask(const struct operation_draft *draft, const char *question)
 	questions->v = all;
 }
 
+/* A consequence that risks no data must not stop a script. */
+static void draft_warn(const struct operation_draft *draft, const char *warning)
+{
+	if (draft->req->interactive)
+		draft_ask(draft, warning);
+	else
+		wire_strs_add(draft->warnings, warning, draft->call->arena);
+}
+
 /* A restore fills a new volume, and two volumes cannot have the same device. */
 static void draft_ask_about_device(const struct operation_draft *draft, const char *name)
 {
@@ -203,13 +212,12 @@ static void draft_ask_about_device(const struct operation_draft *draft, const ch
 		volume && !volume->is_kept ? jaco_pairs_get(&volume->driver_opts, "device") : NULL;
 
 	if (device)
-		draft_ask(draft,
-			  jaco_arena_printf(
-				  draft->call->arena,
-				  JACO_OPERATION_NOTE
-				  "%s will be a plain volume on the container engine's disk, and "
-				  "no longer use %.200s. To get only the files, use --output.",
-				  name, device));
+		draft_warn(draft,
+			   jaco_arena_printf(
+				   draft->call->arena,
+				   "%s will be a plain volume on the container engine's disk, and "
+				   "no longer use %.200s. To get only the files, use --output.",
+				   name, device));
 }
 
 /* Only this deployment switches to the new volumes. */
@@ -224,15 +232,14 @@ static void draft_ask_about_others(const struct operation_draft *draft)
 			if (*from == '/' || jaco_str_eq(other->name, draft->req->deployment) ||
 			    !jaco_holder_of(&wire_deployment_desc, other, from).part)
 				continue;
-			draft_ask(draft,
-				  jaco_arena_printf(draft->call->arena,
-						    JACO_OPERATION_NOTE
-						    "%s also mounts %.200s, and keeps the old data "
-						    "until its compose file names the new volume; "
-						    "jaco volume list shows that.",
-						    draft->call->scope ? "Another deployment"
-								       : other->name,
-						    from));
+			draft_warn(draft,
+				   jaco_arena_printf(
+					   draft->call->arena,
+					   "%s also mounts %.200s, and keeps the old data "
+					   "until its compose file names the new volume; "
+					   "jaco volume list shows that.",
+					   draft->call->scope ? "Another deployment" : other->name,
+					   from));
 			return;
 		}
 	}
@@ -414,7 +421,7 @@ int operation_draft(struct raftd *raftd, const struct api_facts *facts, struct j
 		    const struct wire_operation_submit *req,
 		    const struct wire_deployment *deployment, uint64_t id,
 		    struct wire_operation *out, struct wire_strs *out_questions,
-		    struct jaco_err *err)
+		    struct wire_strs *out_warnings, struct jaco_err *err)
 {
 	struct operation_draft draft = {.raftd = raftd,
 					.facts = facts,
@@ -422,7 +429,8 @@ int operation_draft(struct raftd *raftd, const struct api_facts *facts, struct j
 					.req = req,
 					.deployment = deployment,
 					.out = out,
-					.questions = out_questions};
+					.questions = out_questions,
+					.warnings = out_warnings};
 	uint64_t now_ms = (uint64_t)jaco_time_wall_ms();
 
 	*out = (struct wire_operation){.deployment = deployment->name,

@@ -8,10 +8,10 @@
 #include "daemons/raftd/request/api_facts.h"
 
 /* Fill @out for operation @id on @deployment.  Its texts may be borrowed from @facts.
- * @out_questions gets the consequences that the user must accept, if there are any.
+ * @out_questions gets the consequences that the user must accept, and @out_warnings the others.
  * Errors: VALIDATION_FAILED, PATH_NOT_FOUND, NODE_NOT_FOUND, PERMISSION_DENIED, CONFLICT. */
 int operation_draft(struct raftd *raftd, const struct api_facts *facts, struct jaco_call *call,
 		    const struct wire_operation_submit *req,
 		    const struct wire_deployment *deployment, uint64_t id,
 		    struct wire_operation *out, struct wire_strs *out_questions,
-		    struct jaco_err *err);
+		    struct wire_strs *out_warnings, struct jaco_err *err);
