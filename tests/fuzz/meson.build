@@ -33,6 +33,7 @@ fuzz_deps = {
     'h2c': [dep_proxyd],
     'copy_events': [dep_copy_record],
     'copy_record': [dep_copy_record],
+    'ledger': [dep_runtimed],
     'permit': [dep_runtimed],
     'segment': [dep_fwd],
     'procfs': [dep_runtimed],
