@@ -21,6 +21,7 @@
 #define FILE_MAX    (4U << 20)
 #define PATH_BYTES  544
 #define INTERVAL_MS 300000 /* for the images that users add, which a reboot would make suspect */
+#define RECHECK_MS  1800000
 #define RETRY_MS    1000
 #define INFO_MS     20 /* while the engine's directory is being queried */
 #define CHECKS_MAX  3  /* in a row that lose the connection, before an image goes unchecked */
@@ -37,6 +38,7 @@ struct durable {
 	int64_t failed_ms;           /* monotonic */
 	unsigned n_lost_checks;
 	struct backoff removal; /* while a damaged image cannot be removed */
+	int64_t recheck_ms;     /* monotonic: when images without a verdict are due */
 	struct jaco_timer timer;
 	struct engine_call *call;
 	struct scrub *scrub;
@@ -79,7 +81,10 @@ static void durable_on_saved(void *ctx, const struct jaco_err *err)
 		JACO_LOG_FAILURE(JACO_LOG_WARNING, "cannot record the state of images", err);
 		durable->saved = 0;
 	} else if (!durable->ledger.is_after_boot) {
-		durable_set_mark(durable->boot_mark);
+		if (has_damage || ledger_has_verdict(&durable->ledger, LEDGER_VERDICT_UNKNOWN))
+			(void)unlink(durable->boot_mark); /* or a restart would trust them */
+		else
+			durable_set_mark(durable->boot_mark);
 		if (durable->ledger.n_writes == 0 && !durable->has_written)
 			(void)unlink(durable->write_mark);
 	}
@@ -132,9 +137,9 @@ static void durable_flush(struct durable *durable)
 
 static void durable_check_next(struct durable *durable);
 
-static void durable_set_state(struct durable *durable, enum ledger_state state)
+static void durable_set_verdict(struct durable *durable, enum ledger_verdict verdict)
 {
-	ledger_get(&durable->ledger, durable->image.id, 0)->state = state;
+	ledger_set_verdict(ledger_get(&durable->ledger, durable->image.id, 0), verdict);
 }
 
 /* The verdict comes after the removal: a fetch before it would reuse the damaged layers. */
@@ -142,7 +147,7 @@ static void durable_on_removed(void *ctx, const struct jaco_err *err)
 {
 	struct durable *durable = ctx;
 
-	durable_set_state(durable, LEDGER_DAMAGED);
+	durable_set_verdict(durable, LEDGER_VERDICT_DAMAGED);
 	engine_resume_inspections(durable->rt->engine, NULL);
 	durable->call = NULL;
 	if (err)
@@ -201,8 +206,9 @@ static void durable_on_checked(void *ctx, const struct jaco_err *err)
 				 KV_STR(image, id));
 	else
 		jaco_log_info("image is intact", KV_STR(image, id));
-	durable->is_due |= err != NULL; /* it may be gone, which the next listing shows */
-	durable_set_state(durable, LEDGER_WRITTEN);
+	if (err)
+		durable->recheck_ms = runtimed_now(durable->rt) + RECHECK_MS;
+	durable_set_verdict(durable, err ? LEDGER_VERDICT_UNKNOWN : LEDGER_VERDICT_INTACT);
 	durable_check_next(durable);
 }
 
@@ -216,14 +222,17 @@ static void durable_check_next(struct durable *durable)
 	}
 	durable->image.n_names = 0;
 	(void)jaco_str_copy(durable->image.id, sizeof(durable->image.id), entry->id);
-	durable->scrub = scrub_begin(durable->rt, entry->id, durable_on_checked, durable);
+	durable->scrub =
+		scrub_begin(durable->rt, entry->id, entry->bytes, durable_on_checked, durable);
 }
 
 /* --- the start of a round --- */
 
 static void durable_on_image(void *ctx, const struct engine_listed_image *image)
 {
-	(void)ledger_get(&((struct durable *)ctx)->ledger, image->id, jaco_time_wall_ms());
+	struct durable *durable = ctx;
+
+	ledger_get(&durable->ledger, image->id, jaco_time_wall_ms())->bytes = image->bytes;
 }
 
 /* One broken image can fail the whole listing, which must not block the others.  A damaged image
@@ -239,7 +248,9 @@ static void durable_on_listed(void *ctx, const struct jaco_err *err)
 	}
 	if (!err)
 		ledger_end_listing(&durable->ledger);
-	(void)ledger_move(&durable->ledger, LEDGER_DAMAGED, LEDGER_SUSPECT);
+	ledger_recheck(&durable->ledger, LEDGER_VERDICT_DAMAGED);
+	if (runtimed_now(durable->rt) >= durable->recheck_ms)
+		ledger_recheck(&durable->ledger, LEDGER_VERDICT_UNKNOWN);
 	durable_check_next(durable);
 }
 
@@ -264,8 +275,11 @@ static void durable_on_timer(struct jaco_timer *timer, void *ctx)
 static int durable_admit(void *ctx, const char *id, struct jaco_err *err)
 {
 	struct durable *durable = ctx;
-	enum ledger_state state = ledger_get(&durable->ledger, id, jaco_time_wall_ms())->state;
+	const struct ledger_entry *entry = ledger_get(&durable->ledger, id, jaco_time_wall_ms());
+	enum ledger_state state = entry->state;
 
+	if (state == LEDGER_SUSPECT && entry->verdict == LEDGER_VERDICT_UNKNOWN)
+		return 1; /* it stays in use during another check */
 	if (state == LEDGER_DAMAGED) {
 		jaco_err_set(err, JACO_IMAGE_NOT_FOUND,
 			     "a power cut damaged its layers on %s. Try again; if that fails, "

@@ -30,7 +30,8 @@ void ledger_render(const struct ledger *ledger, struct jaco_buf *out)
 {
 	jaco_buf_printf(out, DOUBT "%lld\n", (long long)ledger->doubt_ms);
 	for (size_t i = 0; i < ledger->n; i++)
-		if (ledger->entries[i].state == LEDGER_FLUSHED && !ledger->entries[i].may_grow)
+		if (ledger->entries[i].state == LEDGER_FLUSHED && !ledger->entries[i].may_grow &&
+		    ledger->entries[i].verdict == LEDGER_VERDICT_INTACT)
 			jaco_buf_printf(out, FLUSHED "%s\n", ledger->entries[i].id);
 }
 
@@ -42,8 +43,8 @@ struct ledger_entry *ledger_get(struct ledger *ledger, const char *id, int64_t n
 
 	if (!entry) {
 		entry = JACO_APPEND(ledger->entries, ledger->n, ledger->cap);
+		*entry = (struct ledger_entry){.may_grow = ledger->n_writes > 0};
 		entry->state = is_suspect ? LEDGER_SUSPECT : LEDGER_WRITTEN;
-		entry->may_grow = ledger->n_writes > 0;
 		(void)jaco_str_copy(entry->id, sizeof(entry->id), id);
 	}
 	entry->is_listed = true;
@@ -64,6 +65,28 @@ void ledger_forget(struct ledger *ledger, const char *id)
 
 	if (entry)
 		*entry = ledger->entries[--ledger->n];
+}
+
+void ledger_set_verdict(struct ledger_entry *entry, enum ledger_verdict verdict)
+{
+	if (verdict != LEDGER_VERDICT_UNKNOWN || entry->verdict != LEDGER_VERDICT_DAMAGED)
+		entry->verdict = verdict;
+	entry->state = entry->verdict == LEDGER_VERDICT_DAMAGED ? LEDGER_DAMAGED : LEDGER_WRITTEN;
+}
+
+bool ledger_has_verdict(const struct ledger *ledger, enum ledger_verdict verdict)
+{
+	for (size_t i = 0; i < ledger->n; i++)
+		if (ledger->entries[i].verdict == verdict)
+			return true;
+	return false;
+}
+
+void ledger_recheck(struct ledger *ledger, enum ledger_verdict verdict)
+{
+	for (size_t i = 0; i < ledger->n; i++)
+		if (ledger->entries[i].verdict == verdict)
+			ledger->entries[i].state = LEDGER_SUSPECT;
 }
 
 size_t ledger_move(struct ledger *ledger, enum ledger_state from, enum ledger_state to)
@@ -87,6 +110,10 @@ void ledger_end_write(struct ledger *ledger)
 
 		if (entry->may_grow && entry->state > LEDGER_WRITTEN)
 			entry->state = LEDGER_WRITTEN;
+		if (entry->may_grow && entry->verdict == LEDGER_VERDICT_UNKNOWN) {
+			entry->state = LEDGER_SUSPECT; /* the check came before its files */
+			entry->verdict = LEDGER_VERDICT_INTACT;
+		}
 		entry->may_grow &= ledger->n_writes > 0;
 	}
 }
@@ -102,7 +129,8 @@ void ledger_end_listing(struct ledger *ledger)
 	size_t n = 0;
 
 	for (size_t i = 0; i < ledger->n; i++)
-		if (ledger->entries[i].is_listed || ledger->entries[i].state != LEDGER_FLUSHED)
+		if (ledger->entries[i].is_listed || (ledger->entries[i].state != LEDGER_FLUSHED &&
+						     ledger->entries[i].state != LEDGER_DAMAGED))
 			ledger->entries[n++] = ledger->entries[i];
 	ledger->n = n;
 	ledger->is_after_boot = false;

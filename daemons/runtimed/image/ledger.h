@@ -22,9 +22,18 @@ enum ledger_state {
 	LEDGER_FLUSHED,
 };
 
+/* Of the last check. */
+enum ledger_verdict {
+	LEDGER_VERDICT_INTACT, /* or it needed none */
+	LEDGER_VERDICT_UNKNOWN,
+	LEDGER_VERDICT_DAMAGED,
+};
+
 struct ledger_entry {
 	char id[ENGINE_ID_BYTES];
 	enum ledger_state state;
+	enum ledger_verdict verdict;
+	uint64_t bytes; /* 0 until it is listed */
 	bool is_listed;
 	bool may_grow; /* it is new, and containerd lists an image before it unpacks it */
 };
@@ -47,13 +56,20 @@ struct ledger_entry *ledger_get(struct ledger *ledger, const char *id, int64_t n
 struct ledger_entry *ledger_find_state(const struct ledger *ledger, enum ledger_state state);
 void ledger_forget(struct ledger *ledger, const char *id);
 
+/* An image of unknown condition is used, but not recorded.  Known damage outlasts such a check. */
+void ledger_set_verdict(struct ledger_entry *entry, enum ledger_verdict verdict);
+bool ledger_has_verdict(const struct ledger *ledger, enum ledger_verdict verdict);
+
+/* Make the images with @verdict suspect again. */
+void ledger_recheck(struct ledger *ledger, enum ledger_verdict verdict);
+
 /* Change the state of all entries in @from, and return their number. */
 size_t ledger_move(struct ledger *ledger, enum ledger_state from, enum ledger_state to);
 
 /* One of @ledger->n_writes has ended, so the images that appeared meanwhile need another flush. */
 void ledger_end_write(struct ledger *ledger);
 
-/* Forget the flushed images that ledger_get() does not name between these two calls.  One that
+/* Forget the checked images that ledger_get() does not name between these two calls.  One that
  * returns later has new files. */
 void ledger_begin_listing(struct ledger *ledger);
 void ledger_end_listing(struct ledger *ledger);

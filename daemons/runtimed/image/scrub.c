@@ -12,13 +12,14 @@
 #include "libjaco/io/life.h"
 
 #define CONTAINER   "jaco-image-check"
+#define LIMIT_MS    300000 /* new images wait for the check */
 #define WATER_HIGH  (1U << 20)
 #define SLICE_BYTES 512        /* zstd unpacks these to 16 MiB at most */
 #define PASS_BYTES  (4U << 20) /* unpacked, after which a pass ends */
 
 struct scrub {
 	struct jaco_life life;
-	struct jaco_timer work;
+	struct jaco_timer work, limit;
 	struct engine *engine;
 	struct engine_call *call;
 	char id[ENGINE_ID_BYTES];
@@ -87,6 +88,7 @@ static void scrub_finish(void *ctx, const struct jaco_err *err)
 			     scrub_is_damage(err) ? JACO_VALIDATION_FAILED : err->code, "%s",
 			     err->text);
 	jaco_timer_disarm(&scrub->work);
+	jaco_timer_disarm(&scrub->limit);
 	scrub->call = engine_container_remove(scrub->engine, CONTAINER, scrub_on_removed, scrub);
 }
 
@@ -169,7 +171,17 @@ static void scrub_on_leftover_removed(void *ctx, const struct jaco_err *ignored)
 					scrub_on_saved, scrub);
 }
 
-struct scrub *scrub_begin(struct runtimed *rt, const char *id, engine_done_fn *done, void *ctx)
+static void scrub_on_limit(struct jaco_timer *timer, void *ctx)
+{
+	struct scrub *scrub = ctx;
+
+	engine_cancel(scrub->call);
+	jaco_err_set(&scrub->result, JACO_DOCKER_ERROR, "the check took too long");
+	scrub_finish(scrub, NULL);
+}
+
+struct scrub *scrub_begin(struct runtimed *rt, const char *id, uint64_t bytes, engine_done_fn *done,
+			  void *ctx)
 {
 	struct scrub *scrub = jaco_alloc(sizeof(*scrub));
 
@@ -180,6 +192,12 @@ struct scrub *scrub_begin(struct runtimed *rt, const char *id, engine_done_fn *d
 		scrub->inventory = inventory_new();
 	jaco_life_begin(&scrub->life, rt->loop, scrub_on_over);
 	jaco_life_timer(&scrub->life, &scrub->work, scrub_on_work, scrub);
+	jaco_life_timer(&scrub->life, &scrub->limit, scrub_on_limit, scrub);
+	if (disk_check_copy(rt, NULL, bytes, &scrub->result) < 0) { /* a save may stage a copy */
+		scrub_finish(scrub, NULL);
+		return scrub;
+	}
+	jaco_timer_arm(&scrub->limit, LIMIT_MS);
 	scrub->call =
 		engine_container_remove(rt->engine, CONTAINER, scrub_on_leftover_removed, scrub);
 	return scrub;

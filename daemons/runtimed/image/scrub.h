@@ -12,9 +12,10 @@
 struct runtimed;
 struct scrub;
 
-/* One at a time.  The scrub is gone when @done is called.
+/* One at a time.  @bytes is the image's size.  The scrub is gone when @done is called.
  * Errors: VALIDATION_FAILED - the image is damaged; others - there is no verdict. */
-struct scrub *scrub_begin(struct runtimed *rt, const char *id, engine_done_fn *done, void *ctx);
+struct scrub *scrub_begin(struct runtimed *rt, const char *id, uint64_t bytes, engine_done_fn *done,
+			  void *ctx);
 
 /* No callback follows.  Accepts NULL. */
 void scrub_cancel(struct scrub *scrub);

@@ -69,6 +69,31 @@ JT_CASE(doubt_outlasts_a_boot_and_ends_even_if_the_clock_was_ahead)
 	ledger_fini(&ledger);
 }
 
+JT_CASE(check_without_a_verdict_neither_records_an_image_nor_clears_its_damage)
+{
+	struct ledger ledger = {.is_after_boot = true};
+
+	ledger_set_verdict(ledger_get(&ledger, "bad", NOW), LEDGER_VERDICT_DAMAGED);
+	ledger_recheck(&ledger, LEDGER_VERDICT_DAMAGED);
+	ledger_set_verdict(ledger_find_state(&ledger, LEDGER_SUSPECT), LEDGER_VERDICT_UNKNOWN);
+	JT_EQ(ledger_get(&ledger, "bad", NOW)->state, LEDGER_DAMAGED);
+	ledger_set_verdict(ledger_get(&ledger, "large", NOW), LEDGER_VERDICT_UNKNOWN);
+	JT_EQ(ledger_move(&ledger, LEDGER_WRITTEN, LEDGER_FLUSHED), 1);
+	boot(&ledger);
+	JT_EQ(ledger_get(&ledger, "large", NOW)->state, LEDGER_SUSPECT);
+	ledger_fini(&ledger);
+}
+
+JT_CASE(check_that_fails_during_a_load_is_repeated_after_it)
+{
+	struct ledger ledger = {.n_writes = 1, .doubt_ms = NOW};
+
+	ledger_set_verdict(ledger_get(&ledger, "a", NOW), LEDGER_VERDICT_UNKNOWN);
+	ledger_end_write(&ledger);
+	JT_EQ(ledger_get(&ledger, "a", NOW)->state, LEDGER_SUSPECT);
+	ledger_fini(&ledger);
+}
+
 JT_CASE(malformed_lines_are_ignored)
 {
 	struct ledger ledger = {.n = 0};
@@ -83,4 +108,6 @@ JT_MAIN(JT_RUN(only_an_image_from_before_the_flush_is_trusted_after_a_boot),
 	JT_RUN(image_that_returns_needs_another_flush),
 	JT_RUN(flush_during_a_load_does_not_count),
 	JT_RUN(doubt_outlasts_a_boot_and_ends_even_if_the_clock_was_ahead),
+	JT_RUN(check_without_a_verdict_neither_records_an_image_nor_clears_its_damage),
+	JT_RUN(check_that_fails_during_a_load_is_repeated_after_it),
 	JT_RUN(malformed_lines_are_ignored))
