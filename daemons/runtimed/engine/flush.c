@@ -35,7 +35,7 @@ static int flush_disks(const struct flush *flush, struct jaco_err *err)
 	struct stat own, st;
 
 	CHAOS(engine_flush);
-	if (top < 0 || fstat(top, &own) < 0) { /* the directory is unknown, or hidden from us */
+	if (top < 0 || fstat(top, &own) < 0) { /* the directory is hidden from us */
 		sync();
 		return 0;
 	}
@@ -115,13 +115,21 @@ static struct engine_call *flush_begin(struct engine *engine, struct flush *take
 	return call;
 }
 
+/* An engine with a stuck network volume reports no directory, and sync() would hang there too. */
+static const char *flush_choose_directory(const struct engine *engine)
+{
+	if (engine->data_dir[0])
+		return engine->data_dir;
+	return jaco_fs_exists("/var/lib/docker") ? "/var/lib/docker" : "/var/lib";
+}
+
 struct engine_call *engine_flush(struct engine *engine, engine_done_fn *done, void *ctx)
 {
 	struct flush *flush = jaco_alloc(sizeof(*flush));
 
 	flush->work = flush_disks;
 	flush->has_containerd = engine_may_use_containerd(&engine->info);
-	(void)jaco_str_copy(flush->path, sizeof(flush->path), engine->data_dir);
+	(void)jaco_str_copy(flush->path, sizeof(flush->path), flush_choose_directory(engine));
 	return flush_begin(engine, flush, done, ctx);
 }
 

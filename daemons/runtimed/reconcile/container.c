@@ -80,6 +80,13 @@ static void container_fill_input(struct slot *slot, struct create_network *netwo
 
 static void container_on_setup_step(void *ctx, const struct jaco_err *err);
 
+static void container_on_files_flushed(void *ctx, const struct jaco_err *err)
+{
+	if (err) /* the failing disk may be one that this container does not use */
+		JACO_LOG_FAILURE(JACO_LOG_WARNING, "cannot flush the configs of a container", err);
+	container_on_setup_step(ctx, NULL);
+}
+
 /* A container that has started once keeps its configs after a power cut. */
 static void container_on_files_copied(void *ctx, const struct jaco_err *err)
 {
@@ -88,7 +95,7 @@ static void container_on_files_copied(void *ctx, const struct jaco_err *err)
 	if (err)
 		container_on_setup_step(slot, err);
 	else
-		slot->call = engine_flush(slot->rt->engine, container_on_setup_step, slot);
+		slot->call = engine_flush(slot->rt->engine, container_on_files_flushed, slot);
 }
 
 /* Connect the remaining networks, then copy the files.  @slot->at tracks the progress. */
