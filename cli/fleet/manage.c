@@ -258,7 +258,7 @@ static int manage_stop_jaco(const char *host, bool is_purge, struct jaco_err *er
 				  "DEBIAN_FRONTEND=noninteractive apt-get purge -y -q "
 				  "-o DPkg::Lock::Timeout=120 jaco >/dev/null"
 				: "systemctl disable --now jaco.target 2>/dev/null; systemctl stop "
-				  "'jaco-*' && sync -f /etc",
+				  "'jaco-*' && { sync -f /etc || true; }",
 		       -1, NULL, err);
 }
 

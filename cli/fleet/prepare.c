@@ -382,7 +382,8 @@ int prepare_open_firewall(struct cli *cli, const char *host, void *ctx, struct j
 {
 	jaco_auto(jaco_buf) struct jaco_buf output = JACO_BUF_INIT;
 
-	return ssh_run(host, "jaco doctor --fix >/dev/null 2>&1; sync -f /etc", -1, &output, err);
+	return ssh_run(host, "jaco doctor --fix >/dev/null 2>&1; sync -f /etc || true", -1, &output,
+		       err);
 }
 
 static int prepare_run_doctor(const char *host, const struct prepare *prepare, struct jaco_err *err)
