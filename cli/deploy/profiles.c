@@ -74,6 +74,30 @@ static const char *profiles_add(struct cli *cli, const struct wire_revision *rev
 	return NULL;
 }
 
+/* Add as many of @names as can stay, and give each of the others its entry in @obstacles.  One
+ * service may need another, so the rest get a further turn after each success. */
+static void profiles_add_most(struct cli *cli, const struct wire_revision *revision,
+			      const struct jaco_strings *names, struct jaco_resolved *files,
+			      const char **obstacles)
+{
+	const char *common = profiles_add(cli, revision, names, files);
+	bool is_growing = names->n > 1;
+
+	for (size_t i = 0; i < names->n; i++)
+		obstacles[i] = common;
+	while (is_growing) {
+		is_growing = false;
+		for (size_t i = 0; i < names->n; i++) {
+			struct jaco_strings one = {.items = &names->items[i], .n = 1};
+
+			if (!obstacles[i])
+				continue;
+			obstacles[i] = profiles_add(cli, revision, &one, files);
+			is_growing |= !obstacles[i];
+		}
+	}
+}
+
 static void profiles_warn(struct cli *cli, const char *name, const char *obstacle)
 {
 	if (obstacle)
@@ -91,8 +115,7 @@ static void profiles_warn(struct cli *cli, const char *name, const char *obstacl
 int profiles_keep(struct cli *cli, struct manifest_request *request, struct jaco_resolved *files,
 		  struct jaco_err *err)
 {
-	const char *obstacle = "a read-only token cannot read its definition. An apply without "
-			       "--plan keeps it";
+	const char **obstacles;
 	const struct jaco_manifest *manifest;
 	struct wire_deployment deployed;
 	struct wire_revision revision;
@@ -108,14 +131,18 @@ int profiles_keep(struct cli *cli, struct manifest_request *request, struct jaco
 	names = profiles_list_forgotten(cli, files, &deployed);
 	if (names.n == 0 || profiles_is_removal_asked(cli, files))
 		return 0;
+	obstacles = jaco_arena_alloc_n(&cli->arena, names.n, sizeof(*obstacles));
+	for (size_t i = 0; i < names.n; i++)
+		obstacles[i] = "a read-only token cannot read its definition. An apply without "
+			       "--plan keeps it";
 	if (cli_call(cli, &wire_raftd_token_self, NULL, &caller, NULL) < 0 || !caller.read_only) {
 		if (revision_read(cli, deployed.name, deployed.revision, &revision, &manifest,
 				  err) < 0)
 			return jaco_err_pass(err);
-		obstacle = profiles_add(cli, &revision, &names, files);
+		profiles_add_most(cli, &revision, &names, files, obstacles);
 	}
 	for (size_t i = 0; i < names.n && !request->has_warned_of_profiles; i++)
-		profiles_warn(cli, names.items[i], obstacle);
+		profiles_warn(cli, names.items[i], obstacles[i]);
 	request->has_warned_of_profiles = true;
 	return 0;
 }

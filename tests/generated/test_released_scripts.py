@@ -68,11 +68,13 @@ def test_plan_decides_about_a_forgotten_profile(site, planned, applied):
 
 
 def test_service_of_a_forgotten_profile_blocks_no_release(site):
-    site.save({"web": app(), "debug": app(profiles=["debug"], ports=["8080:80"])}, "")
+    others = {"admin": app(profiles=["debug"], depends_on=["queue"]), "queue": app(profiles=["debug"])}
+    site.save({"web": app(), "debug": app(profiles=["debug"], ports=["8080:80"]), **others}, "")
     deploy_with_profile(site)
-    site.save({"web": app(ports=["8080:80"]), "debug": app(profiles=["debug"])}, "")
+    site.save({"web": app(ports=["8080:80"]), "debug": app(profiles=["debug"]), **others}, "")
     assert "the plan removes debug" in warnings(site, "apply", "--wait")
     assert events_of(site, "debug") == ["exit"]
+    assert {row["service"] for row in json.loads(site.jaco("get", "replicas", "gen", "-o", "json"))} == {"web", *others}
 
 
 @pytest.mark.parametrize("overlay, warning", [("protect:", "nothing is protected"),
