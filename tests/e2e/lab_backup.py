@@ -105,7 +105,7 @@ def stop_saving_state(host):
     host.do("stop", "jaco-backup")
 
 
-def set_up_storage(host, directory=None, saves_state=False):
+def set_up_storage(host, directory=None, saves_state=True):
     """The cluster's backups go to storage/ in @directory, by default the host's.  Returns the recovery file."""
     storage, recovery = ("%s/%s" % (directory or host.dir, name) for name in ("storage", "recovery"))
     password = os.urandom(24).hex()

@@ -81,7 +81,7 @@ class Shop:
             os.makedirs(self.storage, exist_ok=True)
             self.by.do("backup", "setup", address, "--recovery", self.recovery)
         else:
-            lab_backup.set_up_storage(self.by)
+            lab_backup.set_up_storage(self.by, saves_state=False)
 
     def apply(self, backup="point_in_time: 7d", standby="false"):
         overlay = OVERLAY % (self.database, backup, standby)

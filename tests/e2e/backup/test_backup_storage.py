@@ -205,7 +205,7 @@ def test_append_only_storage_keeps_all_backups(host):
 @pytest.fixture(scope="module")
 def recovery(host):
     """Storage in a directory."""
-    return lab_backup.set_up_storage(host, saves_state=True)
+    return lab_backup.set_up_storage(host)
 
 
 def test_existing_storage_needs_its_recovery_file(host, recovery):

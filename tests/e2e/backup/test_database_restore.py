@@ -38,7 +38,7 @@ def host():
     with lab_backup.running_host() as made:
         for name in "postgres", "sqlite", "mariadb":
             lab_databases.make_image(made.socket, name)
-        lab_backup.set_up_storage(made)
+        lab_backup.set_up_storage(made, saves_state=False)
         yield made
 
 

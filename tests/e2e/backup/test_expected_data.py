@@ -30,7 +30,7 @@ backup: {schedule: "0 0 29 2 *", retries: 0, drill: off, volumes: [%s]}
 @pytest.fixture(scope="module")
 def host():
     with running_host() as made:
-        set_up_storage(made)
+        set_up_storage(made, saves_state=False)
         yield made
 
 

@@ -45,7 +45,7 @@ def host(tmp_path_factory):
         pytest.skip("needs root: network namespaces and an engine")
     with Cluster(count=1, disks={"n1": {lab.DATA: "4g"}}) as cluster:
         lab_backup.make_image(cluster.n1)
-        lab_backup.set_up_storage(cluster.n1, tmp_path_factory.mktemp("live"))
+        lab_backup.set_up_storage(cluster.n1, tmp_path_factory.mktemp("live"), saves_state=False)
         for name, path in PATHS.items():
             cluster.n1.apply(lab.write_manifest(cluster.n1, name, WRITER % {"path": path}, OVERLAY % name))
             lab.wait_for("a commit", lambda: "z" in inside(cluster.n1, name, "ls"))

@@ -49,7 +49,7 @@ def test_application_is_restored_without_its_source_or_registry(tmp_path):
     with Cluster(count=1, images=("test", "web")) as old:
         make_image(old.n1)
         make_base(old.n1)
-        recovery = set_up_storage(old.n1, tmp_path, saves_state=True)
+        recovery = set_up_storage(old.n1, tmp_path)
         build(old.n1, source, old.n1)
         inside(old.n1, "store", "echo done 41 > /data/marker")
         lab.wait_for("the state of the first release", lambda: count_images(old.n1, recovery))

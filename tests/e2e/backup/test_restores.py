@@ -94,7 +94,7 @@ def three():
         pytest.skip("needs root: network namespaces and an engine")
     with Cluster(images=("test", "store")) as cluster:
         cluster.each(make_image)
-        set_up_storage(cluster.n1)
+        set_up_storage(cluster.n1, saves_state=False)
         cluster.n1.do("node", "cordon", "n1")       # it runs the commands, and is never lost
         yield cluster
 

@@ -47,7 +47,7 @@ def test_copy_goes_to_a_node_with_room_or_ends_before_the_disk_is_full(tmp_path)
     with Cluster(count=2, disks={name: {lab.DATA: "600m"} for name in ("n1", "n2")}) as cluster:
         by = cluster.n1
         cluster.each(lab_backup.make_image)
-        lab_backup.set_up_storage(by, tmp_path)
+        lab_backup.set_up_storage(by, tmp_path, saves_state=False)
         path = lab.write_manifest(by, "shop", APP, OVERLAY % LOAD)
         with open(os.path.dirname(path) + "/init", "w") as f:
             f.write("what a drill needs on its node\n")

@@ -45,7 +45,7 @@ services:
 @pytest.fixture(scope="module")
 def host():
     with lab_backup.running_host() as h:
-        lab_backup.set_up_storage(h)
+        lab_backup.set_up_storage(h, saves_state=False)
         h.apply(lab.write_manifest(h, "shop", APP.replace("jaco/test:1", "jaco/test:2", 1), OVERLAY))
         yield h
 

@@ -30,7 +30,7 @@ def cluster():
     with Cluster(count=2, config="") as two:
         two.each(make_image)
         n1 = two.n1
-        set_up_storage(n1, saves_state=True)
+        set_up_storage(n1)
         for name, overlay, other in (("shop", SHOP, "n1"), ("blog", "deployment: blog\n", "n2")):
             n1.do("node", "cordon", other)
             n1.do("apply", "--no-wait", write_manifest(n1, name, COMPOSE, overlay))

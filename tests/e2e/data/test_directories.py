@@ -116,7 +116,7 @@ def unpacked(host):
 def test_pushed_directory_and_sent_files_are_backed_up_and_restored():
     """It comes first: its host has the name of one of the cluster."""
     with lab_backup.running_host(PREFERRED) as host:
-        lab_backup.set_up_storage(host)
+        lab_backup.set_up_storage(host, saves_state=False)
         backup = {"schedule": "0 0 29 2 *", "drill": "off", "volumes": [{"name": "./data", "stop": True}]}
         laptop = Laptop(host, "site", "--allow-privileged")
         laptop.write(PAGES)

@@ -150,7 +150,7 @@ def cluster():
         for major in range(13, 19) if IS_LONG else (15, 18):
             lab_databases.make_image(made.n1.socket, "postgres", major)
         made.each(lab_backup.make_image)
-        lab_backup.set_up_storage(made.n1)
+        lab_backup.set_up_storage(made.n1, saves_state=False)
         yield made
 
 

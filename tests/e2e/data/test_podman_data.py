@@ -87,7 +87,7 @@ def test_data_survives_moves_and_promotions_between_docker_and_podman(cluster, m
 def test_volumes_and_databases_are_restored_on_podman(cluster):
     host, names = cluster.n1, ("files", "db", "dir")
     lab_backup.make_image(host)
-    lab_backup.set_up_storage(host)
+    lab_backup.set_up_storage(host, saves_state=False)
     mounts = {"files": "uploads", "db": "data", "dir": host.dir + "/dir"}
     compose = {"volumes": {"uploads": {}, "data": {}}, "services": {
         name: {"image": "jaco/test:1", "stop_signal": "KILL", "volumes": [mounts[name] + ":/data"]} for name in names}}
