@@ -316,7 +316,8 @@ static void transfer_on_flushed(void *ctx, const struct jaco_err *err)
 	transfer_finish(transfer);
 }
 
-/* If a power cut brought back the helper of a new volume, that volume would count as incomplete. */
+/* If a power cut brought back the helper of a new volume, that volume would count as incomplete.
+ * Nobody waits for a late removal, whose flush would only block the volume. */
 static void transfer_on_helper_removed(void *ctx, const struct jaco_err *err)
 {
 	struct transfer *transfer = ctx;
@@ -326,7 +327,7 @@ static void transfer_on_helper_removed(void *ctx, const struct jaco_err *err)
 				 err);
 	if (!err && transfer->is_new && !transfer->is_whole)
 		transfer_remove_volume(transfer);
-	else if (!err && transfer->is_new)
+	else if (!err && transfer->is_new && transfer->gone)
 		transfer->helper.call =
 			engine_flush(transfer->rt->engine, transfer_on_flushed, transfer);
 	else if (transfer->is_moving && !transfer->is_leaving)
