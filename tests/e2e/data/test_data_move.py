@@ -324,6 +324,10 @@ def test_source_node_with_stale_state_does_not_write_after_a_power_cut(cluster):
     cluster.wire.mend()
     source.start()
     cluster.wait_state(source.name, "ready")
+    for service in "db", "reader":      # they may be on that node too
+        wait_for("app/" + service, lambda: inside(cluster.n1, "cat /data/f", service) and
+                 cluster.n1.running("app/" + service, 1))
+    wait_for("its volumes", lambda: source.name in {row["node"] for row in cluster.n1.get("get", "volumes")})
 
 
 def test_move_is_reverted_when_the_service_fails_on_the_target(cluster):
