@@ -402,10 +402,10 @@ struct engine_call *engine_hello(struct engine *engine, engine_done_fn *done, vo
 	return request_plain(engine, READ_MS, request_succeed, "", done, ctx);
 }
 
-/* The model's disks lose nothing. */
+/* The model's disks lose nothing, so a flush takes no time. */
 struct engine_call *engine_flush(struct engine *engine, engine_done_fn *done, void *ctx)
 {
-	return request_plain(engine, READ_MS, request_succeed, "", done, ctx);
+	return request_plain(engine, 0, request_succeed, "", done, ctx);
 }
 
 struct engine_call *engine_events(struct engine *engine, const char *cluster_id,

@@ -32,7 +32,7 @@ struct engine_call *request_begin(struct engine *engine, int64_t ms, request_fn 
 	jaco_life_begin(&request->call.life, engine->loop, request_free);
 	jaco_life_timer(&request->call.life, &request->timer, request_on_due, request);
 	if (answer)
-		jaco_timer_arm(&request->timer, ms + jaco_random_below((uint32_t)ms));
+		jaco_timer_arm(&request->timer, ms ? ms + jaco_random_below((uint32_t)ms) : 0);
 	return &request->call;
 }
 
