@@ -129,6 +129,7 @@ def host(request):
     with contextlib.closing(kind("n3", engine=CONTAINERD if request.param == "containerd" else CLASSIC)) as made:
         made.start()
         made.init()
+        wait_for("runtimed in the cluster", lambda: list(pathlib.Path(made.root).rglob("images-flushed")))
         yield made
         print(made.log("runtimed"))
 
