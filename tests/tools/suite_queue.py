@@ -56,7 +56,8 @@ class Queue:
                 self.waiting.remove(job)
                 self.running[job] = now
                 if not job.is_background:
-                    self.runnable += MAX_RUNNABLE * job.row.share  # until it shows in the average
+                    # until it shows in the average, which a brief job does only in part
+                    self.runnable += MAX_RUNNABLE * job.row.share * min(1, job.row.wall_s / SMOOTHING_S)
                 return job
         return None
 
