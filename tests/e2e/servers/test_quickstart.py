@@ -11,29 +11,32 @@ import tempfile
 import pytest
 
 from lab import BUILD, TOP, processes_of, sh
+from lab_build import private_build
 
 
 @pytest.fixture
 def machine():
-    """A network namespace without an engine, and a directory for the script's state."""
+    """The command that enters a network namespace without an engine, and a directory for the script's state."""
     if os.geteuid() != 0:
         pytest.skip("needs root: network namespaces and an engine")
-    ns = "jq%d" % os.getpid()
+    name = "jq%d" % os.getpid()
     path = tempfile.mkdtemp(prefix="jaco-quickstart-%d-" % os.getpid()) + "/q"
-    sh("ip", "netns", "add", ns)
-    sh("ip", "-n", ns, "link", "set", "lo", "up")
-    yield ns, path
-    quickstart(ns, path, "--down")
-    sh("ip", "netns", "del", ns)
+    sh("ip", "netns", "add", name)
+    sh("ip", "-n", name, "link", "set", "lo", "up")
+    with private_build() as prefix:
+        ns = [*prefix, "--net=/run/netns/" + name]
+        yield ns, path
+        quickstart(ns, path, "--down")
+    sh("ip", "netns", "del", name)
 
 
 def enter(ns, *argv, pass_fds=(), **env):
-    return subprocess.run(["nsenter", "--net=/run/netns/" + ns] + list(argv), capture_output=True, pass_fds=pass_fds,
-                          text=True, timeout=900, env=dict(os.environ, **env), cwd=TOP)
+    return subprocess.run([*ns, *argv], capture_output=True, pass_fds=pass_fds, text=True, timeout=900,
+                          env=dict(os.environ, **env))
 
 
 def quickstart(ns, path, *argv, pass_fds=()):
-    return enter(ns, "contrib/quickstart", *argv, pass_fds=pass_fds, QUICKSTART_DIR=path, BUILD_DIR=BUILD)
+    return enter(ns, TOP + "/contrib/quickstart", *argv, pass_fds=pass_fds, QUICKSTART_DIR=path, BUILD_DIR=BUILD)
 
 
 def dump(ns):
@@ -64,12 +67,12 @@ def test_up_twice_and_down_leaves_nothing(machine, tmp_path):
     down = quickstart(ns, path, "--down")
     assert down.returncode == 0 and down.stdout.splitlines()[-1] == "== down: nothing of JACO is left"
     assert dump(ns) == before
-    assert_nothing_is_left(path)
+    assert_nothing_is_left(ns, path)
 
 
-def assert_nothing_is_left(path):
+def assert_nothing_is_left(ns, path):
     assert not processes_of(path) and not os.path.exists(path)
-    assert not [m for m in open("/proc/mounts") if path in m]
+    assert path not in sh(*ns, "cat", "/proc/mounts")
     assert not glob.glob("/run/jaco*/%s*" % os.path.basename(path))
 
 
@@ -101,7 +104,7 @@ def test_three_hosts_up_twice_and_down_leaves_nothing(machine):
     assert other.returncode == 1 and "contrib/quickstart --down first" in other.stderr
     assert dump(ns) == before
     mine = {s for s in os.listdir("/run/netns") if s.startswith("jq%d-" % mark)}
-    left = [p for s in mine for p in sh("ip", "netns", "pids", s).split()]
+    left = [p for s in mine for p in sh(*ns, "ip", "netns", "pids", s).split()]
     assert len(mine) == 4 and left
     down = quickstart(ns, path, "--down")
     assert down.returncode == 0, down.stdout + down.stderr
@@ -110,4 +113,4 @@ def test_three_hosts_up_twice_and_down_leaves_nothing(machine):
     assert not mine & set(os.listdir("/run/netns"))
     assert not [p for p in left if runs(p)]
     assert not glob.glob("/var/run/wireguard/jq%dn*" % (mark % 10000000))
-    assert_nothing_is_left(path)
+    assert_nothing_is_left(ns, path)

@@ -6,6 +6,7 @@ import subprocess
 import pytest
 
 from jacorpc import BUILD
+from lab_build import private_build
 from lab_raftds import cluster  # noqa: F401
 from lab_remote import api, deploy, issue
 
@@ -16,7 +17,8 @@ PACKAGE = os.path.join(os.path.dirname(__file__), "../../../contrib/package")
 def fixture_client(tmp_path_factory):
     """An empty root directory with the client, for jaco(1) in it."""
     where = tmp_path_factory.mktemp("client")
-    subprocess.run([PACKAGE, "--client", "--build", BUILD, "--output", where], check=True, timeout=600)
+    with private_build() as prefix:
+        subprocess.run([*prefix, PACKAGE, "--client", "--build", BUILD, "--output", where], check=True, timeout=600)
     (where / "root/etc").mkdir(parents=True)
     subprocess.run("tar -xzf jaco-client_*.tar.gz -C root", shell=True, cwd=where, check=True)
     return where / "root"
