@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Selects the jobs of contrib/check, runs them and reports.  contrib/check describes the arguments."""
 import argparse
+import contextlib
 import os
 import queue
 import re
@@ -15,8 +16,8 @@ import traceback
 import suite_jobs
 from suite_budget import BUDGETS_CPU_S, TOLERANCE, weigh
 from suite_jobs import Job, Kind
-from suite_machine import CpuClock, count_runnable
-from suite_queue import MIN_LOAD, Queue
+from suite_machine import CpuClock, LoadMeter
+from suite_queue import Queue
 from suite_worker import Result, Worker, say
 
 HEARTBEAT_S, TICK_S = 60, 0.25
@@ -104,15 +105,15 @@ class Run:
 
     def run_jobs(self) -> None:
         self.show_progress("the output of each job is in %s" % self.worker.logs)
+        meter = LoadMeter()
         while True:
             while not self.worker.is_interrupted.is_set() and (job := self.queue.start_next(time.monotonic())):
                 threading.Thread(target=self.work, args=(job, self.total - len(self.queue.waiting))).start()
             if not self.queue.running:
                 return
-            try:
+            with contextlib.suppress(queue.Empty):
                 self.finish(*self.ended.get(timeout=TICK_S))
-            except queue.Empty:
-                self.queue.observe(count_runnable(), TICK_S)
+            self.queue.observe(*meter.read())
             if time.monotonic() > self.shown_at + HEARTBEAT_S:
                 self.show_progress("running: " + ", ".join(os.path.basename(job.name) for job in self.queue.running))
 
@@ -149,9 +150,8 @@ class Run:
         passed, failed, skipped, optional = (sum(getattr(result, count) for result in results)
                                              for count in ("passed", "failed", "skipped", "optional"))
         cpu = ", and %.0f s of CPU" % sum(result.cpu_s or 0 for result in results) if self.worker.counts_cpu else ""
-        say("%d jobs took %s%s; for %s, the load limited the queue to %d %% of the cores" % (
-            len(results), clock_time(time.monotonic() - self.began), cpu, clock_time(self.queue.limited_s),
-            100 * MIN_LOAD))
+        say("%d jobs took %s%s; for %s, the machine was too busy for more jobs" % (
+            len(results), clock_time(time.monotonic() - self.began), cpu, clock_time(self.queue.limited_s)))
         failed += not self.fits_budget(name)
         if self.worker.temp.exists():
             say("the files of the failed tests are kept in %s" % self.worker.temp)

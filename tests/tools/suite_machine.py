@@ -17,9 +17,26 @@ PERF_EVENT_OPEN = {"x86_64": 298, "aarch64": 241}
 PERF_TYPE_SOFTWARE, PERF_COUNT_SW_TASK_CLOCK, PERF_INHERIT, PERF_FLAG_FD_CLOEXEC = 1, 1, 2, 8
 
 
-def count_runnable() -> int:
-    """Threads that run or wait for a core, except the caller."""
-    return int(pathlib.Path("/proc/loadavg").read_text().split()[3].split("/")[0]) - 1
+class LoadMeter:
+    """Measures idle time.  The number of runnable threads is no measure: newer kernels count some sleeping ones."""
+
+    def __init__(self) -> None:
+        self.cores = {"cpu%d" % number for number in os.sched_getaffinity(0)}
+        self.idle_s, self.read_at = self.read_idle_s(), time.monotonic()
+
+    def read_idle_s(self) -> float:
+        """The average of our cores, with the time in which they wait for a disk."""
+        rows = (line.split() for line in pathlib.Path("/proc/stat").read_text().splitlines())
+        ticks = sum(int(row[4]) + int(row[5]) for row in rows if row[0] in self.cores)
+        return ticks / os.sysconf("SC_CLK_TCK") / len(self.cores)
+
+    def read(self) -> tuple[float, float]:
+        """The busy part of the cores since the last call, and the seconds since then."""
+        idle_s, now = self.read_idle_s(), time.monotonic()
+        seconds = now - self.read_at
+        load = 1 - (idle_s - self.idle_s) / seconds
+        self.idle_s, self.read_at = idle_s, now
+        return load, seconds
 
 
 @contextlib.contextmanager

@@ -3,10 +3,9 @@
 from suite_jobs import Job, Kind
 
 MAX_JOBS = 12  # jobs that mostly wait still need memory and ports, and all may wake up at once
-# Of the cores.  A share that was recorded on a busy or a faster machine is too small, and a cluster that lacks CPU time
-# runs into timeouts.  So between these two loads, the number of processes that wait for a core decides.
-MIN_LOAD, MAX_LOAD = 0.4, 0.85
-MAX_RUNNABLE = 2.5  # for each core
+# Of the cores.  Machines differ by a factor of two, and a cluster that lacks CPU time runs into timeouts.  So recorded
+# shares start jobs only up to MIN_LOAD.  Above that, the measured load must be below MAX_LOAD.
+MIN_LOAD, MAX_LOAD = 0.4, 0.8
 SMOOTHING_S = 8
 # A test that needs so much has packaged servers, whose load comes in bursts that its average share hides.
 HEAVY_CPU_S = 200
@@ -26,29 +25,23 @@ class Queue:
                                                      -job.row.wall_s - self.seconds_after(job)))
         self.running: dict[Job, float] = {}  # with the time of its start
         self.succeeded: set[str] = set()
-        self.runnable = 0.0  # processes, on average, without those of background jobs
-        self.limited_s = 0.0  # for how long jobs have waited under MIN_LOAD
-
-    @property
-    def is_crowded(self) -> bool:
-        return self.runnable >= MAX_RUNNABLE * self.cores
+        self.load = 0.0  # the part of the machine that is busy, on average
+        self.limited_s = 0.0  # for how long the load has kept jobs waiting
 
     def seconds_after(self, job: Job) -> int:
         """The longest chain of jobs that wait for this one."""
         return max((other.row.wall_s + self.seconds_after(other) for other in self.dependents[job]), default=0)
 
-    def observe(self, runnable: int, seconds: float) -> None:
-        """The machine had that many runnable processes for that long.  A background job has one for each core."""
-        runnable -= self.cores * sum(job.is_background for job in self.running)
-        self.runnable += (max(0, runnable) - self.runnable) * min(1, seconds / SMOOTHING_S)
-        self.limited_s += seconds * (self.is_crowded and bool(self.waiting))
+    def observe(self, load: float, seconds: float) -> None:
+        """That part of the machine was busy for that long."""
+        self.load += (load - self.load) * min(1, seconds / SMOOTHING_S)
+        self.limited_s += seconds * (self.load >= MAX_LOAD and bool(self.waiting))
 
     def start_next(self, now: float) -> Job | None:
-        """A job starts while the recorded CPU shares of the running ones leave room.  Background jobs need none,
-        nor do preparations: a download waits while a build computes."""
+        """A job starts while the running ones leave room.  Background jobs need none, nor do preparations: a download
+        waits while a build computes."""
         shares = [job.row.share for job in self.running if not job.is_background]
-        load = MIN_LOAD if self.is_crowded else MAX_LOAD
-        has_room = sum(shares) < load * self.cores and len(shares) < MAX_JOBS
+        has_room = (sum(shares) < MIN_LOAD * self.cores or self.load < MAX_LOAD) and len(shares) < MAX_JOBS
         for job in self.waiting:
             if is_heavy(job) and sum(map(is_heavy, self.running)) >= self.cores:
                 continue
@@ -57,7 +50,7 @@ class Queue:
                 self.running[job] = now
                 if not job.is_background:
                     # until it shows in the average, which a brief job does only in part
-                    self.runnable += MAX_RUNNABLE * job.row.share * min(1, job.row.wall_s / SMOOTHING_S)
+                    self.load += job.row.share / self.cores * min(1, job.row.wall_s / SMOOTHING_S)
                 return job
         return None
 

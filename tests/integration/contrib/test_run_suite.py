@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """contrib/check in a miniature project: which jobs run and when, which failures stand, and how they are counted.
 SIGSTOP plays the pause of the machine."""
+import contextlib
 import os
 import pathlib
 import re
@@ -18,6 +19,7 @@ TOOLS = TOP / "tests/tools"
 sys.path.append(str(TOOLS))
 from suite_budget import weigh  # noqa: E402
 from suite_jobs import Job, Kind, Row  # noqa: E402
+from suite_machine import LoadMeter  # noqa: E402
 from suite_queue import MAX_JOBS, Queue  # noqa: E402
 
 pytestmark = pytest.mark.skipif(os.geteuid() != 0, reason="needs root, as contrib/check does")
@@ -262,7 +264,7 @@ def test_longest_jobs_start_until_their_cpu_shares_fill_the_cores():
     assert start_all(queue) == ["400", "300", "200"]
     assert (queue.seconds_left(0), queue.seconds_left(350)) == (400, 100)
     queue.finish(jobs[2], False)
-    queue.observe(2, 60)
+    queue.observe(0.75, 60)
     assert start_all(queue) == ["100"]
 
 
@@ -282,15 +284,25 @@ def test_background_job_takes_no_room_and_a_busy_job_outweighs_a_light_one():
     assert busy.weight > light.weight > lint.weight
 
 
-def test_fewer_jobs_start_while_processes_wait_for_a_core():
-    queue = Queue([make_job(str(number), 100, 30) for number in range(9)], 2)
-    queue.observe(12, 60)
-    assert len(start_all(queue)) == 3
-    queue.observe(1, 0.25)
-    assert start_all(queue) == []
+def test_measured_load_decides_how_many_jobs_start():
+    queue = Queue([make_job(str(number), 100, 30) for number in range(12)], 2)
     queue.observe(1, 60)
     assert len(start_all(queue)) == 3
+    queue.observe(0.3, 0.25)
+    assert start_all(queue) == []
+    queue.observe(0.3, 60)
+    assert len(start_all(queue)) == 4
     assert queue.limited_s == 60.25
+
+
+def test_load_meter_sees_busy_cores():
+    with contextlib.ExitStack() as stack:
+        for core in os.sched_getaffinity(0):
+            stack.callback(stack.enter_context(subprocess.Popen(
+                ["taskset", "-c", str(core), "nice", "-19", "sh", "-c", "while :; do :; done"])).kill)
+        meter = LoadMeter()
+        assert meter.read_idle_s() > 0
+        wait_for("a full load", lambda: (found := meter.read())[1] > 0.2 and 0.95 < found[0] < 1.05, pause=0.3)
 
 
 def test_real_applications_start_first():
