@@ -28,12 +28,12 @@ static struct jaco_strings profiles_list_forgotten(struct cli *cli,
 }
 
 /* The hash of the plan for @files; NULL after an error. */
-static const char *profiles_plan(struct cli *cli, const struct jaco_resolved *files,
+static const char *profiles_plan(struct cli *cli, const struct jaco_resolved *files, bool pulls,
 				 struct jaco_err *err)
 {
 	struct wire_apply req = {.jaco = {files->jaco.data, files->jaco.n},
 				 .compose = {files->compose.data, files->compose.n},
-				 .pull = cli_opt(cli, "pull") != NULL,
+				 .pull = pulls,
 				 .dry_run = true};
 	struct wire_applied got;
 
@@ -49,7 +49,7 @@ static bool profiles_is_removal_asked(struct cli *cli, const struct jaco_resolve
 
 	if (!shown)
 		return cli_opt(cli, "yes") != NULL;
-	removal = profiles_plan(cli, files, &JACO_ERR_INIT);
+	removal = profiles_plan(cli, files, cli_opt(cli, "pull") != NULL, &JACO_ERR_INIT);
 	return removal && jaco_str_starts(removal, shown);
 }
 
@@ -64,9 +64,11 @@ static const char *profiles_add(struct cli *cli, const struct wire_revision *rev
 
 	if (jaco_keep_services(&with, &deployed, names, &cli->arena, &why) < 0)
 		return jaco_arena_strdup(&cli->arena, why.text);
-	/* the second attempt rules out a passing fault, such as an election */
-	if (!profiles_plan(cli, &with, &JACO_ERR_INIT) &&
-	    profiles_plan(cli, files, &JACO_ERR_INIT) && !profiles_plan(cli, &with, &why)) {
+	/* A passing fault must not remove a service.  So these plans leave out --pull, and the
+	 * second attempt rules out an election. */
+	if (!profiles_plan(cli, &with, false, &JACO_ERR_INIT) &&
+	    profiles_plan(cli, files, false, &JACO_ERR_INIT) &&
+	    !profiles_plan(cli, &with, false, &why)) {
 		manifest_relocate(&with, &why);
 		return jaco_arena_strdup(&cli->arena, why.text);
 	}
@@ -102,8 +104,8 @@ static void profiles_warn(struct cli *cli, const char *name, const char *obstacl
 {
 	if (obstacle)
 		fprintf(stderr,
-			"warning: the plan removes %s, whose profile is not chosen. It cannot keep "
-			"it: %s\n",
+			"warning: the plan removes %s, whose profile is not chosen. The service "
+			"cannot stay: %s\n",
 			name, out_printable(&cli->arena, obstacle));
 	else if (!cli->is_quiet && cli->format == CLI_TABLE)
 		fprintf(stderr,

@@ -93,6 +93,17 @@ def test_an_apply_with_pull_policy_always_takes_the_new_image(host, tmp_path):
     host.delete("always")
 
 
+def test_a_failed_pull_does_not_remove_the_service_of_a_forgotten_profile(host, tmp_path):
+    push(host, 1)
+    docker(host, "tag", "jaco/hello:1", "127.0.0.1:5000/team/unpublished:1")
+    folder = write(tmp_path, "forgot", "}, debug: {image: '127.0.0.1:5000/team/unpublished:1', profiles: [debug]")
+    host.do("apply", folder, "--profile", "debug", "--wait")
+    done = host.jaco("apply", folder, "--pull")
+    assert done.returncode != 0 and "cannot pull 127.0.0.1:5000/team/unpublished:1" in done.stderr, done
+    assert {row["service"] for row in host.replicas("forgot")} == {"app", "debug"}
+    host.delete("forgot")
+
+
 def test_an_apply_reports_a_tag_that_moved(host, tmp_path):
     push(host, 1)
     folder = write(tmp_path, "missing")
