@@ -288,7 +288,7 @@ static int images_check_pull(struct apply *apply, const struct jaco_service *ser
 	if (!apply->req->pull) {
 		jaco_advice_add(&apply->findings, service->pos,
 				jaco_arena_printf(apply->arena, "services.%s.image", service->name),
-				"the service keeps its image. To stop instead, add --pull",
+				"the service keeps its image. With --pull, the apply fails instead",
 				jaco_arena_strdup(apply->arena, err->text));
 		jaco_err_clear(err);
 		return 0;
