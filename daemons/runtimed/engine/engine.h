@@ -302,6 +302,9 @@ struct engine_call *engine_find_largest(struct engine *engine, engine_largest_fn
 /* Write all images, containers and local volumes to disk.  Errors: INTERNAL. */
 struct engine_call *engine_flush(struct engine *engine, engine_done_fn *done, void *ctx);
 
+/* The same without a separate disk of volumes, whose failure must not block any image. */
+struct engine_call *engine_flush_images(struct engine *engine, engine_done_fn *done, void *ctx);
+
 /* jaco_fs_replace() for a private file, without blocking the loop. */
 struct engine_call *engine_flush_file(struct engine *engine, const char *path,
 				      const struct jaco_buf *text, engine_done_fn *done, void *ctx);

@@ -21,16 +21,15 @@
 struct flush {
 	int (*work)(const struct flush *flush, struct jaco_err *err);
 	char path[JACO_PATH_MAX + 1];
-	bool has_containerd;
+	const char *others[2]; /* directories that may have disks of their own; NULL: none */
 	struct jaco_buf text;
 	struct jaco_err err;
 	atomic_int n_owners; /* the call, and the thread until it has a result */
 };
 
-/* Volumes, and the images of containerd, may have disks of their own. */
 static int flush_disks(const struct flush *flush, struct jaco_err *err)
 {
-	const char *const others[] = {"volumes", ENGINE_CONTAINERD_DIR};
+	const char *const *others = flush->others;
 	jaco_auto(jaco_fd) int top = open(flush->path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	struct stat own, st;
 
@@ -41,9 +40,9 @@ static int flush_disks(const struct flush *flush, struct jaco_err *err)
 	}
 	if (syncfs(top) < 0)
 		return jaco_err_errno(err, "cannot flush %s to disk", flush->path);
-	for (size_t i = 0; i < (flush->has_containerd ? 2 : 1); i++) {
+	for (size_t i = 0; i < JACO_ARRAY_SIZE(flush->others); i++) {
 		jaco_auto(jaco_fd) int fd =
-			openat(top, others[i], O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+			others[i] ? openat(top, others[i], O_RDONLY | O_DIRECTORY | O_CLOEXEC) : -1;
 
 		if (fd >= 0 && fstat(fd, &st) == 0 && st.st_dev != own.st_dev && syncfs(fd) < 0)
 			return jaco_err_errno(err, "cannot flush %s to disk", others[i]);
@@ -123,14 +122,25 @@ static const char *flush_choose_directory(const struct engine *engine)
 	return jaco_fs_exists("/var/lib/docker") ? "/var/lib/docker" : "/var/lib";
 }
 
-struct engine_call *engine_flush(struct engine *engine, engine_done_fn *done, void *ctx)
+static struct flush *flush_new_for_disks(const struct engine *engine, const char *other)
 {
 	struct flush *flush = jaco_alloc(sizeof(*flush));
 
 	flush->work = flush_disks;
-	flush->has_containerd = engine_may_use_containerd(&engine->info);
+	flush->others[0] = engine_may_use_containerd(&engine->info) ? ENGINE_CONTAINERD_DIR : NULL;
+	flush->others[1] = other;
 	(void)jaco_str_copy(flush->path, sizeof(flush->path), flush_choose_directory(engine));
-	return flush_begin(engine, flush, done, ctx);
+	return flush;
+}
+
+struct engine_call *engine_flush(struct engine *engine, engine_done_fn *done, void *ctx)
+{
+	return flush_begin(engine, flush_new_for_disks(engine, "volumes"), done, ctx);
+}
+
+struct engine_call *engine_flush_images(struct engine *engine, engine_done_fn *done, void *ctx)
+{
+	return flush_begin(engine, flush_new_for_disks(engine, NULL), done, ctx);
 }
 
 struct engine_call *engine_flush_file(struct engine *engine, const char *path,

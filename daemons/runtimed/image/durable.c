@@ -4,6 +4,7 @@
  * flush, and save the ledger. */
 #include "daemons/runtimed/image/durable.h"
 
+#include <string.h>
 #include <unistd.h>
 
 #include "daemons/runtimed/decide/backoff.h"
@@ -75,6 +76,7 @@ static void durable_on_saved(void *ctx, const struct jaco_err *err)
 {
 	struct durable *durable = ctx;
 	bool has_damage = ledger_find_state(&durable->ledger, LEDGER_DAMAGED);
+	int64_t wait_ms = durable->removal.next_ms - runtimed_now(durable->rt);
 
 	durable->call = NULL;
 	if (err) {
@@ -88,11 +90,9 @@ static void durable_on_saved(void *ctx, const struct jaco_err *err)
 		if (durable->ledger.n_writes == 0 && !durable->has_written)
 			(void)unlink(durable->write_mark);
 	}
-	if (has_damage)
-		backoff_fail(&durable->removal, runtimed_now(durable->rt), INTERVAL_MS);
-	else
+	if (!has_damage)
 		durable->removal = BACKOFF_INIT;
-	jaco_timer_arm(&durable->timer, has_damage ? durable->removal.wait_ms : INTERVAL_MS);
+	jaco_timer_arm(&durable->timer, has_damage ? JACO_MAX(wait_ms, RETRY_MS) : INTERVAL_MS);
 	if (durable->is_due)
 		durable_request_round(durable);
 	engine_resume_inspections(durable->rt->engine, NULL);
@@ -128,7 +128,8 @@ static void durable_flush(struct durable *durable)
 
 	durable->has_written = false;
 	if (is_needed)
-		durable->call = engine_flush(durable->rt->engine, durable_on_flushed, durable);
+		durable->call =
+			engine_flush_images(durable->rt->engine, durable_on_flushed, durable);
 	else
 		durable_on_flushed(durable, NULL);
 }
@@ -236,7 +237,8 @@ static void durable_on_image(void *ctx, const struct engine_listed_image *image)
 }
 
 /* One broken image can fail the whole listing, which must not block the others.  A damaged image
- * is checked again before each removal, since a user may have replaced it. */
+ * is checked again before each removal, since a user may have replaced it.  New images wait for
+ * that check, so most rounds leave it out. */
 static void durable_on_listed(void *ctx, const struct jaco_err *err)
 {
 	struct durable *durable = ctx;
@@ -248,7 +250,10 @@ static void durable_on_listed(void *ctx, const struct jaco_err *err)
 	}
 	if (!err)
 		ledger_end_listing(&durable->ledger);
-	ledger_recheck(&durable->ledger, LEDGER_VERDICT_DAMAGED);
+	if (backoff_is_due(&durable->removal, runtimed_now(durable->rt))) {
+		ledger_recheck(&durable->ledger, LEDGER_VERDICT_DAMAGED);
+		backoff_fail(&durable->removal, runtimed_now(durable->rt), INTERVAL_MS);
+	}
 	if (runtimed_now(durable->rt) >= durable->recheck_ms)
 		ledger_recheck(&durable->ledger, LEDGER_VERDICT_UNKNOWN);
 	durable_check_next(durable);
@@ -272,6 +277,20 @@ static void durable_on_timer(struct jaco_timer *timer, void *ctx)
 
 /* --- the guard --- */
 
+static int durable_err_damaged(const struct runtimed *rt, const char *id, struct jaco_err *err)
+{
+	const char *engine = engine_info(rt->engine)->is_podman ? "podman" : "docker";
+	const char *digits = jaco_str_starts(id, "sha256:") ? id + strlen("sha256:") : id;
+
+	jaco_err_set(err, JACO_IMAGE_NOT_FOUND,
+		     "a power cut damaged its layers on %s. Try again. If that fails, run %s "
+		     "builder prune there, and remove the containers that this lists: %s ps -af "
+		     "ancestor=%.12s",
+		     rt->daemon->host, engine, engine, digits);
+	jaco_err_detail(err, "damaged", "%s", id);
+	return jaco_err_pass(err);
+}
+
 static int durable_admit(void *ctx, const char *id, struct jaco_err *err)
 {
 	struct durable *durable = ctx;
@@ -281,12 +300,8 @@ static int durable_admit(void *ctx, const char *id, struct jaco_err *err)
 	if (state == LEDGER_SUSPECT && entry->verdict == LEDGER_VERDICT_UNKNOWN)
 		return 1; /* it stays in use during another check */
 	if (state == LEDGER_DAMAGED) {
-		jaco_err_set(err, JACO_IMAGE_NOT_FOUND,
-			     "a power cut damaged its layers on %s. Try again; if that fails, "
-			     "remove its containers and the build cache there",
-			     durable->rt->daemon->host);
-		jaco_err_detail(err, "damaged", "%s", id);
-		return jaco_err_pass(err);
+		durable->removal.next_ms = 0; /* the next round, such as that of a new fetch */
+		return durable_err_damaged(durable->rt, id, err);
 	}
 	if (state != LEDGER_FLUSHED && !durable->call && !durable->scrub)
 		durable_request_round(durable); /* else the end of the current round asks again */
@@ -308,6 +323,14 @@ static void durable_on_write(void *ctx, bool begins)
 		durable->has_written = true;
 	}
 	durable_request_round(durable);
+}
+
+bool durable_is_damaged(const struct runtimed *rt, const char *id)
+{
+	const struct ledger *ledger = &rt->durable->ledger;
+	const struct ledger_entry *entry = JACO_FIND(ledger->entries, ledger->n, .id, id);
+
+	return entry && entry->state == LEDGER_DAMAGED;
 }
 
 bool durable_is_damage(const struct jaco_err *err)

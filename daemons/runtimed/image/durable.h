@@ -18,5 +18,8 @@ void durable_close(struct runtimed *rt);
 /* The engine responds, for the first time or again. */
 void durable_on_engine_up(struct runtimed *rt);
 
+/* True if the image @id is known to be damaged.  Unlike an inspection, this causes no new check. */
+bool durable_is_damaged(const struct runtimed *rt, const char *id);
+
 /* True if an inspection failed with @err because the image is damaged.  Accepts NULL. */
 bool durable_is_damage(const struct jaco_err *err);

@@ -5,6 +5,7 @@
 
 #include <string.h>
 
+#include "daemons/runtimed/image/durable.h"
 #include "daemons/runtimed/slot/state.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
@@ -123,7 +124,7 @@ static void layers_on_image(void *ctx, const struct engine_listed_image *image)
 {
 	struct layers_scan *scan = ctx;
 
-	if (scan->n_images == IMAGES_MAX ||
+	if (scan->n_images == IMAGES_MAX || durable_is_damaged(scan->rt, image->id) ||
 	    (scan->scope && !layers_is_in_scope(image, scan->scope)))
 		return;
 	scan->images =

@@ -155,7 +155,7 @@ static void upload_on_tagged(void *ctx, const struct jaco_err *err)
 	if (err)
 		upload_fail(upload, err);
 	else
-		upload->engine = engine_flush(upload->rt->engine, upload_on_flushed, upload);
+		upload->engine = engine_flush_images(upload->rt->engine, upload_on_flushed, upload);
 }
 
 static void upload_tag(struct image_upload *upload)

@@ -3,6 +3,7 @@
 import contextlib
 import json
 import pathlib
+import re
 import shutil
 import subprocess
 
@@ -120,6 +121,13 @@ def test_a_container_keeps_its_config_its_mounted_file_and_its_imported_volume(s
     assert wait_for("the container", lambda: n2.run(read)) == "page config mounted imported"
 
 
+def test_a_failed_disk_of_volumes_blocks_no_image(servers):
+    n1, n2 = servers
+    n2.disks[-1].cut()      # on a newer kernel, its flush then fails
+    image = release(n1, "third")
+    wait_for("the copy", lambda: image in n2.run("cat " + LEDGER))
+
+
 # --- the other image stores ---
 
 
@@ -168,9 +176,10 @@ def test_only_damaged_images_are_removed_and_their_layers_are_not_reused(host):
 
     wait_for("the check", lambda: is_offered(host, intact))
     assert not any(is_offered(host, image) for image in (damaged, sibling, held))
-    with pytest.raises(lab.RpcError, match="damaged"):
+    with pytest.raises(lab.RpcError, match="damaged") as refusal:
         send(host, held)
-    docker(host, "rm", "foreign")
+    advice = re.search(r" (ps -af ancestor=\w+)", str(refusal.value))[1]
+    docker(host, "rm", *docker(host, *advice.split(), "-q").decode().split())
     wait_for("the removal", lambda: not list(store.rglob("lost.*")))
     for image in (damaged, held):
         send(host, image)
