@@ -152,14 +152,8 @@ int loss_export(struct cli *cli, struct jaco_err *err)
 	fd = stream_create_output(path, err);
 	if (fd < 0)
 		return fd;
-	rc = loss_copy_archive(cli, takeover, fd, err);
-	if (rc >= 0 && fsync(fd) < 0) /* the user may discard the original next */
-		rc = jaco_err_errno(err, "%s", path);
-	if (close(fd) < 0 && rc >= 0)
-		rc = jaco_err_errno(err, "%s", path);
-	if (rc < 0)
-		(void)unlink(path);
-	else
+	rc = stream_close_output(fd, path, loss_copy_archive(cli, takeover, fd, err), err);
+	if (rc >= 0)
 		out_say(cli,
 			"wrote %s. missing/ has the files that only %s has. changed/ has its "
 			"versions of others, which may be older than those in use. "

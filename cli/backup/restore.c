@@ -56,22 +56,16 @@ static int restore_copy_to_fd(struct channel *channel, int fd, struct jaco_err *
 	return (int)n;
 }
 
-/* The file is private.  Delete it on failure, or a partial backup would look complete. */
 static int restore_write_file(struct channel *channel, const char *path, struct jaco_err *err)
 {
-	int fd, rc;
+	int fd;
 
 	if (jaco_str_eq(path, "-"))
 		return restore_copy_to_fd(channel, STDOUT_FILENO, err);
 	fd = stream_create_output(path, err);
 	if (fd < 0)
 		return fd;
-	rc = restore_copy_to_fd(channel, fd, err);
-	if (close(fd) < 0 && rc >= 0)
-		rc = jaco_err_errno(err, "%s", path);
-	if (rc < 0)
-		(void)unlink(path);
-	return rc;
+	return stream_close_output(fd, path, restore_copy_to_fd(channel, fd, err), err);
 }
 
 /* Find a service that writes to the volume, or else one that reads it. */

@@ -95,3 +95,14 @@ int stream_create_output(const char *path, struct jaco_err *err)
 			    "cannot create %s: %s. Choose another file with --output", path,
 			    strerror(errno));
 }
+
+int stream_close_output(int take_fd, const char *path, int rc, struct jaco_err *err)
+{
+	if (rc >= 0 && fsync(take_fd) < 0) /* the user may discard the original next */
+		rc = jaco_err_errno(err, "%s", path);
+	if (close(take_fd) < 0 && rc >= 0)
+		rc = jaco_err_errno(err, "%s", path);
+	if (rc < 0)
+		(void)unlink(path);
+	return rc;
+}

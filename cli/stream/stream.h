@@ -21,3 +21,7 @@ int stream_copy_in(struct channel *channel, struct jaco_err *err);
 
 /* Create the private file that --output names, and return its descriptor.  It must not exist. */
 int stream_create_output(const char *path, struct jaco_err *err);
+
+/* Flush and close that file, and return the result @rc of writing it, or a new error.  After any
+ * error it is deleted, since a part would look complete. */
+int stream_close_output(int take_fd, const char *path, int rc, struct jaco_err *err);
