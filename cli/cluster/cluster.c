@@ -38,9 +38,12 @@ void cluster_set_up_host(struct cli *cli)
 
 	if (cli_opt(cli, "no-systemd-enable") || access("/run/systemd/system", F_OK) != 0)
 		return;
-	if (program_run(argv, &err) != 0 || !cluster_flush_settings())
+	if (program_run(argv, &err) != 0)
 		fprintf(stderr, "Warning: JACO does not start at the next boot. Run: sudo "
 				"systemctl enable jaco.target\n");
+	else if (!cluster_flush_settings())
+		fprintf(stderr, "Warning: cannot flush /etc, so a power cut may lose JACO's "
+				"settings. Look for disk errors with: sudo dmesg\n");
 	if (forwarding_keep_ipv6_route(&err) < 0)
 		fprintf(stderr, "Warning: containers get no IPv6, because this host would lose its "
 				"IPv6 default route. Run: sudo jaco doctor --fix\n");
