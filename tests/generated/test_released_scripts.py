@@ -82,3 +82,11 @@ def test_service_of_a_forgotten_profile_blocks_no_release(site):
 def test_strict_accepts_what_a_release_has_accepted(site, overlay, warning):
     site.save({"web": app("files:/data", deploy={"update_config": {"order": "start-first"}})}, overlay)
     assert warning in warnings(site, "apply", "--strict")
+
+
+def test_strict_accepts_an_unused_volume_with_a_template_of_swarm(site):
+    site.save({"web": app()}, "")
+    compose = pathlib.Path(site.cluster.directory, "compose.yaml")
+    volumes = {"old": {"name": "old-{{.Task.Slot}}"}}
+    compose.write_text(json.dumps({**json.loads(compose.read_text()), "volumes": volumes}))
+    assert "does not expand the template" in warnings(site, "apply", "--strict")

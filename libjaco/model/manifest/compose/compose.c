@@ -10,6 +10,7 @@
 #include "libjaco/base/str.h"
 #include "libjaco/model/ids.h"
 #include "libjaco/model/ip6.h"
+#include "libjaco/model/manifest/advice.h"
 #include "libjaco/model/name.h"
 
 bool jaco_compose_check_services(struct jaco_read *read, const struct jaco_yaml_node *node)
@@ -344,10 +345,12 @@ static void fill_volumes(struct jaco_read *read, const struct jaco_yaml_node *no
 		jaco_fill_rows(read, entry->value, volume_rows, &form, "a volume");
 		form.v.engine_name = volume_engine_name(read, &form);
 		if (strstr(form.v.engine_name, "{{"))
-			jaco_read_warn(read, entry->pos,
-				       "JACO does not expand the template in \"%.80s\", so the "
-				       "engine will refuse this volume",
-				       form.v.engine_name);
+			jaco_advice_add(read->findings, entry->pos, jaco_read_path(read), NULL,
+					jaco_arena_printf(read->arena,
+							  "JACO does not expand the template in "
+							  "\"%.80s\", so the engine will refuse "
+							  "this volume",
+							  form.v.engine_name));
 		form.v.has_name = form.literal_name || form.external_name;
 		doc->volumes[doc->n_volumes++] = form.v;
 	}
