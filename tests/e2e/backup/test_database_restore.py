@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 """A cluster backs up, drills and restores real databases.  test_recipes.py has the recipes' details."""
 import os
+import signal
+import subprocess
 
 import pytest
 
@@ -42,6 +44,23 @@ def host():
         yield made
 
 
+def restore_despite_a_kill(host, part):
+    """Returns the output of the second command, which only follows the restore."""
+    argv = host.enter(lab.JACO, "--root", host.root, "backup", "restore", part)
+    schedd = host.pause("schedd")       # or the restore might end before that command starts
+    try:
+        killed = lab.begin(*argv, "--yes")
+        lab.wait_for("the operation", lambda: host.call("kv.range", prefix="/operation/").get("entries"))
+        killed.kill()
+        second = lab.begin(*argv, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
+        assert any("already in progress" in line for line in second.stdout)
+    finally:
+        os.kill(schedd, signal.SIGCONT)
+    said = second.stdout.read()
+    assert second.wait() == 0, said
+    return said
+
+
 def test_database_recipes_support_backup_drill_and_restore(host, tmp_path):
     def sql(script):
         return host.do("exec", "shop/db", "--", "psql", "-U", "postgres", "-d", "shop", "-Atc", script).strip()
@@ -63,8 +82,7 @@ def test_database_recipes_support_backup_drill_and_restore(host, tmp_path):
     done = host.jaco("backup", "drill", "shop/db")
     assert done.returncode != 0 and "cannot make index by_extra" in done.stdout + done.stderr, done
     assert sql("select count(*) from orders") == "0"
-    done = host.jaco("backup", "restore", "shop/db", "--yes")
-    assert done.returncode == 0 and "cannot make index by_extra" in done.stdout + done.stderr, done
+    assert "cannot make index by_extra" in restore_despite_a_kill(host, "shop/db")
     assert lab.wait_for("the database", lambda: sql("select count(*) from orders")) == "1000"
     assert sql("show max_locks_per_transaction") == "77"
 
