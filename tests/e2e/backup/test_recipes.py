@@ -28,6 +28,7 @@ def host():
         pytest.skip("needs root: network namespaces and an engine")
     with contextlib.closing(lab.Host()) as h:
         h.database_images = set()
+        lab.sh("install", "-d", "-m", "1777", h.dir + "/templates")     # see databases/common
         yield h
 
 
@@ -47,7 +48,8 @@ class Server:
         self.overlay = OVERLAY + "backup: {databases: [%s]}" % part
         self.compose = json.dumps({"volumes": {self.name: {}}, "services": {"db": {
             "image": image + ":test", "environment": env or {}, "command": list(command), "volumes": [volume]}}})
-        self.arguments = ["--network=none", "--volume=" + volume, *options]
+        self.arguments = ["--network=none", "--volume=" + volume, "--volume=%s/templates:/templates" % host.dir,
+                          *options]
         self.arguments += ["--env=%s=%s" % pair for pair in (env or {}).items()]
         for path, text in (files or {}).items():
             source = "%s/%s-%s" % (host.dir, self.name, os.path.basename(path))
@@ -246,22 +248,19 @@ def test_postgres_restores_paths_and_versions_and_names_what_is_missing(host):
     assert "needs timescaledb 2.1.0" in new.refuses("load", dump.replace(b" hstore 1.4\n", b" timescaledb 2.1.0\n"))
 
 
-def test_postgres_restores_the_owner_of_an_extension(host):
+def test_postgres_restores_the_owner_of_an_extension_and_calls_no_operator_of_the_application(host):
     old, new = postgres(host).wait(), postgres(host)
     psql(old, 'create role rss; grant create on database "Shop" to rss; set role rss; create extension hstore')
     psql(old, "create function public.format(text, name, name) returns text language sql as $$select ''$$")
     new.run("load", old.run("dump"))
     assert psql(new, "set role rss; drop extension hstore; select 'dropped'")[-1] == "dropped"
 
-
-def test_postgres_calls_no_operator_of_the_application(host):
-    db = postgres(host).wait()
     for operator, left, right in ("||", "name", "text"), (">=", "oid", "int"):
-        psql(db, """create function refuse({1}, {2}) returns bool language plpgsql as $$begin raise 'called'; end$$;
-                    create operator {0} (function = refuse, leftarg = {1}, rightarg = {2})
-                 """.format(operator, left, right))
-    assert b" plpgsql 1.0\n" in db.run("dump")
-    assert b"table" in db.run("check")
+        psql(old, """create function refuse({1}, {2}) returns bool language plpgsql as $$begin raise 'called'; end$$;
+                     create operator {0} (function = refuse, leftarg = {1}, rightarg = {2})
+                  """.format(operator, left, right))
+    assert b" plpgsql 1.0\n" in old.run("dump")
+    assert b"table" in old.run("check")
 
 
 PG_SETTINGS = """
@@ -292,17 +291,16 @@ def test_postgres_keeps_its_settings_and_logins(host):
     new.run("load", lacking)
 
 
-def test_postgres_that_was_replaced_starts_no_new_log(host):
+def test_postgres_that_was_replaced_starts_no_new_log(source):
     def piece(system, timeline, until):
-        return server.docker("exec", server.name, "sh", "-c", script, "sh", "0",
+        return source.docker("exec", source.name, "sh", "-c", script, "sh", "0",
                              "1 %s 0 %d 1 sum 1 %d" % (system, timeline, until))
 
     script = "action=piece own_check=\n" + lab.sh("cat", *(
         "%s/libjaco/model/recipe/%s.sh" % (lab.TOP, name) for name in ("common", "postgres", "postgres_log")))
-    server = postgres(host).wait()
-    _, now, system = server.output(piece("0", 0, 0)).split()[:3]
+    _, now, system = source.output(piece("0", 0, 0)).split()[:3]
     assert b"another server has taken over" in piece(system.decode(), 2, int(now)).stderr
-    assert server.output(piece(system.decode(), 2, 1)).startswith(b"piece ")    # an older copy that started later
+    assert source.output(piece(system.decode(), 2, 1)).startswith(b"piece ")    # an older copy that started later
 
 
 def test_data_outside_the_volumes_is_refused(host):
