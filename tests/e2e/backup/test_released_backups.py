@@ -8,12 +8,13 @@ import os
 import pathlib
 import re
 import shutil
+import signal
 import subprocess
 
 import pytest
 
 import lab
-from lab_backup import make_image
+from lab_backup import lower_key_cost, make_image
 
 pytestmark = pytest.mark.newer_engine
 
@@ -39,6 +40,7 @@ def fixture_empty_host(release):
         lab.sh(*host.enter("mount", "--bind", host.dir + "/repository", path))
         for archive in (release / "repository.tar.xz", *release.glob("state.tar.xz")):
             lab.sh(*host.enter("tar", "-C", path, "-xJf", str(archive)))
+        lower_key_cost("/proc/%d/root%s" % (host.mounts.pid, path), release / "jaco.recovery")
         host.start_engine()
         make_image(host)
         yield host
@@ -60,12 +62,18 @@ def test_state_database_and_volume_of_a_release_are_restored(empty_host, release
                           timeout=300, check=False)
     assert done.returncode == 0, done.stderr
     host.start()
-    before = [d["name"] for d in json.loads((release / "expect/get_deployments.json").read_text())]
-    assert [d["name"] for d in host.get("get", "deployments")] == before
-    later = json.loads((release / "expect/get_deployment_later.json").read_text())
-    assert host.get("get", "deployment", "later")["literal"]["compose"] == later["literal"]["compose"]
-    for name in set(before) - {"later", "jaco-backup"}:  # they only cost time here
-        host.do("stop", name)
+    runtimed = host.pause("runtimed")   # or it would start the containers of all deployments
+    try:
+        before = [d["name"] for d in json.loads((release / "expect/get_deployments.json").read_text())]
+        assert [d["name"] for d in host.get("get", "deployments")] == before
+        later = json.loads((release / "expect/get_deployment_later.json").read_text())
+        assert host.get("get", "deployment", "later")["literal"]["compose"] == later["literal"]["compose"]
+        for name in set(before) - {"later"}:  # they only cost time here
+            host.do("stop", name)
+    finally:
+        os.kill(runtimed, signal.SIGCONT)
+    lab.wait_for("the node's report", lambda: [row for row in host.replicas("later/db")
+                                               if row["state"] == "running" or row.get("code") == "data_missing"])
 
     host.do("backup", "restore", "later/data", "--yes", "--wait")
     assert rows(host) == ROWS
