@@ -113,6 +113,7 @@ def set_up_storage(host, directory=None, saves_state=True):
     with tempfile.NamedTemporaryFile("w") as settings:
         print("RESTIC_PASSWORD=%s\nRESTIC_COMPRESSION=off" % password, file=settings, flush=True)
         host.do("backup", "setup", storage, "--env-file", settings.name, "--recovery", recovery)
+    host.recovery = recovery
     if not saves_state:
         stop_saving_state(host)
     return recovery
@@ -121,6 +122,17 @@ def set_up_storage(host, directory=None, saves_state=True):
 def backups(host, part):
     """Newest first."""
     return json.loads(host.do("backup", "list", part, "-o", "json"))
+
+
+def read_snapshots(host, tag):
+    """From the storage of set_up_storage(), oldest first.  Unlike backups(), this starts no container."""
+    return json.loads(lab.sh("sh", "-c", 'set -a; . "$0"; exec "$@"', host.recovery, RESTIC, "snapshots", "--no-lock",
+                             "--no-cache", "--json", "--tag", tag))
+
+
+def list_stored(host, part):
+    """The ids of its backups, newest first."""
+    return [row["short_id"] for row in reversed(read_snapshots(host, part))]
 
 
 @contextlib.contextmanager

@@ -56,12 +56,18 @@ def spans(host):
     return [row for row in lab_backup.backups(host, "shop/db") if "until" in row]
 
 
+def list_restorable(host):
+    """The positions of the saved log that have a base backup.  log.sh describes their fields."""
+    return [tag for row in lab_backup.read_snapshots(host, "shop/db:log") for tag in row["tags"]
+            if tag.startswith("position=") and tag.split(":")[10] != "0"]
+
+
 def wait_spans(host, holds):
-    """Each list starts a container, so the next one waits until the storage changes, or for 15 seconds."""
+    """Each list starts containers, so the next one waits until more can be restored, or for 15 seconds."""
     seen = []
 
     def look():
-        state = [sorted(os.listdir(host.dir + "/storage/snapshots")), time.monotonic() // 15]
+        state = [list_restorable(host), time.monotonic() // 15]
         if state == seen:
             return False
         seen[:] = state

@@ -67,10 +67,10 @@ def list_copies(host):
 
 def back_up(host, name):
     """Returns what it printed."""
-    before = lab_backup.backups(host, name + "/files")
+    before = lab_backup.list_stored(host, name + "/files")
     run = host.jaco("run", name + "/backup-files")
     assert run.returncode == 0, run
-    assert len(lab_backup.backups(host, name + "/files")) == len(before) + 1 or len(before) >= 3
+    assert len(lab_backup.list_stored(host, name + "/files")) == len(before) + 1 or len(before) >= 3
     assert not list_copies(host)
     return run.stdout + run.stderr
 
