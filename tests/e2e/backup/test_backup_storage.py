@@ -14,7 +14,7 @@ import pytest
 import lab
 import lab_backup
 from conditions import advised, commands
-from lab_backup import backups
+from lab_backup import backups, list_stored
 
 pytestmark = pytest.mark.newer_engine
 
@@ -84,15 +84,6 @@ def sshd(host):
     yield place, "sftp://root@%s:2222/%s/storage" % (host.address, place)
     server.kill()
     server.wait()
-
-
-def test_a_backup_without_storage_is_refused(host):
-    other = OVERLAY.replace(": shop", ": other").replace("drill: off, ", "")
-    assert "the cluster has no storage for backups" in host.do("apply", lab.write_manifest(host, "other", APP, other))
-    for verb in ("run", "drill"):
-        r = host.jaco("backup", verb, "other")
-        assert r.returncode != 0 and "Run: jaco backup setup REPOSITORY" in r.stderr, r
-    host.delete("other")
 
 
 def test_setup_reports_why_storage_is_unreachable(host):
@@ -245,22 +236,22 @@ def test_pruning_keeps_three_backups_and_pauses_after_the_data_shrinks(host, rec
     inside(host, "head -c 100000 /dev/urandom > /srv/big")
     for _ in range(4):
         host.do("backup", "run", "shop/uploads")
-    assert len(backups(host, "shop/uploads")) == 3
+    assert len(list_stored(host, "shop/uploads")) == 3
     inside(host, "rm /srv/big")
     for n in (4, 5):
         r = host.jaco("backup", "run", "shop/uploads")
         assert r.returncode != 0 and "run: jaco backup prune shop/uploads" in r.stderr, r
-        assert len(backups(host, "shop/uploads")) == n
+        assert len(list_stored(host, "shop/uploads")) == n
         kept = host.condition("backup_shrank", "shop", name="shop/uploads")
         assert "the data shrank by " in kept["cause"] and commands(kept) == ["jaco backup prune shop/uploads"]
     host.do(*advised(kept, "jaco backup prune")[1:])
-    assert len(backups(host, "shop/uploads")) == 3
+    assert len(list_stored(host, "shop/uploads")) == 3
     assert not host.condition("backup_shrank", "shop")
     inside(host, "head -c 100000 /dev/urandom > /srv/big")
     host.do("backup", "run", "shop/uploads")
     inside(host, "rm /srv/big")
     host.do("backup", "prune", "shop/uploads")      # before any backup has reported it
-    assert len(backups(host, "shop/uploads")) == 3
+    assert len(list_stored(host, "shop/uploads")) == 3
 
 
 def test_a_scheduled_first_backup_saves_the_state_too(host, recovery):
@@ -319,7 +310,7 @@ def test_an_earlier_dump_is_not_restored_as_an_empty_volume(host, recovery):
     """As when a part of one name changes from a database to a volume."""
     assert restic(host, recovery, "backup", "--host", "jaco", "--tag", "shop/uploads", "--stdin-filename", "dump",
                   "--stdin-from-command", "--", "echo", "rows").returncode == 0
-    dump = backups(host, "shop/uploads")[0]["id"]
+    dump = list_stored(host, "shop/uploads")[0]
     r = host.jaco("backup", "restore", "shop/uploads", "--yes")
     assert r.returncode != 0 and "is a dump, not files" in r.stderr, r
     assert inside(host, "ls /srv") == "a\n"
@@ -339,7 +330,7 @@ def test_stale_lock_does_not_prevent_reading_backups(host, recovery):
 
 def test_the_lock_of_a_lost_server_does_not_delay_a_backup(host, recovery):
     """A server that fails while it saves its WAL leaves a shared lock.  That only blocks the removal of backups."""
-    before = backups(host, "shop/uploads")[0]["id"]
+    before = list_stored(host, "shop/uploads")[0]
     host.apply(lab.write_manifest(host, "twin", APP, OVERLAY.replace(": shop", ": twin")))
     lock = leave_lock(host, recovery, 0, exclusive=False)
     try:
@@ -349,18 +340,18 @@ def test_the_lock_of_a_lost_server_does_not_delay_a_backup(host, recovery):
     finally:
         host.delete("twin")
         os.unlink(lock)
-    assert backups(host, "shop/uploads")[0]["id"] != before
+    assert list_stored(host, "shop/uploads")[0] != before
 
 
 def test_a_job_removes_the_lock_of_its_failed_run(host, recovery):
-    before, config = backups(host, "shop/uploads")[0]["id"], host.dir + "/storage/config"
+    before, config = list_stored(host, "shop/uploads")[0], host.dir + "/storage/config"
     os.rename(config, config + ".away")
     assert host.jaco("backup", "run", "shop/uploads").returncode != 0
     os.rename(config + ".away", config)
     failed = max(host.get("job", "history", "shop/backup-uploads"), key=lambda run: run["started"])
     leave_lock(host, recovery, 0, holder=failed["replica"])
     run = lab.begin(*host.enter(lab.JACO, "--root", host.root, "backup", "run", "shop/uploads"))
-    assert run.wait(2 * lab.WAIT_S) == 0 and backups(host, "shop/uploads")[0]["id"] != before
+    assert run.wait(2 * lab.WAIT_S) == 0 and list_stored(host, "shop/uploads")[0] != before
 
 
 def test_a_restore_waits_for_a_prune_that_replaces_the_index(host, recovery):

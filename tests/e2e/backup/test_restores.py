@@ -13,9 +13,8 @@ import pytest
 import lab
 import test_saved_data
 from jacorpc import Rpc
-from lab_backup import make_image, set_up_storage
+from lab_backup import list_stored, make_image, set_up_storage
 from lab_cluster import Cluster
-from lab_terminal import Terminal
 
 pytestmark = pytest.mark.newer_engine
 
@@ -104,29 +103,6 @@ def shop(three):
     return Shop(three, "shop")
 
 
-def test_only_a_terminal_is_asked_before_files_are_replaced_or_services_removed(three):
-    def decline(question, *argv):
-        terminal = Terminal(host, *argv)
-        terminal.expect(question + r".*\[y/N\]")
-        terminal.type("n\n")
-        assert terminal.exit_status() != 0 and len(host.get("history", "files")) == 1
-
-    def write(services, more=""):
-        return lab.write_manifest(host, "files", json.dumps({"services": services, "volumes": {"data": {}}}),
-                                  "deployment: files\n" + more)
-    host, plain = three.n1, {"image": "jaco/test:1"}
-    host.apply(write({"web": plain, "db": {**plain, "volumes": ["data:/data"]}},
-                     "backup: {schedule: '0 0 29 2 *', drill: off, volumes: [data]}\n"))
-    host.do("exec", "files/db", "--", "sh", "-c", "echo 1 >/data/rows")
-    host.do("backup", "run", "files")
-    decline("replaces the data of files/data", "backup", "restore", "files")
-    decline("that have data: db", "apply", write({"web": plain}))
-    decline("removes all services", "apply", write({"other": plain}))
-    host.do("backup", "restore", "files", "--wait")
-    host.apply(write({"other": plain}))
-    host.do("delete", "files", "--volumes", "--yes", "--wait")
-
-
 def test_a_restore_survives_kills_in_every_phase(three, shop):
     node = shop.node()
     shop.run("echo old >/data/rows")
@@ -160,7 +136,7 @@ def test_a_restore_survives_kills_in_every_phase(three, shop):
     said = command.communicate(timeout=lab.COMMAND_S)[0]
     assert command.returncode == 0 and "restored, check passed: 3 rows" in said, said
     assert shop.rows() == SAVED and len(shop.volumes()) == 2
-    lab.wait_for("the backup that waited", lambda: len(shop.host.get("backup", "list", shop.ref)) > 1)
+    lab.wait_for("the backup that waited", lambda: len(list_stored(shop.host, shop.ref)) > 1)
     assert shop.host.do("backup", "restore", shop.ref, "--output", "-") == SAVED
 
 

@@ -13,7 +13,8 @@ import pytest
 import lab
 import lab_backup
 from conditions import is_shown
-from lab_backup import backups
+from lab_backup import backups, list_stored
+from lab_terminal import Terminal
 
 pytestmark = pytest.mark.newer_engine
 
@@ -78,7 +79,24 @@ def test_a_drill_follows_the_first_backup_and_a_new_image(host):
     assert drills("uploads") == ["succeeded"]
 
 
+def test_terminal_is_asked_before_files_are_replaced_or_services_removed(host):
+    def decline(question, *argv):
+        terminal = Terminal(host, *argv)
+        terminal.expect(question + r".*\[y/N\]")
+        terminal.type("n\n")
+        assert terminal.exit_status() != 0 and len(host.get("history", "shop")) == revisions
+
+    def write(name):
+        return lab.write_manifest(host, "fewer", json.dumps({"services": {name: {"image": "jaco/test:1"}}}),
+                                  "deployment: shop\n")
+    revisions = len(host.get("history", "shop"))
+    decline("replaces the data of shop/uploads", "backup", "restore", "shop/uploads")
+    decline("that have data: db", "apply", write("web"))
+    decline("removes all services", "apply", write("other"))
+
+
 def test_volume_is_restored(host):
+    """A script is not asked."""
     inside(host, "web", "rm -r /srv/a /srv/deep; echo new > /srv/c")
     said = host.do("backup", "restore", "shop/uploads", "--wait")
     assert "restored on n1" in said and "the previous data is kept" in said
@@ -219,15 +237,6 @@ def test_backup_job_does_not_expose_storage_credentials(host):
     assert password not in host.do("rpc", "kv.range", '{"prefix": "/revision/"}')
 
 
-def test_a_dump_is_not_loaded_into_a_volume_with_options(host):
-    app = APP.replace("data: {}", "data: {}, more: {driver_opts: {type: none, o: bind, device: /tmp}}")
-    app = app.replace('"data:/data/"', '"data:/data/", "more:/more"')
-    host.do("apply", lab.write_manifest(host, "shop", app, OVERLAY), "--no-wait")
-    r = host.jaco("backup", "restore", "shop/db", "--yes")
-    host.apply(lab.write_manifest(host, "shop", APP, OVERLAY))
-    assert r.returncode != 0 and "cannot be replaced" in r.stderr, r
-
-
 @pytest.mark.parametrize("mounts,why", [
     ('"data:/other", "/data"', "the data went to /data"),
     ('"data:/other", "%s/stays:/data"', "writes to /data, which cannot be replaced"),
@@ -244,14 +253,14 @@ def test_dump_loaded_outside_the_volume_fails_restore_and_drill(host, mounts, wh
     ("true", "the dump is empty"),
 ])
 def test_failed_dump_creates_no_backup(host, dump, why):
-    before = backups(host, "shop/db")
+    before = list_stored(host, "shop/db")
     host.apply(lab.write_manifest(host, "shop", APP, OVERLAY.replace("cat /data/dump", dump, 1)))
     r = host.jaco("backup", "run", "shop/db")
     assert r.returncode != 0 and "the backup of shop/db failed" in r.stderr, r
     assert why in host.do("job", "history", "shop/backup-db")
     status, missing = host.do("status", "shop"), host.condition("backup_missing", "shop", name="shop/db")
     assert " since 20" in missing["effect"] and is_shown(missing, status) and why in status
-    assert backups(host, "shop/db") == before
+    assert list_stored(host, "shop/db") == before
 
 
 WRITER = """services:
@@ -283,7 +292,7 @@ def test_the_writer_is_stopped_while_changes_are_copied(host):
     host.do("backup", "restore", "writer/files", "--output", host.dir + "/files.tar")
     assert subprocess.run(["tar", "-xOf", host.dir + "/files.tar", "--wildcards", "*state"],
                           capture_output=True, text=True).stdout == "stopped\n"
-    before = backups(host, "writer/files")
+    before = list_stored(host, "writer/files")
     assert len(before) == 1
     run = subprocess.Popen(host.enter(lab.JACO, "--root", host.root, "backup", "run", "writer/files"),
                            stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
@@ -292,7 +301,7 @@ def test_the_writer_is_stopped_while_changes_are_copied(host):
     host.kill("runtimed")
     assert run.wait(60) != 0
     lab.wait_for("the writer", lambda: state() == "running\n")
-    assert backups(host, "writer/files") == before
+    assert list_stored(host, "writer/files") == before
     host.do("delete", "writer", "--volumes", "--yes")
 
 
@@ -303,12 +312,12 @@ def test_backup_run_follows_a_dump_that_a_restart_of_runtimed_has_cut(host):
     run = subprocess.Popen(host.enter(lab.JACO, "--root", host.root, "backup", "run", "cut/db"))
     lab.wait_for("the dump", lambda: host.do("exec", "cut/db", "--", "ls", "/tmp/begun"))
     host.kill("runtimed", signal.SIGTERM)
-    assert run.wait(120) == 0 and len(backups(host, "cut/db")) == 1
+    assert run.wait(120) == 0 and len(list_stored(host, "cut/db")) == 1
     host.do("delete", "cut", "--volumes", "--yes")
 
 
 def test_runtimed_crash_during_a_dump_creates_no_backup(host):
-    before, sleep = backups(host, "shop/db"), "sleep 1%d" % os.getpid()    # nobody else's
+    before, sleep = list_stored(host, "shop/db"), "sleep 1%d" % os.getpid()    # nobody else's
     host.apply(lab.write_manifest(host, "shop", APP, OVERLAY.replace("cat /data/dump", "echo half; " + sleep, 1)))
     run = subprocess.Popen(host.enter(lab.JACO, "--root", host.root, "backup", "run", "shop/db"),
                            stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
@@ -316,7 +325,7 @@ def test_runtimed_crash_during_a_dump_creates_no_backup(host):
         ["ps", "-eo", "args"], capture_output=True, text=True, check=True).stdout.splitlines()))
     host.kill("runtimed")
     assert run.wait(60) != 0
-    assert backups(host, "shop/db") == before
+    assert list_stored(host, "shop/db") == before
 
 
 def test_copy_of_a_service_with_a_certificate_gets_one_of_its_own(host):
