@@ -143,19 +143,16 @@ def test_shared_lock_neither_delays_nor_clutters_a_backup_with_stop(shop):
     assert "lock" not in said
 
 
-def test_restore_from_storage_with_an_exclusive_lock_warns_and_is_recorded_later(shop):
+def test_restore_from_storage_with_an_exclusive_lock_warns_is_recorded_later_and_taken_back_as_advised(shop):
+    shop.by.do("exec", "still/db", "--", "touch", "/data/later")
     leave_lock(shop.by, shop.recovery, 0)
-    said = shop.by.do("backup", "restore", "still", "--yes")
+    said = shop.by.do("backup", "restore", "still", "--wait")     # a script is not asked
     assert "no record of this restore" in said and "unlock" not in said
     assert shop.by.condition("restore_unrecorded", "still")
     remove_locks(shop)
     wait_for("the record", lambda: not shop.by.condition("restore_unrecorded", "still"))
     assert snapshots(shop, "still/data.restored")
 
-
-def test_restore_of_files_is_taken_back_as_advised(shop):
-    shop.by.do("exec", "still/db", "--", "touch", "/data/later")
-    said = shop.by.do("backup", "restore", "still/data", "--yes", "--wait")
     for command in ("backup", "restore", "--undo", "--yes"), ("loss", "open", "--as", "old"):
         assert "write its name as name:" in shop.by.jaco(*command, "still/data").stderr
     kept = re.search(r"jaco volume remove (\S+)", said)[1]
