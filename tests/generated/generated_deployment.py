@@ -2,6 +2,8 @@
 """The deployment "gen" in the simulator, for tests that write its files themselves and judge single commands."""
 import json
 import pathlib
+import re
+import shlex
 
 import conditions
 from generated_life import SETTLE_S
@@ -59,6 +61,21 @@ class Deployment:
 
     def condition(self, code, **fields):
         return conditions.find(self.get("status"), code, **fields)
+
+    def advice(self, about, cause=""):
+        """The commands that `jaco explain` suggests.  It must name @cause."""
+        text = self.cluster.jaco("explain", about)[1]
+        assert cause in text and "\nTo do: " in text, text
+        return re.findall("`([^`]+)`", text.partition("\nTo do: ")[2])
+
+    def follow(self, commands, about):
+        """Runs @commands as printed.  Then @about must be well."""
+        assert commands
+        for program, *words in map(shlex.split, commands):
+            assert program == "jaco", commands
+            self.run(*words)
+        self.settle()
+        assert self.get("explain", about)["well"], commands
 
     def replicas(self, ref="gen"):
         return self.get("get", "replicas", ref)

@@ -3,7 +3,7 @@
 import re
 
 from generated_deployment import server
-from generated_life import NODES
+from generated_life import LOSS_S, NODES
 from test_release_order import gen  # noqa: F401 - the fixture
 
 HTML = {"web": server(volumes=["html:/data"])}
@@ -71,3 +71,44 @@ def test_move_that_violates_placement_constraints_is_refused(gen):
                "reader": server(volumes=["data:/data:ro"])})
     errors = gen.refuse("volume", "move", "gen/data", "n3")
     assert "db cannot move to" in errors and "disk == ssd" in errors
+
+
+def test_rebalance_moves_replicas_to_an_uncordoned_node(gen):
+    def where():
+        return {row["id"]: row["node"] for row in gen.replicas() if row["state"] == "running" and row["healthy"]}
+    gen.run("node", "cordon", "n3")
+    gen.apply({"web": server()}, REPLICAS % 3)
+    before = where()
+    gen.run("node", "uncordon", "n3")
+    gen.settle()
+    assert gen.get("rebalance", "--plan")["moves"]
+    gen.settle()
+    assert where() == before
+    moves = gen.get("rebalance")["moves"]
+    assert moves and all(move["to"] == "n3" and move["replica"].startswith("gen-web-") for move in moves)
+    gen.settle()
+    assert where() == dict(before, **{move["replica"]: "n3" for move in moves})
+    assert "nothing to move" in gen.run("rebalance")
+
+
+def test_single_replica_never_runs_twice_when_its_node_has_a_stale_view(gen):
+    def set_network(is_up):
+        gen.cluster.network(home, is_up)
+        gen.cluster.settle(4 * LOSS_S, None)
+    gen.apply({"late": server()}, "services: [{name: late, failover: reschedule}]")
+    home, = gen.nodes()
+    gen.cluster.network(home, False)
+    gen.save({"late": server()}, "services: [{name: late, single: true, failover: reschedule}]")
+    gen.run("apply", "--no-wait")
+    gen.cluster.settle(4 * LOSS_S, None)
+    row, = gen.replicas()
+    assert row["code"] == "home_unreachable" and home in row["message"] and row["node"] == home
+    set_network(True)
+    assert len(gen.events("start")) == 1 and gen.nodes() == [home]
+    set_network(False)      # the node knows by now that the replica is single
+    _, successor = gen.events("start")
+    assert gen.events("exit")[0]["time"] < successor["time"]
+    set_network(True)
+    assert all(node["state"] == "ready" for node in gen.get("get", "nodes"))
+    row, = gen.replicas()
+    assert row["state"] == "running" and row["healthy"] and gen.running() == gen.events("start")[1:] == [successor]

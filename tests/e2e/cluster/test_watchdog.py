@@ -10,9 +10,47 @@ import pytest
 from lab import at_end_of_test, wait_for, write_manifest
 from lab_cluster import Cluster
 from lab_engine import EngineError
-from test_moves import APP, SINGLE, another, assert_one_at_a_time, lives
 
 FENCE_S = 20
+# Shells ignore SIGTERM as the first process of a container: it has to be killed in time.
+APP = """services:
+  one:
+    image: jaco/test:1
+    entrypoint: []
+    command:
+      - sh
+      - -c
+      - |
+        read me </proc/sys/kernel/random/uuid
+        while :; do read now rest </proc/uptime; echo "$$me $$now" >>/shared/log; sleep 0.1; done
+    volumes: ["%s:/shared"]
+"""
+SINGLE = """deployment: app
+acme: off
+services:
+  - {name: one, single: true, failover: reschedule}
+"""
+
+
+def lives(path):
+    """Container -> when it wrote first and last, in seconds since the start of the machine all nodes share."""
+    found = {}
+    with open(path) as f:
+        for line in f:
+            if line.endswith("\n") and len(line.split()) == 2:
+                name, now = line.split()
+                found.setdefault(name, [float(now), 0])[1] = float(now)
+    return found
+
+
+def assert_one_at_a_time(path):
+    spans = sorted(lives(path).values())
+    for before, after in zip(spans, spans[1:]):
+        assert before[1] < after[0], spans
+
+
+def another(cluster, name):
+    return next(h for h in cluster if h.name != name)
 
 
 def watchdogs(host):
@@ -53,11 +91,52 @@ class Writer:
 
 
 @pytest.fixture(scope="module")
-def writer(tmp_path_factory):
+def cluster():
     if os.geteuid() != 0:
         pytest.skip("needs root: network namespaces and engines")
-    with Cluster(config="unreachable_after: 3s\nreschedule_after: %ds\n" % FENCE_S) as cluster:
-        yield Writer(cluster, tmp_path_factory.mktemp("shared"))
+    with Cluster(config="unreachable_after: 3s\nreschedule_after: %ds\n" % FENCE_S) as made:
+        yield made
+
+
+def test_replica_of_a_dead_engine_is_rescheduled_only_after_it_exits(cluster, tmp_path):
+    """Nobody can stop a container whose engine was killed; when it has ended by itself the kernel tells,
+    also a runtimed that was started since."""
+    def homes():
+        return {cluster.n1.replicas(name + "/one")[-1]["node"] for name in overlays}
+    overlays = {"lone": SINGLE, "free": SINGLE.replace("single: true, ", "")}
+    home, logs = cluster.n3, [str(tmp_path / name / "log") for name in overlays]
+    for node in "n1", "n2":
+        home.do("node", "cordon", node)
+    for name, overlay in overlays.items():
+        (tmp_path / name).mkdir()
+        home.apply(write_manifest(home, name, APP % (tmp_path / name), overlay.replace("app", name)))
+    for node in "n1", "n2":
+        home.do("node", "uncordon", node)
+    pids = [c["State"]["Pid"] for name in overlays for c in home.api.inspected(jaco__deployment=name)]
+    home.stop_engine(signal.SIGKILL)
+    home.kill("runtimed")
+    wait_for("a word of what to do", lambda: cluster.n1.condition("engine_unavailable", node=home.name))
+    began = list(lives(logs[0]).values())[0][1]
+    wait_for("more than reschedule_after", lambda: list(lives(logs[0]).values())[0][1] > began + FENCE_S + 4)
+    assert [len(lives(log)) for log in logs] == [1, 1] and homes() == {home.name}
+    for pid in pids:
+        os.kill(pid, signal.SIGKILL)
+    wait_for("other writers", lambda: [len(lives(log)) for log in logs] == [2, 2])
+    assert home.name not in homes()
+    home.start_engine()
+    wait_for("the cluster to be whole", lambda: all(n["state"] == "ready" for n in cluster.n1.get("get", "nodes")))
+    for name, log in zip(overlays, logs):
+        wait_for("one replica", lambda: cluster.n1.running(name + "/one", 1))
+        assert len(lives(log)) == 2
+        assert_one_at_a_time(log)
+    for name in overlays:
+        cluster.n1.delete(name)
+    wait_for("the cleanup", lambda: not any(watchdogs(host) for host in cluster))
+
+
+@pytest.fixture(scope="module")
+def writer(cluster, tmp_path_factory):
+    return Writer(cluster, tmp_path_factory.mktemp("shared"))
 
 
 def test_replica_outlasts_a_hung_runtimed_and_an_apply_meanwhile(writer):

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """One node on its hard days: rollouts under load, revisions that never work, images that are not
-there, crash loops, commands in the wrong moment."""
+there, commands in the wrong moment."""
 import os
 import subprocess
 import sys
@@ -133,26 +133,25 @@ def test_a_broken_revision_is_rolled_back_and_the_old_one_serves(host):
     assert wait_for("the new one", lambda: host.running("bad/web", 1))[0]["generation"] > old["generation"]
     good, bad = load.finish()
     assert good > 10 and not bad, (good, bad[:5])
-    drop(host, "bad")
 
 
 def test_on_failure_pause_waits_for_a_person_and_a_good_apply_goes_on(host):
-    over = overlay("pausing", ", on_failure: pause")
-    deploy(host, "pausing", web("COLOR: red"), over)
-    load = Load(host, "pausing.localhost")
-    said = apply_broken(host, "pausing", web("COLOR: blue\nUNHEALTHY: '1'"),
-                        overlay("pausing", ", on_failure: pause", timeout_s=UNHEALTHY_S))
+    """With the deployment of the test above."""
+    over = overlay("bad", ", on_failure: pause")
+    load = Load(host, "bad.localhost")
+    said = apply_broken(host, "bad", web("COLOR: blue\nUNHEALTHY: '1'"),
+                        overlay("bad", ", on_failure: pause", timeout_s=UNHEALTHY_S))
     assert "paused" in said and "503" in said, said
-    wait_rollout(host, "pausing", "paused")
-    assert "is paused" in host.do("status", "pausing")
-    said = host.do("apply", write_manifest(host, "pausing", web("COLOR: blue\nUNHEALTHY: '1'"), overlay(
-        "pausing", ", on_failure: pause", timeout_s=UNHEALTHY_S)))
+    wait_rollout(host, "bad", "paused")
+    assert "is paused" in host.do("status", "bad")
+    said = host.do("apply", write_manifest(host, "bad", web("COLOR: blue\nUNHEALTHY: '1'"), overlay(
+        "bad", ", on_failure: pause", timeout_s=UNHEALTHY_S)))
     assert "its stopped rollout continues" in said, said
-    deploy(host, "pausing", web("COLOR: green"), over)
-    wait_for("green", lambda: only_have(host, "pausing", "COLOR=green"))
+    deploy(host, "bad", web("COLOR: green"), over)
+    wait_for("green", lambda: only_have(host, "bad", "COLOR=green"))
     good, bad = load.finish()
     assert good > 10 and not bad, (good, bad[:5])
-    drop(host, "pausing")
+    drop(host, "bad")
 
 
 HOLD_PORT = """import signal, socket, sys
@@ -230,31 +229,7 @@ def test_the_same_apply_asks_for_a_missing_image_again(host):
         drop(host, "late")
 
 
-# --- 4: the restart budget ---
-
-def test_a_crash_loop_ends_in_failed_and_restart_tries_again(host):
-    compose = ("services:\n  boom:\n    image: jaco/test:1\n    command: [exit, '3', '100']\n"
-               "    restart: on-failure:1\n")
-    said = apply_broken(host, "boom", compose, "deployment: boom\nacme: off\n")
-    assert "exiting with 3" in said, said
-
-    def failed():
-        return [r for r in host.replicas("boom") if r["state"] == "failed" and
-                r["code"] == "restart_exhausted"]
-    seen = wait_for("the budget's end", failed)[0]["generation"]
-    for _ in range(2):
-        r = host.persist("restart", "boom", "--wait")
-        assert r.returncode == 1 and "exiting with 3" in r.stderr, r
-        rows = wait_for("a further try", lambda: [r for r in host.replicas("boom")
-                                                  if r["generation"] > seen])
-        seen = rows[0]["generation"]
-        wait_for("the end of that one, too", lambda: failed() and
-                 len(host.replicas("boom")) == 1 and
-                 rollout_of(host, "boom")[0]["state"] == "paused")
-    drop(host, "boom")
-
-
-# --- 5: one-shot services ---
+# --- 4: one-shot services ---
 
 ONCE = """services:
   seed:
@@ -275,6 +250,8 @@ def test_a_dependent_starts_after_the_one_shot_service_has_completed(host):
     row, = host.replicas("once/web")
     assert row["state"] == "pending" and "seed" in row.get("waits_for", ""), row
     assert not container_env(host, "once")
+    r = host.persist("restart", "once/seed", "--wait")
+    assert r.returncode == 1 and "exiting with 4" in r.stderr, r
     deploy(host, "once", ONCE % 0, overlay("once"))
     seed, = host.replicas("once/seed")
     assert seed["state"] == "completed", seed
@@ -344,28 +321,20 @@ def test_files_come_along(host):
     drop(host, "along")
 
 
-# --- 6: commands and deaths at the wrong moment ---
+# --- 5: commands and deaths at the wrong moment ---
 
-def start_rollout(host, name):
+def start_rollout(host, name, color):
     """Returns in the middle of a rollout, which lasts until the new container gets the file /tmp/go."""
-    deploy(host, name, web("COLOR: red"), overlay(name))
     gate = "    entrypoint: [sh, -c, 'trap exit TERM; until test -e /tmp/go; do sleep 0.2; done; exec kit http']\n"
-    submit(host, name, web("COLOR: blue", more=gate), overlay(name))
-    return wait_for("a blue container beside a red one", lambda: [
+    submit(host, name, web("COLOR: " + color, more=gate), overlay(name))
+    return wait_for("a new container beside the old one", lambda: [
         c["Id"] for c in host.api.inspected(jaco__deployment=name)
-        if c["State"]["Running"] and "COLOR=blue" in c["Config"]["Env"]])[0]
-
-
-def test_delete_in_the_middle_of_a_rollout_leaves_nothing(host):
-    start_rollout(host, "del")
-    host.delete("del")
-    wait_for("no container", lambda: not host.containers(jaco__deployment="del"))
-    assert not rollout_of(host, "del")
-    wait_for("the route to be gone", lambda: host.http("del.localhost")[0] == 404)
+        if c["State"]["Running"] and "COLOR=" + color in c["Config"]["Env"]])[0]
 
 
 def test_kill_9_in_the_middle_of_a_rollout_converges(host):
-    blue = start_rollout(host, "kill")
+    deploy(host, "kill", web("COLOR: red"), overlay("kill"))
+    blue = start_rollout(host, "kill", "blue")
     load = Load(host, "kill.localhost")
     for daemon in "schedd", "runtimed":
         host.kill(daemon)
@@ -374,10 +343,18 @@ def test_kill_9_in_the_middle_of_a_rollout_converges(host):
     wait_rollout(host, "kill", "completed")
     good, bad = load.finish()
     assert good > 10 and not bad, (good, bad[:5])
-    drop(host, "kill")
 
 
-# --- 7: scopes ---
+def test_delete_in_the_middle_of_a_rollout_leaves_nothing(host):
+    """With the deployment of the test above."""
+    start_rollout(host, "kill", "green")
+    host.delete("kill")
+    wait_for("no container", lambda: not host.containers(jaco__deployment="kill"))
+    assert not rollout_of(host, "kill")
+    wait_for("the route to be gone", lambda: host.http("kill.localhost")[0] == 404)
+
+
+# --- 6: scopes ---
 
 # TCP on 8000, and names: every address is 203.0.113.7.
 OUTSIDE = r"""

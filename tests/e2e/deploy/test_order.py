@@ -60,14 +60,6 @@ def test_apply_right_after_delete_stops_and_starts_containers_in_order(alone, tm
     assert "again" not in alone.do("get", "deployments")
 
 
-def test_container_that_exits_shortly_after_start_fails_the_first_apply(alone, tmp_path):
-    folder = write(tmp_path, "brief", "services: {app: {image: jaco/hello:1, command: [exit, '3', '2000']}}\n")
-    failed = alone.jaco("apply", folder, "--wait")
-    assert failed.returncode != 0 and "exited with status 3" in failed.stderr, failed
-    assert "all replicas are running" not in failed.stdout + failed.stderr
-    alone.delete("brief")
-
-
 def test_rebuilt_image_is_used_by_apply_but_not_by_scale(alone, tmp_path):
     def tag(version):
         alone.api.call("POST", "/images/jaco%%2Fhello:%d/tag?repo=built-here&tag=latest" % version)

@@ -27,11 +27,6 @@ routes:
   - {domain: nap.localhost, path: /up, strip_path: true, service: web, port: 8080, wake: false}
   - {domain: chat.localhost, service: chat, port: 9101}
 """ % ", ".join("{name: %s, idle: 1m}" % name for name in ("web", "game", "wiki", "chat", "main"))
-DOZE = "services: {web: &web {image: 'jaco/test:1', expose: ['8080']%s}, once: *web}\n"
-DOZE_OVERLAY = """deployment: doze
-services: [{name: web, idle: 1m, replicas: 2}, {name: once, idle: 1m, single: true}]
-routes: [{domain: doze.localhost, service: web, port: 8080}, {domain: once.localhost, service: once, port: 8080}]
-"""
 WIKI = """services:
   wiki: {image: "jaco/test:1", expose: ["8080"], depends_on: {migrate: {condition: service_completed_successfully},
                                                               db: {condition: service_healthy}}}
@@ -41,7 +36,6 @@ WIKI = """services:
 WIKI_OVERLAY = """deployment: wiki
 services: [{name: wiki, idle: 1m}, {name: db, idle: 1m}]
 routes: [{domain: wiki.localhost, service: wiki, port: 8080}]
-jobs: [{name: report, schedule: "0 0 29 2 *", service: wiki, command: [probe, http, db, "8080", /health]}]
 """
 HOLD = r"""
 import socket, time
@@ -57,10 +51,7 @@ time.sleep(600)
 def alone():
     with lab.one_node("hello", "test") as h:
         h.apply(lab.write_manifest(h, "nap", COMPOSE, OVERLAY))
-        h.apply(lab.write_manifest(h, "doze", DOZE % "", DOZE_OVERLAY))
-        for name in ("wiki", "notes"):
-            h.apply(lab.write_manifest(h, name, WIKI, WIKI_OVERLAY.replace("wiki\n", name + "\n", 1).replace(
-                "wiki.localhost", name + ".localhost")))
+        h.apply(lab.write_manifest(h, "wiki", WIKI, WIKI_OVERLAY))
         yield h
 
 
@@ -100,22 +91,8 @@ def test_idle_services_stop_and_start_on_demand(alone):
     lab.wait_for("its start", lambda: "wiki" in up(alone))
 
 
-def test_broken_release_of_a_sleeping_service_is_rolled_back(alone):
-    """The deployment has fallen asleep during the test above."""
-    lab.wait_for("the sleep of doze", lambda: not alone.replicas("doze"), seconds=180)
-    r = alone.try_apply(lab.write_manifest(alone, "doze", DOZE % ", command: [exit, '1', '100']", DOZE_OVERLAY))
-    assert r.returncode == 1 and "revision 3 (rollback to revision 1) is serving" in r.stderr, r
-    assert alone.http("doze.localhost")[0] == alone.http("once.localhost")[0] == 200
-
-
 def test_a_database_sleeps_and_wakes_with_its_application(alone):
     lab.wait_for("the sleep of both", lambda: not up(alone, "wiki"), seconds=180)
     lab.wait_for("its report", lambda: alone.condition("asleep", "wiki", "--exit-code", name="wiki/db"))
     assert alone.http("wiki.localhost")[0] == 200
     assert alone.probe("wiki-wiki-0", "http", "db", "8080", "/health").startswith("200")
-
-
-def test_a_job_wakes_only_its_database_and_waits_for_it(alone):
-    lab.wait_for("the sleep of both", lambda: not up(alone, "notes"), seconds=180)
-    assert "200" in alone.do("run", "notes/report")
-    assert up(alone, "notes") - {"report"} == {"db"}

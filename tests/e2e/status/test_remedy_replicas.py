@@ -69,8 +69,6 @@ class Fault(typing.NamedTuple):
     person: typing.Callable = nothing
     overlay: str = ""
     commands: slice = slice(None)               # those of the advice, where it offers a choice
-    words: typing.Mapping = {}                  # what the person writes for those in capitals
-    about: str = ""                             # asked for; default: the deployment
 
 
 FAULTS = {
@@ -80,8 +78,6 @@ FAULTS = {
     "busy": Fault("the pull limit is reached", WEB.replace(IMAGE, "localhost:5000/busy/test:1"), "toomanyrequests"),
     "unbuilt": Fault("an image with build: was never built",
                      WEB.replace("test:1", "unbuilt:1") + "    build: .\n", "manifest unknown", write_dockerfile),
-    "foreign": Fault("platform: that no node has", WEB + "    platform: linux/s390x\n", "excluded by a constraint",
-                     edit("s390x", "amd64")),
     "typo": Fault("entrypoint: not in the PATH of the image", WEB + "    entrypoint: [sreve]\n",
                   "executable file not found", edit("sreve", "/bin/kit, http")),
     "path": Fault("entrypoint: a path that the image lacks", WEB + "    entrypoint: [/bin/sreve]\n", "no such file",
@@ -100,19 +96,6 @@ FAULTS = {
                    "bind source path does not exist", make_directory),
     "taken": Fault("other containers have the names", WEB, "another container named"),
     "strange": Fault("somebody made an engine network of that name", WEB, "network jaco_strange__default"),
-    "label": Fault("a label that no node has",
-                   WEB + "    deploy: {placement: {constraints: [node.labels.disk == ssd]}}\n",
-                   "does not meet node.labels.disk == ssd"),
-    "greedy": Fault("a reservation larger than the node",
-                    WEB + "    deploy: {resources: {reservations: {memory: 9000g}}}\n", "without enough unreserved",
-                    edit("9000g", "9m")),
-    "crowd": Fault("more replicas than max_replicas_per_node allows",
-                   WEB + "    deploy: {replicas: 2, placement: {max_replicas_per_node: 1}}\n",
-                   "at max_replicas_per_node", commands=slice(1, 2), words={"N": "1"}),
-    "zero": Fault("a route to a service with 0 replicas", WEB + PORT + "    scale: 0\n", overlay=ROUTE % ("zero", ""),
-                  about="zero.localhost"),
-    "closed": Fault("a route in maintenance", WEB + PORT, "", edit(", maintenance: true", "", "jaco.yaml"),
-                    ROUTE % ("closed", ", maintenance: true"), about="closed.localhost"),
 }
 
 ANSWERS = {"user name: ": "me", "password: ": "secret", "[y/N] ": "y"}
@@ -215,8 +198,8 @@ followed = {}
 @pytest.mark.parametrize("name", FAULTS)
 def test_suggested_commands_can_be_run(host, name):
     fault = FAULTS[name]
-    followed[name] = Advice(host, fault.about or name, fault.cause, fault.what)
-    followed[name].follow(fault.commands, fault.person, fault.words)
+    followed[name] = Advice(host, name, fault.cause, fault.what)
+    followed[name].follow(fault.commands, fault.person)
 
 
 @pytest.mark.parametrize("name", FAULTS)
@@ -278,24 +261,10 @@ def test_advice_fixes_an_unreachable_hook(host):
     tell("nobody answers at hooks.url", told, command, host.do("status").split("\n")[0])
 
 
-def test_advice_fixes_a_cordoned_only_node(host):
-    host.do("node", "cordon", "n1")
-    host.do("apply", manifest(host, "late", WEB), "--no-wait")
-    Advice(host, "late", "cordoned", "the only node is cordoned").follow().has_helped()
-
-
-def test_advice_fixes_a_revision_that_does_not_start(host):
-    """Its rollout stops, and the revision before runs on."""
-    overlay = "services: [{name: web, rollout: {timeout: 5s, on_failure: pause}}]\n"
-    host.apply(manifest(host, "next", WEB + PORT))
-    host.do("apply", manifest(host, "next", WEB + PORT + "    command: [exit, '3']\n", overlay), "--no-wait")
-    Advice(host, "next", "paused", "the new revision does not start").follow(slice(1, 2)).has_helped()
-
-
 def test_advice_fixes_a_paused_container(host):
-    wait_for("the container", lambda: host.running("closed/web", 1))
-    docker(host, "pause", "closed-web-0")
-    Advice(host, "closed", "paused", "docker pause").follow().has_helped()
+    row, = wait_for("the container", lambda: host.running("missing/web", 1))
+    docker(host, "pause", row["container"])
+    Advice(host, "missing", "paused", "docker pause").follow().has_helped()
 
 
 def test_advice_restarts_a_service_whose_cause_was_outside_its_files(host):
@@ -308,15 +277,6 @@ def test_advice_restarts_a_service_whose_cause_was_outside_its_files(host):
     make_directory(host, folder)
     advice.follow(slice(2, 3)).has_helped()
     assert advice.commands == ["jaco restart early/web"]
-
-
-def test_advice_clears_the_note_about_manual_scaling(host):
-    host.do("scale", "closed/web", "2")
-    note, = host.get("status", "closed")["notes"]
-    command = re.search("`([^`]+)`", note)[1]
-    run(host, host.dir, command)
-    assert not host.get("status", "closed").get("notes")
-    tell("a service scaled by hand", note, command, host.do("explain", "closed"))
 
 
 def test_advice_fixes_a_failed_job(host):
