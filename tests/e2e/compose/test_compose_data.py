@@ -16,10 +16,10 @@ SHOP = os.path.join(TOP, "contrib", "examples", "shop")
 IMAGES = ("test", "web", "api", "worker", "store")
 
 
-def compose(host, *argv):
+def compose(host, shop, *argv):
     """Debian's docker-compose on the engine of @host."""
     r = subprocess.run(host.enter("/usr/bin/docker-compose", "-H", "unix://" + host.socket, "-p", "shop",
-                                  "--env-file", SHOP + "/.env", "-f", SHOP + "/compose.yaml", *argv),
+                                  "--env-file", shop + "/.env", "-f", shop + "/compose.yaml", *argv),
                        capture_output=True, text=True, timeout=300)
     assert r.returncode == 0, r.stderr
     return r.stdout
@@ -35,31 +35,39 @@ def cluster():
         yield c
 
 
-def apply(host, *options, path=SHOP):
+def apply(host, *options, path):
     return subprocess.run(host.enter(JACO, "--root", host.root, "apply", path, *options), stdin=subprocess.DEVNULL,
                           capture_output=True, text=True, timeout=300)
 
 
-def test_compose_volume_is_adopted_and_can_be_returned_to_compose(cluster):
+@pytest.fixture
+def shop(tmp_path):
+    """The example, with rarer health checks: each one is a process that the engine starts."""
+    path = shutil.copytree(SHOP, tmp_path / "shop") / "compose.yaml"
+    path.write_text(path.read_text().replace("interval: 2s\n      timeout: 2s", "interval: 60s\n      timeout: 20s"))
+    return str(path.parent)
+
+
+def test_compose_volume_is_adopted_and_can_be_returned_to_compose(cluster, shop):
     n1, n2 = cluster.n1, cluster.n2
-    compose(n2, "up", "-d", "store", "worker")
+    compose(n2, shop, "up", "-d", "store", "worker")
     wait_for("compose's store", lambda: talk(n2, 16379, "SET note kept").startswith("+"))
-    plan = n1.do("apply", SHOP, "--dry-run")
+    plan = n1.do("apply", shop, "--dry-run")
     assert "volume data: existing data from docker compose (shop_data on n2); to use it" in plan
-    asked = apply(n1)
+    asked = apply(n1, path=shop)
     assert asked.returncode == 65 and "add --adopt or --no-adopt" in asked.stderr, asked
-    busy = apply(n1, "--adopt")
+    busy = apply(n1, "--adopt", path=shop)
     assert busy.returncode and "shop_store_1" in busy.stderr and "--stop-compose" in busy.stderr, busy
     assert talk(n2, 16379, "GET note") == "+kept"                   # nothing has happened yet
-    done = apply(n1, "--adopt", "--stop-compose", "--wait")
+    done = apply(n1, "--adopt", "--stop-compose", "--wait", path=shop)
     assert done.returncode == 0, done.stderr
     assert [r["node"] for r in n1.replicas("shop/store")] == ["n2"]
     wait_for("the data", lambda: talk(n1, 16379, "GET note") == "+kept")
     assert talk(n1, 16379, "SET note grown").startswith("+")
-    again = apply(n1, "--wait")                                     # nobody is asked twice
+    again = apply(n1, "--wait", path=shop)                          # nobody is asked twice
     assert again.returncode == 0, again.stderr
     n1.do("delete", "shop", "--volumes", "--yes", "--wait")         # what was adopted is not JACO's to remove
-    compose(n2, "start", "store")
+    compose(n2, shop, "start", "store")
     wait_for("the same data, as compose has it", lambda: talk(n2, 16379, "GET note") == "+grown")
 
 

@@ -88,7 +88,7 @@ services:
     image: jaco/store:1
     command: [db]
     environment: {VERSION: "${VERSION}"}
-    healthcheck: {test: [CMD, /bin/test, -e, /tmp/up], interval: 1s, retries: 60}
+    healthcheck: {test: [CMD, /bin/test, -e, /tmp/up], interval: 10m, start_period: 10m, start_interval: 1s}
     deploy:
       resources: {limits: {cpus: "0.75", memory: 48M}}
       restart_policy: {condition: any, delay: 1s, window: 1s}

@@ -43,7 +43,7 @@ def publish(cluster, name, version, is_only=False):
 
 def write(cluster, name):
     compose = {"services": {"web": {"image": "127.0.0.1:5000/" + name, "stop_signal": "KILL", "volumes": ["data:/data"],
-                                    "healthcheck": {"test": "true", "interval": "1s"}}}, "volumes": {"data": {}}}
+                                    "healthcheck": {"test": "true", "interval": "10m"}}}, "volumes": {"data": {}}}
     return lab.write_manifest(cluster.n1, name, json.dumps(compose), "deployment: %s\n" % name)
 
 
