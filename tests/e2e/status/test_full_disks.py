@@ -4,8 +4,9 @@ goes on by itself when there is room."""
 import os
 
 import pytest
+import waiting
 from conditions import advised, commands, is_shown
-from lab import DATA, STATE, Host, sh, wait_for, write_manifest
+from lab import DATA, NOT_YET, STATE, WAIT_S, Host, sh, wait_for, write_manifest
 from lab_cluster import SWIFT, Cluster
 from test_images import docker
 
@@ -24,12 +25,17 @@ def is_told(host, *words, about=()):
     return all(word in said for word in words) and "all is well" not in said
 
 
+def wait_for_disk_check(what, probe):
+    """runtimed checks the disks only when it lists the containers, so frequent queries would only cost CPU time."""
+    return waiting.wait_for(what, probe, WAIT_S, pause=2, not_yet=NOT_YET)
+
+
 def wait_full(host, node, cause=""):
     """The condition, once `jaco status` shows that @node has a full disk."""
     def look():
         full = host.condition("disk_full", node=node, is_fault=True)
         return full and cause in full["cause"] and is_shown(full, host.do("status"), "effect", "remedy") and full
-    return wait_for("it to be told by " + host.name, look)
+    return wait_for_disk_check("it to be told by " + host.name, look)
 
 
 def to_do(host, about):
@@ -40,67 +46,6 @@ def is_well(host):
     return "all is well" in host.do("status")
 
 
-@pytest.fixture(scope="module")
-def host():
-    h = Host("n9", disks={DATA: "160m", STATE: "48m"})
-    try:
-        h.start()
-        h.init()
-        h.apply(apply(h, "first"))
-        yield h
-    finally:
-        h.close()
-
-
-def test_full_engine_disk_is_reported_and_containers_keep_running(host):
-    """What runs goes on, and starts again when there is room, should it end meanwhile."""
-    host.apply(apply(host, "ends"))
-    before = [c["Id"] for c in host.containers(jaco__deployment="first")]
-    host.exec("first-a-0", "sh", "-c", "echo precious >/data/f")
-    host.fill(DATA)
-    full = wait_full(host, "n9", "the engine's disk is full")
-    assert [(n["state"], n["message"].split(":")[0]) for n in host.get("get", "nodes")] == [
-        ("ready", "the engine's disk is full")]
-    host.do("apply", apply(host, "second"), "--no-wait")
-    wait_for("why not", lambda: is_told(host, "with a full disk", about=["second"]))
-    assert is_shown(full, to_do(host, "second"), "remedy")
-    host.api.call("POST", "/containers/ends-a-0/kill", ok=(204, 500))
-    wait_for("why it does not start", lambda: is_told(host, "no space left", about=["ends"]))
-    assert "To do: free disk space for the engine on n9" in host.jaco("explain", "ends").stdout
-    host.make_room(DATA)
-    wait_for("all to be well", lambda: host.running("second", 1) and host.running("ends", 1) and is_well(host))
-    assert [c["Id"] for c in host.containers(jaco__deployment="first")] == before
-    assert host.exec("first-a-0", "cat", "/data/f") == (0, "precious\n")
-
-
-def test_container_that_fills_the_disk_is_named_and_the_remedy_frees_it(host):
-    host.exec("first-a-0", "sh", "-c", "echo precious >/data/f; cat /dev/zero >/tmp/app.log")
-    for words in commands(wait_full(host, "n9", "first-a-0")):
-        docker(host, *words.split()[1:])
-    wait_for("all to be well", lambda: host.running("first", 1) and is_well(host))
-    assert host.exec("first-a-0", "cat", "/data/f") == (0, "precious\n")
-
-
-def test_volume_that_fills_the_disk_is_named_with_its_container(host):
-    host.exec("first-a-0", "sh", "-c", "cat /dev/zero >/data/large")
-    full = wait_full(host, "n9", "jaco_first_data")
-    assert "first-a-0" in docker(host, *advised(full, "docker ps")[1:])
-    assert host.exec("first-a-0", "rm", "/data/large") == (0, "")
-    wait_for("all to be well", lambda: is_well(host))
-
-
-def test_build_cache_that_fills_the_disk_is_named_and_the_remedy_frees_it(host, tmp_path):
-    """The cache outlasts the image.  Debian's docker has BuildKit without a plugin."""
-    (tmp_path / "large").write_bytes(os.urandom(40 << 20))
-    (tmp_path / "Dockerfile").write_text("FROM scratch\nCOPY large /\n")
-    sh("env", "DOCKER_BUILDKIT=1", "/usr/bin/docker", "-H", "unix://" + host.socket, "build", "-t", "old", tmp_path)
-    docker(host, "rmi", "old")
-    host.fill(DATA)
-    docker(host, *advised(wait_full(host, "n9", "build cache"), "docker builder prune")[1:])
-    wait_for("all to be well", lambda: is_well(host))
-    host.make_room(DATA)
-
-
 def refusal(host):
     """Changes are taken as long as the log has room.  What the first is told that is not."""
     def look():
@@ -109,26 +54,6 @@ def refusal(host):
         r = host.jaco("apply", path, "--no-wait")
         return r.stderr if r.returncode != 0 else None
     return wait_for("a refusal", look)
-
-
-def test_full_state_disk_on_a_single_node_is_reported_and_recovers(host):
-    before = [c["Id"] for c in host.containers(jaco__deployment="first")]
-    host.fill(STATE)
-    wait_for("it to be told", lambda: is_told(host, "new containers get no address, its disk is full; free up"))
-    full = wait_full(host, "n9", "JACO's own disk is full")
-    host.do("apply", apply(host, "third"), "--no-wait")
-    wait_for("why not", lambda: is_told(host, "with a full disk", about=["third"]))
-    assert is_shown(full, to_do(host, "third"), "remedy")
-    said = refusal(host)
-    assert "no room to write" in said or "state: committing" in said, said
-    wait_for("it to be told", lambda: is_told(host, "nothing can be changed, its disk is full; free up"))
-    host.kill("raftd")
-    host.kill("ipamd")
-    wait_for("it to be told", lambda: is_told(host, "nothing can be changed") and host.running("first", 1))
-    host.make_room(STATE)
-    wait_for("writes", lambda: host.jaco("apply", apply(host, "third"), "--no-wait").returncode == 0)
-    wait_for("all to be well", lambda: host.running("third", 1) and is_well(host))
-    assert [c["Id"] for c in host.containers(jaco__deployment="first")] == before
 
 
 def test_full_state_disk_on_the_leader_transfers_leadership():
@@ -147,7 +72,7 @@ def test_full_state_disk_on_the_leader_transfers_leadership():
             host.apply(apply(host, "by-" + host.name, 0))
         c.n1.make_room(STATE)
         c.n1.apply(apply(c.n1, "by-n1"))
-        wait_for("all to be well", lambda: all(is_well(host) for host in c))
+        wait_for_disk_check("all to be well", lambda: all(is_well(host) for host in c))
         for host in c:
             assert {d["name"] for d in host.get("get", "deployments")} >= {"by-n1", "by-n2", "by-n3"}
 
@@ -181,3 +106,86 @@ def test_old_images_are_pruned_for_space_and_an_oversized_image_fails_the_rollou
             assert "no room for image" in text or "disk is full" in text, text
         assert said.returncode != 0
         assert [x["Id"] for x in c.n2.containers(jaco__deployment="shop")] == before
+
+
+@pytest.fixture(scope="module")
+def host():
+    """Its tests come last, so that it does not run idle beside the clusters above."""
+    h = Host("n9", disks={DATA: "160m", STATE: "48m"})
+    try:
+        h.start()
+        h.init()
+        h.apply(apply(h, "first"))
+        yield h
+    finally:
+        h.close()
+
+
+def test_full_engine_disk_is_reported_and_containers_keep_running(host):
+    """What runs goes on, and starts again when there is room, should it end meanwhile."""
+    host.apply(apply(host, "ends"))
+    before = [c["Id"] for c in host.containers(jaco__deployment="first")]
+    host.exec("first-a-0", "sh", "-c", "echo precious >/data/f")
+    host.fill(DATA)
+    full = wait_full(host, "n9", "the engine's disk is full")
+    assert [(n["state"], n["message"].split(":")[0]) for n in host.get("get", "nodes")] == [
+        ("ready", "the engine's disk is full")]
+    host.do("apply", apply(host, "second"), "--no-wait")
+    wait_for("why not", lambda: is_told(host, "with a full disk", about=["second"]))
+    assert is_shown(full, to_do(host, "second"), "remedy")
+    host.api.call("POST", "/containers/ends-a-0/kill", ok=(204, 500))
+    wait_for("why it does not start", lambda: is_told(host, "no space left", about=["ends"]))
+    assert "To do: free disk space for the engine on n9" in host.jaco("explain", "ends").stdout
+    host.make_room(DATA)
+    wait_for_disk_check("all to be well", lambda:
+                        host.running("second", 1) and host.running("ends", 1) and is_well(host))
+    assert [c["Id"] for c in host.containers(jaco__deployment="first")] == before
+    assert host.exec("first-a-0", "cat", "/data/f") == (0, "precious\n")
+
+
+def test_container_that_fills_the_disk_is_named_and_the_remedy_frees_it(host):
+    host.exec("first-a-0", "sh", "-c", "echo precious >/data/f; cat /dev/zero >/tmp/app.log")
+    for words in commands(wait_full(host, "n9", "first-a-0")):
+        docker(host, *words.split()[1:])
+    wait_for_disk_check("all to be well", lambda: host.running("first", 1) and is_well(host))
+    assert host.exec("first-a-0", "cat", "/data/f") == (0, "precious\n")
+
+
+def test_volume_that_fills_the_disk_is_named_with_its_container(host):
+    host.exec("first-a-0", "sh", "-c", "cat /dev/zero >/data/large")
+    full = wait_full(host, "n9", "jaco_first_data")
+    assert "first-a-0" in docker(host, *advised(full, "docker ps")[1:])
+    assert host.exec("first-a-0", "rm", "/data/large") == (0, "")
+    wait_for_disk_check("all to be well", lambda: is_well(host))
+
+
+def test_build_cache_that_fills_the_disk_is_named_and_the_remedy_frees_it(host, tmp_path):
+    """The cache outlasts the image.  Debian's docker has BuildKit without a plugin."""
+    (tmp_path / "large").write_bytes(os.urandom(40 << 20))
+    (tmp_path / "Dockerfile").write_text("FROM scratch\nCOPY large /\n")
+    sh("env", "DOCKER_BUILDKIT=1", "/usr/bin/docker", "-H", "unix://" + host.socket, "build", "-t", "old", tmp_path)
+    docker(host, "rmi", "old")
+    host.fill(DATA)
+    docker(host, *advised(wait_full(host, "n9", "build cache"), "docker builder prune")[1:])
+    wait_for_disk_check("all to be well", lambda: is_well(host))
+    host.make_room(DATA)
+
+
+def test_full_state_disk_on_a_single_node_is_reported_and_recovers(host):
+    before = [c["Id"] for c in host.containers(jaco__deployment="first")]
+    host.fill(STATE)
+    wait_for("it to be told", lambda: is_told(host, "new containers get no address, its disk is full; free up"))
+    full = wait_full(host, "n9", "JACO's own disk is full")
+    host.do("apply", apply(host, "third"), "--no-wait")
+    wait_for("why not", lambda: is_told(host, "with a full disk", about=["third"]))
+    assert is_shown(full, to_do(host, "third"), "remedy")
+    said = refusal(host)
+    assert "no room to write" in said or "state: committing" in said, said
+    wait_for("it to be told", lambda: is_told(host, "nothing can be changed, its disk is full; free up"))
+    host.kill("raftd")
+    host.kill("ipamd")
+    wait_for("it to be told", lambda: is_told(host, "nothing can be changed") and host.running("first", 1))
+    host.make_room(STATE)
+    wait_for("writes", lambda: host.jaco("apply", apply(host, "third"), "--no-wait").returncode == 0)
+    wait_for_disk_check("all to be well", lambda: host.running("third", 1) and is_well(host))
+    assert [c["Id"] for c in host.containers(jaco__deployment="first")] == before

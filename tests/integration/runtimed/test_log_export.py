@@ -34,6 +34,7 @@ class Receiving(Lab):
         super().__init__(engine, root)
         self.taken = root / "taken"
         self.taken.touch()
+        self.parsed, self.parsed_bytes = [], 0
         self.receiver = None
         self.receive()
         self.restart()
@@ -77,9 +78,15 @@ class Receiving(Lab):
             return file.read()
 
     def lines(self):
-        bodies = [json.loads(line) for line in self.taken.read_text().split("\n")[:-1]]
-        assert not [body for body in bodies if "refused" in body]
-        return [line for body in bodies for line in otlp.logs(body)]
+        """Parses each request once, since the tests call this in a loop."""
+        with self.taken.open("rb") as file:
+            file.seek(self.parsed_bytes)
+            for request in file.read().split(b"\n")[:-1]:
+                body = json.loads(request)
+                assert "refused" not in body
+                self.parsed += otlp.logs(body)
+                self.parsed_bytes += len(request) + 1
+        return list(self.parsed)
 
     def texts(self):
         return [line["text"] for line in self.lines()]
