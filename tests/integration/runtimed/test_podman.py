@@ -19,9 +19,8 @@ from lab_daemon import BUILD, Daemon
 from lab_podman import Podman
 from lab_runtimed import CLUSTER, WEB, Lab, lab  # noqa: F401 - the fixture
 from test_runtimed_care import (  # noqa: F401 - tests
-    test_exec_forwards_input_output_and_exit_status,
+    test_exec_forwards_streams_and_copies_files,
     test_volume_is_exported_and_imported_into_another,
-    test_files_are_copied_in_both_directions,
 )
 from test_runtimed_follow import following
 from test_runtimed import (  # noqa: F401 - tests
@@ -58,7 +57,8 @@ def run(*argv, check=True):
 
 
 def test_a_record_becomes_a_container_as_specified_by_podman(lab):
-    lab.apply(WEB)
+    """It becomes healthy only if the empty entrypoint clears that of the image."""
+    lab.apply(WEB + "    entrypoint: []\n    command: [/bin/kit, http]\n")
     seen = lab.wait_healthy(lab.want("web", 1))
     c = lab.api.inspect("shop-web-1")
     assert c["Id"] == seen["container_id"] and c["Config"]["Labels"]["jaco.spec_hash"] == "hash-1"
@@ -74,11 +74,6 @@ def test_a_record_becomes_a_container_as_specified_by_podman(lab):
     lab.runtimed.start()
     lab.wait_healthy(lab.want("web", 2))
     assert lab.runtimed.log().count("network created") == 1 and "network recreated" not in lab.runtimed.log()
-
-
-def test_empty_entrypoint_clears_that_of_the_image(lab):
-    lab.apply("services: {web: {image: 'jaco/test:1', entrypoint: [], command: [/bin/kit, http], expose: [8080]}}")
-    lab.wait_healthy(lab.want("web"))
 
 
 @pytest.mark.parametrize("repository, policy, code", [

@@ -17,9 +17,18 @@ from lab_runtimed import CLUSTER, WAIT_S, WEB, Answering, engine, lab, sh  # noq
 pytestmark = pytest.mark.skipif(os.geteuid() != 0, reason="needs root for namespaces and an engine")
 
 
-def test_a_record_becomes_a_container_as_specified(lab):
+def test_a_record_becomes_a_container_that_starts_once_firewall_and_dns_have_its_subnet(lab):
+    lab.applied(0)
     lab.apply(WEB)
-    seen = lab.wait_healthy(lab.want("web", 1))
+    rid = lab.want("web", 1)
+    lab.wait(lambda: lab.seen(rid).get("code") == "isolation_pending", "the gate is shut")
+    revision = lab.store.data["/subnet/shop/_default/n1"][1]
+    lab.applied(revision, dns=revision - 1)
+    lab.wait(lambda: lab.seen(rid).get("waits_for") == "dns", "dns is what it waits for")
+    c = lab.api.inspect(rid)
+    assert c["State"]["Status"] == "created" and c["State"]["StartedAt"].startswith("0001")
+    lab.applied(revision)
+    seen = lab.wait_healthy(rid)
     c = lab.api.inspect("shop-web-1")
     assert c["Id"] == seen["container_id"]
     assert c["Config"]["Labels"]["jaco.cluster_id"] == CLUSTER
@@ -38,20 +47,6 @@ def test_a_record_becomes_a_container_as_specified(lab):
     address = c["NetworkSettings"]["Networks"]["jaco_shop__default"]["IPAddress"]
     assert seen["addresses"] == [{"network": "_default", "address": address}]
     assert '"replica":"shop-web-1"' in lab.get("shop-web-1", "/")
-
-
-def test_nothing_starts_before_firewall_and_dns_have_its_subnet(lab):
-    lab.applied(0)
-    lab.apply(WEB)
-    rid = lab.want("web")
-    lab.wait(lambda: lab.seen(rid).get("code") == "isolation_pending", "the gate is shut")
-    revision = lab.store.data["/subnet/shop/_default/n1"][1]
-    lab.applied(revision, dns=revision - 1)
-    lab.wait(lambda: lab.seen(rid).get("waits_for") == "dns", "dns is what it waits for")
-    c = lab.api.inspect(rid)
-    assert c["State"]["Status"] == "created" and c["State"]["StartedAt"].startswith("0001")
-    lab.applied(revision)
-    lab.wait_healthy(rid)
 
 
 def test_a_killed_container_is_back_with_its_address(lab):
@@ -201,7 +196,7 @@ def test_a_restarted_runtimed_adopts_and_never_takes_out_of_service(lab):
             assert record["generations"][0].get("healthy"), record
 
 
-def test_an_adopted_container_keeps_its_address_on_an_internal_network(lab):
+def test_an_adopted_container_keeps_its_internal_address_and_one_that_is_gone_is_withdrawn(lab):
     lab.apply("""
 services:
   web:
@@ -221,6 +216,12 @@ networks: {front: {}, back: {internal: true}}
     for record in lab.history(rid)[told:]:
         said = record["generations"][0]["addresses"]
         assert sorted(said, key=str) == sorted(before, key=str), record
+    cid = lab.wait_healthy(rid)["container_id"]
+    lab.runtimed.kill()
+    lab.unwant("web")
+    lab.api.call("DELETE", "/containers/%s?force=1" % cid)
+    lab.runtimed.start()
+    lab.wait(lambda: not lab.seen(rid), "the record is withdrawn")
 
 
 def test_strangers_are_left_alone_and_removed_replicas_go(lab):
@@ -250,17 +251,6 @@ def test_strangers_are_left_alone_and_removed_replicas_go(lab):
     for cid in strangers:
         assert lab.api.inspect(cid)["State"]["Running"]
     assert leftover not in [c["Id"] for c in lab.api.call("GET", "/containers/json?all=1")]
-
-
-def test_what_went_while_runtimed_was_away_is_not_told_of_any_more(lab):
-    lab.apply(WEB)
-    rid = lab.want("web")
-    cid = lab.wait_healthy(rid)["container_id"]
-    lab.runtimed.kill()
-    lab.unwant("web")
-    lab.api.call("DELETE", "/containers/%s?force=1" % cid)
-    lab.runtimed.start()
-    lab.wait(lambda: not lab.seen(rid), "the record is withdrawn")
 
 
 def test_nothing_is_removed_on_a_saved_view(lab):

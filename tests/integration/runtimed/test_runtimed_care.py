@@ -80,12 +80,17 @@ def test_new_container_becomes_healthy_before_the_first_engine_check(lab):
     assert lab.api.inspect(rid)["State"]["Health"]["Status"] == "starting"
 
 
-def test_exec_forwards_input_output_and_exit_status(lab):
+def test_exec_forwards_streams_and_copies_files(lab):
     lab.apply(WEB)
     rid = lab.want("web")
     lab.wait_healthy(rid)
+    check_input_output_and_exit_status(lab, rid)
+    check_copies_in_both_directions(lab, rid)
+
+
+def check_input_output_and_exit_status(lab, rid):
     rpc, teller = lab.runtimed.rpc(), lab.runtimed.rpc()
-    who = {"node": "n1", "replica": rid, "session": "s"}
+    who = {"node": "n1", "replica": rid, "session": "streams"}
     rpc.send("exec.open", command=["sh", "-c", "cat; echo no >&2; exit 3"], **who)
     assert rpc.receive()[2][0]["event"] == {}       # it runs
     teller.call("exec.send", number=0, data=b"one\n", **who)
@@ -97,10 +102,7 @@ def test_exec_forwards_input_output_and_exit_status(lab):
     assert sorted(said, key=len) == [{"data": b"one\n"}, {"data": b"no\n", "is_stderr": True}]
 
 
-def test_files_are_copied_in_both_directions(lab):
-    lab.apply(WEB)
-    rid = lab.want("web")
-    lab.wait_healthy(rid)
+def check_copies_in_both_directions(lab, rid):
     rpc, teller = lab.runtimed.rpc(), lab.runtimed.rpc()
 
     def ends(**what):
