@@ -81,24 +81,27 @@ def test_every_action_works_without_a_mouse(page, host):
     host.apply(write_manifest(host, "hello", COMPOSE % "one", OVERLAY))
     host.apply(write_manifest(host, "hello", COMPOSE % "two", OVERLAY))
     first = max(one["number"] for one in host.get("history", "hello")) - 1
-    act(page, "Drain n1")
+    assert "jaco node drain n1 --no-wait" in act(page, "Drain n1")
+    show(page, "draining")
     act(page, "Uncordon n1")
+    wait_for("its end", lambda: "ready" in text_of(page, "table[aria-label=Nodes]"))
     follow(page, "hello", "hello-web-0")
     wait_for("the graphs", lambda: "Requests per second" in page.text())
     reach(page, "Memory. The arrow keys choose a time, and Enter zooms in.")
     page.press(browser.LEFT)
     enter(page, "Logs of this time")
     act(page, "Restart web")
-    act(page, "Scale web", "2")
     act(page, "Stop")
     act(page, "Start")
-    wait_for("its start", lambda: host.running("hello/web", 2))
+    wait_for("its start", lambda: host.running("hello/web", 1))
     follow(page, "Revisions", "(current)")
     assert "revision %d applied" % (first + 2) in act(page, "Roll back to revision %d" % first)
     follow(page, "Jobs", "tidy")
     assert "tidied one" in act(page, "Run now: hello/tidy")
     edit(page, host)
     type_in_shell(page, host)
+    act(page, "Scale web", "2")     # last, since each action above would start twice as many containers
+    wait_for("the second replica", lambda: host.running("hello/web", 2))
 
 
 def test_firefox_draws_every_page_and_a_held_enter_key_does_not_confirm_a_dialog(address):  # noqa: F811
@@ -134,9 +137,9 @@ def edit(page, host):
 
 def type_in_shell(page, host):
     revision = host.get("get", "deployment", "hello")["revision"]
-    wait_for("the new ones", lambda: re.findall(r"\t(\w+)\tn1\t(\d+)", text_of(page, ".replicas"))
-             == [("running", str(revision))] * 2 and "Rollout" not in page.text())
-    replica = wait_for("one of them", lambda: host.running("hello/web", 2))[0]["id"]
+    wait_for("the new replica", lambda: re.findall(r"\t(\w+)\tn1\t(\d+)", text_of(page, ".replicas"))
+             == [("running", str(revision))] and "Rollout" not in page.text())
+    replica = wait_for("its health", lambda: host.running("hello/web", 1))[0]["id"]
     reach(page, "Shell in " + replica)
     enter(page, "the terminal", "document.querySelector('.screen') !== null")
     wait_for("the prompt", lambda: "#" in page.run("return document.querySelector('.screen')?.innerText || ''"))
