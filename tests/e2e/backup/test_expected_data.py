@@ -12,7 +12,7 @@ import pytest
 
 import lab
 from conditions import advised
-from lab_backup import backups, running_host, set_up_storage
+from lab_backup import backups, list_stored, running_host, set_up_storage
 
 pytestmark = pytest.mark.newer_engine
 
@@ -81,7 +81,8 @@ def test_removed_volume_blocks_start_until_restored_or_started_empty(host):
     status = host.jaco("status", "--exit-code")
     assert status.returncode and re.search("`(.*?)`", status.stdout)[1] == "jaco backup restore --missing shop", status
     refused = host.jaco("backup", "run", "shop")
-    assert refused.returncode and "its data is missing" in refused.stderr and len(backups(host, "shop")) == 1
+    assert refused.returncode and "its data is missing" in refused.stderr
+    assert len(list_stored(host, "shop/data")) == 1
     restore = advised(host.condition("data_missing", name="shop/data"), "jaco backup restore")
     assert "previous data" not in host.do(*restore[1:], "--yes", "--wait")
     assert volume not in [row["Name"] for row in host.api.call("GET", "/volumes")["Volumes"]]
@@ -124,7 +125,7 @@ def test_backups_of_deleted_volumes_are_offered_for_restore(host):
     apply(host, "blog")
     inside(host, "blog", "echo good > /data/rows")
     back_up(host, "blog")
-    good = backups(host, "blog")[0]["id"]
+    good = list_stored(host, "blog/data")[0]
     host.do("delete", "blog", "--volumes", "--yes")
     assert [row["id"] for row in backups(host, "blog")] == [good]
     assert "jaco backup restore --missing blog" in apply(host, "blog")
