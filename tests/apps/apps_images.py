@@ -4,6 +4,13 @@ from apps_layers import Layer, build_image
 
 PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 ENTRYPOINT = "/usr/local/bin/docker-entrypoint.sh"
+# A script that removes the 30 MB of locales from the layer's libicudata, if it has one.
+TRIM_ICU = """
+    for library in $(find usr -name 'libicudata.so.??'); do
+        PYTHONPATH=$TESTS/e2e /usr/bin/python3 -c \
+            'import sys, lab_databases; lab_databases.remove_locales(sys.argv[1])' "$library"
+        [ -L "$library" ] || rm -f "$library".*
+    done"""
 
 
 def image(top, cmd=None, entrypoint=None, env=None, expose=(), volumes=(), **others):
@@ -45,7 +52,7 @@ POSTGRES = Layer(
           without="libllvm19 postgresql-common postgresql-client-common postgresql-common-dev locales ssl-cert",
           script="""rm -r usr/lib/postgresql/17/lib/bitcode usr/lib/postgresql/17/lib/llvmjit*
           for program in usr/lib/postgresql/17/bin/*; do ln -sf "/$program" usr/bin/; done
-          echo "listen_addresses = '*'" >>usr/share/postgresql/17/postgresql.conf.sample"""),
+          echo "listen_addresses = '*'" >>usr/share/postgresql/17/postgresql.conf.sample""" + TRIM_ICU),
     files={ENTRYPOINT: "start/postgres"}, script=add_user("postgres", 999, "/var/lib/postgresql") + """
     install -d docker-entrypoint-initdb.d
     install -d -o 999 -g 999 -m 1777 var/lib/postgresql var/lib/postgresql/data
@@ -74,10 +81,11 @@ MYSQL = Layer(
           install -Ds -t usr/local/lib $(ldd "$from/bin/mysqld" "$from/bin/mysql" | grep -o "$from/bin/[.][^ ]*" |
               sed 's|/[.]/|/|g' | sort -u)
           install -D -t usr/local/lib/plugin "$from/lib/plugin/component_reference_cache.so"
-          install -D -t usr/local/share/mysql/english "$from/share/mysql/english/errmsg.sys" """),
+          install -D -t usr/local/share/mysql/english "$from/share/mysql/english/errmsg.sys" """ + TRIM_ICU),
     files={ENTRYPOINT: "start/mysql"}, script=add_user("mysql", 999, "/var/lib/mysql") + """
     printf '%s\\n' [mysqld] basedir=/usr/local datadir=/var/lib/mysql socket=/run/mysqld/mysqld.sock skip-name-resolve \
-        pid-file=/run/mysqld/mysqld.pid innodb_redo_log_capacity=8M [client] socket=/run/mysqld/mysqld.sock >etc/my.cnf
+        pid-file=/run/mysqld/mysqld.pid innodb_redo_log_capacity=8M performance_schema=off \
+        loose_innodb_log_writer_threads=off innodb_spin_wait_delay=0 [client] socket=/run/mysqld/mysqld.sock >etc/my.cnf
     install -d -o 999 -g 999 var/lib/mysql run/mysqld""")
 
 REDIS = Layer(DEBIAN[13], "redis-tools", files={ENTRYPOINT: "start/redis"},
@@ -133,17 +141,21 @@ def mediawiki(release, php):
 
 
 def wordpress(release, php):
-    """Debian links to the libraries that WordPress bundles.  The volume gets copies."""
+    """Debian links to the libraries that WordPress bundles.  The volume gets copies.
+
+    It lacks the scripts, styles and pictures that only a graphical browser loads."""
     programs = Layer(
         DEBIAN[release], "wordpress wordpress-theme-twentytwentythree libapache2-mod-php{0} php{0}-mysql".format(php),
         without="apache2 libapache2-mod-php php php-common php-gd php-mysql default-mysql-client", script="""
         mkdir -p usr/src var/www/html
         find usr/share/wordpress -lname '/*' -delete -o -xtype l -delete
         cp -rL usr/share/wordpress usr/src/
-        rm -r usr/share/wordpress var/lib/wordpress
+        rm -rf usr/share/wordpress var/lib/wordpress usr/lib/php/*/fileinfo.so usr/lib/file
+        find usr/src/wordpress/wp-admin usr/src/wordpress/wp-includes -type f ! -name '*.php' ! -name 'wp-em*' \
+            -regextype egrep -regex '.*/wp-[a-z]+/(css|fonts|images|js)/.*|.*(-rtl|/editor)[.a-z]*[.]css' -delete
         ln -s libphp%(php)s.so usr/lib/apache2/modules/libphp.so
         printf '%%s\\n' zend_extension=opcache extension=mysqlnd extension=mysqli extension=ctype display_errors=off \
-            >etc/php/%(php)s/apache2/php.ini""" % {"php": php})
+            >etc/php/%(php)s/apache2/php.ini""" % {"php": php} + TRIM_ICU)
     top = Layer(programs, files={ENTRYPOINT: "start/wordpress", "/etc/apache2/apache2.conf": "start/apache2.conf",
                                  "/usr/src/wordpress/wp-config.php": "start/wp-config.php"})
     return image(top, ["apache2", "-DFOREGROUND"], ["docker-entrypoint.sh"], expose=[80], WorkingDir="/var/www/html",

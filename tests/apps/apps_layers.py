@@ -27,7 +27,7 @@ class Layer:
     without: str = ""        # dependencies to leave out, here and in the layers above
     conda: str = ""          # a package of conda-forge, unpacked into $CONDA for the script
     files: dict = dataclasses.field(default_factory=dict)  # path in the image: file or directory in tests/apps
-    script: str = ""         # runs on this machine, in the layer's directory
+    script: str = ""         # runs on this machine, in the layer's directory; $TESTS is tests/
     inside: str = ""         # then runs in the image, like RUN of a Dockerfile
 
     def stack(self):
@@ -133,7 +133,8 @@ def fill_layer(layer, out):
             run("mkdir", "-p", (root / path[1:]).parent)
             run("cp", "-rT", HERE / source, root / path[1:])
             run("chmod", "-R", "a+rX", root / path[1:])
-        run("sh", "-euc", layer.script, cwd=root, env=dict(os.environ, CONDA=str(work / "conda")))
+        run("sh", "-euc", layer.script, cwd=root,
+            env=dict(os.environ, CONDA=str(work / "conda"), TESTS=str(HERE.parent)))
         if layer.inside:
             run_inside(layer, work)
         run("tar", "-C", root, "--sort=name", "--numeric-owner", "-cf", out / "layer", ".")

@@ -21,6 +21,7 @@ import os
 import signal
 import subprocess
 import tarfile
+import tempfile
 
 from lab import sh, wait_for
 from lab_backup import lower_key_cost
@@ -208,6 +209,19 @@ class World:
         self.run("curl", "-sSf", "-T-", "%s&digest=%s" % (url, digest_of(data)), data=data)
         return {"digest": digest_of(data), "size": len(data)}
 
+    def link_blob(self, repository, digest, path):
+        """Adds the file @path to the registry's storage.  An upload would copy and hash it."""
+        top, name = self.dir + "/registry/docker/registry/v2", digest.removeprefix("sha256:")
+        blob = "%s/blobs/sha256/%s/%s" % (top, name[:2], name)
+        layer = "%s/repositories/%s/_layers/sha256/%s" % (top, repository, name)
+        for directory in blob, layer:
+            os.makedirs(directory, exist_ok=True)
+        with contextlib.suppress(FileExistsError):
+            os.symlink(path, blob + "/data")
+        with tempfile.NamedTemporaryFile("w", dir=layer, delete=False) as link:     # other threads may read it
+            link.write(digest)
+        os.rename(link.name, layer + "/link")
+
     def make_trust_layer(self):
         archive, bundle = io.BytesIO(), self.read("bundle").encode()
         with tarfile.open(fileobj=archive, mode="w") as tar:
@@ -218,14 +232,17 @@ class World:
 
     def publish(self, name, directory):
         """Pushes the image in the OCI layout @directory.  Like real images, it then trusts the world's authorities."""
+        def find_blob(descriptor):
+            return "%s/blobs/%s" % (os.path.abspath(directory), descriptor["digest"].replace(":", "/"))
+
         def read_blob(descriptor):
-            with open("%s/blobs/%s" % (directory, descriptor["digest"].replace(":", "/")), "rb") as f:
+            with open(find_blob(descriptor), "rb") as f:
                 return f.read()
         repository, tag = (name if "/" in name else "library/" + name).split(":")
         with open(directory + "/index.json") as f:
             manifest = json.loads(read_blob(json.load(f)["manifests"][0]))
         for layer in manifest["layers"]:
-            self.upload(repository, read_blob(layer))
+            self.link_blob(repository, layer["digest"], find_blob(layer))
         config, trust = json.loads(read_blob(manifest["config"])), self.make_trust_layer()
         config["rootfs"]["diff_ids"].append(digest_of(trust))
         config.pop("history", None)
