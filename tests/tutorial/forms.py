@@ -15,7 +15,8 @@ import time
 
 import browser
 from lab import TOP, Refused, sh, wait_for
-from lab_dashboard import CLONE_NEWNET, click, devtools, dialog, fill, finish, labels, show, text_of, unfold
+from lab_dashboard import (CLONE_NEWNET, ONE_RENDERER, click, devtools, dialog, fill, finish, labels, show, text_of,
+                           unfold)
 
 PAGES = os.path.join(TOP, "cli", "dashboard")
 # The calls that open a dialog, draw a form or a field, or send something to the cluster.
@@ -388,7 +389,7 @@ def find_unreached(coverage):
 
 def open_chromium(world):
     authorities = re.findall(r"-----BEGIN CERTIFICATE-----(.*?)-----END", world.read("bundle").replace("\n", ""))
-    return browser.Browser(launcher=world.laptop.enter(
+    return browser.Browser(*ONE_RENDERER, launcher=world.laptop.enter(
         "unshare", "--mount", "sh", "-c", TRUST, json.dumps({"CACertificates": authorities})))
 
 
