@@ -8,10 +8,11 @@ import shlex
 import apps_images
 from apps_laptop import Developer
 from lab import sh, wait_for
+from lab_backup import create_repository
 from lab_machine import package
 from lab_world import NETWORK, REPOSITORY, World, each
 
-RESTIC = "restic/restic:0.18.1"
+RESTIC, PASSWORD = "restic/restic:0.18.1", "of-the-repository"
 
 
 class Cluster:
@@ -30,8 +31,7 @@ class Cluster:
             self.servers = each(lambda task: task(), [
                 lambda: self.world.rent(1), self.unpack_package, lambda: self.publish(images)])[0]
             self.add(self.servers)
-            self.jaco("backup setup " + REPOSITORY)
-            self.world.speed_up_backups()
+            self.set_up_backups()
             self.stack = stack.pop_all()
 
     def close(self):
@@ -40,6 +40,12 @@ class Cluster:
     def publish(self, images):
         for name in images:
             self.world.publish(name, apps_images.build(name))
+
+    def set_up_backups(self):
+        """With a repository that has a cheap key.  In tests/tutorial, JACO creates the repository."""
+        create_repository(self.world.dir + "/storage", PASSWORD)
+        self.shell("umask 077; echo RESTIC_PASSWORD=%s >backup.env" % PASSWORD)
+        self.jaco("backup setup --env-file backup.env " + REPOSITORY)
 
     # --- the laptops ---
 
