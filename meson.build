@@ -78,7 +78,8 @@ endif
 if cc.get_id() == 'gcc' and get_option('b_pch')
     add_project_arguments('-fpch-deps', language: 'c')
 endif
-precompiled = meson.project_source_root() / 'contrib/precompiled.h'
+# Targets give a relative path.  The compiled header contains it, and ccache shares that with other checkouts.
+precompiled = 'contrib/precompiled.h'
 libexecdir = get_option('libexecdir') / 'jaco'
 
 # Only the installed programs link this file, so that a commit does not relink every test.

@@ -13,7 +13,7 @@ dep_raftd_disk = declare_dependency(link_with: [raftd_disk, raftd_pure],
 libraftd_store = static_library('raftd-store',
     files('kv/access.c', 'store/base.c', 'store/draft.c', 'store/open.c', 'store/read.c', 'store/restore.c', 'store/save.c', 'store/snapshot.c', 'store/store.c',
           'store/census.c', 'store/watch.c'),
-    c_pch: precompiled,
+    c_pch: '../..' / precompiled,
     dependencies: [dep_jaco, dep_raftd_core, dep_raftd_disk])
 dep_raftd_store = declare_dependency(link_with: libraftd_store,
     dependencies: [dep_jaco, dep_raftd_core, dep_raftd_disk])
@@ -53,7 +53,7 @@ libraftd = static_library('raftd',
     files('request/api.c', 'request/api_facts.c', 'request/auth.c', 'request/deployment.c',
           'request/network_members.c', 'request/remote.c'),
     files('store/takeover.c'),
-    c_pch: precompiled,
+    c_pch: '../..' / precompiled,
     dependencies: [dep_rules, dep_raftd_store, dep_psl])
 dep_raftd = declare_dependency(link_with: libraftd, dependencies: [dep_rules, dep_raftd_store, dep_psl])
 daemon_programs += executable('jaco-raftd', build_version, files('main.c'), dependencies: dep_raftd, install: true,

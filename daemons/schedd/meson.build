@@ -16,7 +16,7 @@ libschedd = static_library('schedd',
     files('commit.c', 'data/expected.c', 'data/standby.c', 'data/standby_predict.c',
           'fill.c', 'focus.c', 'rebalance_api.c',
           'release/remembered.c', 'schedd.c', 'world/operation_record.c', 'world/record.c', 'world/requests.c'),
-    c_pch: precompiled,
+    c_pch: '../..' / precompiled,
     implicit_include_directories: false, dependencies: [dep_status, dep_schedd_plan])
 dep_schedd = declare_dependency(link_with: libschedd, dependencies: [dep_status, dep_schedd_plan])
 daemon_programs += executable('jaco-schedd', build_version, files('main.c'), dependencies: dep_schedd, install: true,

@@ -3,6 +3,6 @@ libjaco_rules = static_library('jaco-rules',
           'needs.c', 'neighbours.c', 'operation.c', 'removed_names.c', 'reversal.c', 'shortage.c', 'sites.c',
           'standby.c', 'takeover.c', 'targets.c'),
     files('former.c', 'older_data.c'),
-    c_pch: precompiled,
+    c_pch: '../..' / precompiled,
     dependencies: dep_jaco)
 dep_rules = declare_dependency(link_with: libjaco_rules, dependencies: dep_jaco)
