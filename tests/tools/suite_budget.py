@@ -9,7 +9,7 @@ from typing import NamedTuple
 
 from suite_jobs import Job, Kind
 
-BUDGETS_CPU_S = {"short": 900, "all": 7200}
+BUDGETS_CPU_S = {"short": 900, "all": 7000}
 TOLERANCE = 1.15  # for a measurement: runs vary, and on a fresh machine the tests also build their images
 LEAST_CPU_S = 5  # a smaller row is mostly rounding
 GROWN_JOBS = 5
