@@ -305,7 +305,9 @@ static int ssh_status_to_err(int status, const struct failure *failure, struct j
 		 getenv("SSH_CONNECTION") && !getenv("SSH_AUTH_SOCK"))
 		jaco_err_detail(err, "hint", "to use your key here, log in again with: ssh -A");
 	else if (code == SSH_FAILED && strstr(message, "Host key verification failed"))
-		jaco_err_detail(err, "hint", "to confirm its key, run this in a terminal");
+		jaco_err_detail(err, "hint",
+				"to confirm the server's key, repeat the command in a terminal, or "
+				"add the key to ~/.ssh/known_hosts");
 	return -(int)err->code;
 }
 
