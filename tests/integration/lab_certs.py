@@ -54,6 +54,12 @@ class Front(threading.Thread):
             self.turn += 1
             threading.Thread(target=self.pass_on, args=(conn, nodes[self.turn % len(nodes)]), daemon=True).start()
 
+    def close(self):
+        """Ends the thread first.  A signal would restart its accept() on whichever socket gets the descriptor next."""
+        self.sock.shutdown(socket.SHUT_RDWR)
+        self.join()
+        self.sock.close()
+
     def pass_on(self, conn, node):
         try:
             back = self.lab.connect(node.ip, self.port)
@@ -307,7 +313,7 @@ class Lab:
 
     def close(self):
         for front in getattr(self, "fronts", ()):
-            front.sock.close()
+            front.close()
         for server in self.servers:
             server.shutdown()
             server.server_close()
