@@ -9,7 +9,7 @@
 
 #include "daemons/schedd/pass.h"
 #include "daemons/schedd/place/data.h"
-#include "daemons/schedd/release/verdict.h"
+#include "daemons/schedd/release/evidence.h"
 
 #define WRONG_PORT_MS 45000
 
@@ -214,7 +214,7 @@ static enum failure_action failure_weigh_requests(const struct plan_pass *pass,
 
 		if (!old || pass->is_dropped[i])
 			continue;
-		if (old->state == JACO_REPLICA_RUNNING && verdict_old_works(&old->requests, own))
+		if (old->state == JACO_REPLICA_RUNNING && evidence_old_works(&old->requests, own))
 			return is_old_up ? FAILURE_RETURN_AND_PAUSE : FAILURE_LEAVE_AND_PAUSE;
 		is_any_left |= &pass->work[i] != replica;
 	}

@@ -31,7 +31,7 @@
 #include "daemons/schedd/pass.h"
 #include "daemons/schedd/place/absence.h"
 #include "daemons/schedd/place/data.h"
-#include "daemons/schedd/release/verdict.h"
+#include "daemons/schedd/release/evidence.h"
 #include "libjaco/base/assert.h"
 #include "libjaco/base/str.h"
 #include "libjaco/model/ids.h"
@@ -400,7 +400,7 @@ static int64_t trial_ends(const struct plan_pass *pass, const struct world_repli
 
 	if (observed && observed->state == JACO_REPLICA_RUNNING && observed->since_ms > 0)
 		from = JACO_MIN(from, JACO_MAX(observed->since_ms, replica->now.placed_ms));
-	return from + verdict_monitor_ms(pass->service, observed);
+	return from + evidence_monitor_ms(pass->service, observed);
 }
 
 static void advance_yielding(struct plan_pass *pass, size_t i)

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * serving.c - gathers what the ingress reports about a new replica and the old ones, for verdict.c.
+ * serving.c - gathers what the ingress reports about new and old replicas, for evidence.c.
  *
  * The figures of the old replicas are stored when the rollout begins, because they may be gone by
  * the time the new one fails.
@@ -12,7 +12,7 @@
 
 #include "daemons/schedd/pass.h"
 #include "daemons/schedd/place/data.h"
-#include "daemons/schedd/release/verdict.h"
+#include "daemons/schedd/release/evidence.h"
 
 #define NOTED_MS           60000 /* a doubt that lasts longer is reported */
 #define CHECK_WAIT_MS      5000
@@ -154,9 +154,9 @@ struct world_baseline serving_baseline(const struct plan_pass *pass)
 {
 	struct world_requests old = serving_sum_old(pass, 0);
 	struct world_requests dependents = serving_sum_dependents(pass, ANY_ERROR);
-	struct world_baseline baseline = verdict_baseline(&old);
+	struct world_baseline baseline = evidence_baseline(&old);
 
-	dependents.ok = verdict_recent_ok(&dependents);
+	dependents.ok = evidence_recent_ok(&dependents);
 	if (baseline.ok + baseline.failed == 0 && dependents.failed &&
 	    dependents.failed * 100 >= (dependents.ok + dependents.failed) * DEPENDENTS_PERCENT) {
 		baseline.ok = dependents.ok;
@@ -171,7 +171,7 @@ struct world_baseline serving_baseline(const struct plan_pass *pass)
  * the gap itself fails requests, and a database must not be downgraded on such evidence.  Old code
  * on migrated data is suspect enough for them to count beside flawless requests of its own.
  * The baseline lacks requests that were reported after the rollout began. */
-static bool serving_is_backend(const struct plan_pass *pass, const struct verdict_facts *facts)
+static bool serving_is_backend(const struct plan_pass *pass, const struct evidence_facts *facts)
 {
 	const struct world_baseline *old = &facts->baseline;
 	const struct world_requests *own = &facts->own;
@@ -187,7 +187,7 @@ static bool serving_is_backend(const struct plan_pass *pass, const struct verdic
 /* For a @replica whose predecessor still serves. */
 static void serving_gather_progress(const struct plan_pass *pass,
 				    const struct world_replica *replica,
-				    struct verdict_facts *facts)
+				    struct evidence_facts *facts)
 {
 	facts->is_first = facts->is_last = true;
 	for (size_t i = 0; i < pass->n_work; i++) {
@@ -222,18 +222,18 @@ static int64_t serving_start_ms(const struct plan_pass *pass, const struct world
 		       : failure_limit_ms(pass, seen, pass->service->timeout_ms);
 }
 
-static struct verdict_facts serving_gather(const struct plan_pass *pass,
-					   const struct world_replica *replica,
-					   const struct world_observed *seen)
+static struct evidence_facts serving_gather(const struct plan_pass *pass,
+					    const struct world_replica *replica,
+					    const struct world_observed *seen)
 {
-	struct verdict_facts facts = {.now_ms = pass->world->now_ms,
-				      .since_ms = serving_since(replica, seen),
-				      .monitor_ms = verdict_monitor_ms(pass->service, seen),
-				      .timeout_ms = serving_start_ms(pass, seen),
-				      .warm_up_ms = pass->service->patience_ms,
-				      .is_stateful = pass->service->is_stateful,
-				      .own = seen->requests,
-				      .baseline = pass->rollout.baseline};
+	struct evidence_facts facts = {.now_ms = pass->world->now_ms,
+				       .since_ms = serving_since(replica, seen),
+				       .monitor_ms = evidence_monitor_ms(pass->service, seen),
+				       .timeout_ms = serving_start_ms(pass, seen),
+				       .warm_up_ms = pass->service->patience_ms,
+				       .is_stateful = pass->service->is_stateful,
+				       .own = seen->requests,
+				       .baseline = pass->rollout.baseline};
 
 	if (replica->phase == WORLD_STARTING) {
 		serving_gather_progress(pass, replica, &facts);
@@ -245,7 +245,7 @@ static struct verdict_facts serving_gather(const struct plan_pass *pass,
 		/* a rollback often follows a release at once, whose start has left errors */
 		facts.own =
 			serving_sum_dependents(pass, is_crossing ? 0 : pass->rollout.started_ms);
-		facts.own.ok = verdict_recent_ok(&facts.own);
+		facts.own.ok = evidence_recent_ok(&facts.own);
 		facts.is_of_proxy = facts.own.status == 502 || facts.own.status == 504;
 		if (facts.is_of_proxy && pass->service->is_one_shot) /* no remembered address */
 			facts.own = (struct world_requests){.ok = 0};
@@ -259,7 +259,7 @@ static struct verdict_facts serving_gather(const struct plan_pass *pass,
 		facts.baseline.ok = 1; /* they did not fail before */
 	}
 	if (replica->phase != WORLD_STARTING) {
-		if (!verdict_has_symptoms(&facts.own))
+		if (!evidence_has_symptoms(&facts.own))
 			return facts; /* the sums take long for many replicas */
 		facts.old = serving_sum_old(pass, facts.own.closed_port);
 	}
@@ -268,17 +268,17 @@ static struct verdict_facts serving_gather(const struct plan_pass *pass,
 	return facts;
 }
 
-static struct verdict serving_get_verdict(const struct plan_pass *pass,
-					  const struct world_replica *replica)
+static struct evidence serving_get_verdict(const struct plan_pass *pass,
+					   const struct world_replica *replica)
 {
 	const struct world_observed *seen = serving_find_subject(pass, replica);
-	struct verdict_facts facts;
-	struct verdict verdict;
+	struct evidence_facts facts;
+	struct evidence verdict;
 
 	if (!seen)
-		return (struct verdict){.fault = VERDICT_NONE};
+		return (struct evidence){.fault = EVIDENCE_NONE};
 	facts = serving_gather(pass, replica, seen);
-	verdict = verdict_judge(&facts);
+	verdict = evidence_judge(&facts);
 	if (verdict.wake_ms)
 		plan_wake(pass->plan, verdict.wake_ms);
 	return verdict;
@@ -287,16 +287,16 @@ static struct verdict serving_get_verdict(const struct plan_pass *pass,
 enum serving_verdict serving_judge(const struct plan_pass *pass,
 				   const struct world_replica *replica)
 {
-	struct verdict verdict = serving_get_verdict(pass, replica);
+	struct evidence verdict = serving_get_verdict(pass, replica);
 
-	return verdict.fault == VERDICT_NONE ? SERVING_GOOD
-	       : verdict.is_proven           ? SERVING_BAD
-					     : SERVING_DOUBTED;
+	return verdict.fault == EVIDENCE_NONE ? SERVING_GOOD
+	       : verdict.is_proven            ? SERVING_BAD
+					      : SERVING_DOUBTED;
 }
 
 bool serving_needs_old(const struct plan_pass *pass, const struct world_replica *replica)
 {
-	struct verdict verdict = serving_get_verdict(pass, replica);
+	struct evidence verdict = serving_get_verdict(pass, replica);
 
 	for (size_t i = 0; verdict.is_final && i < pass->n_work; i++)
 		if (!pass->is_dropped[i] && &pass->work[i] != replica &&
@@ -332,7 +332,7 @@ bool serving_awaits_requests(const struct plan_pass *pass, const struct world_re
 	       serving_sum_dependents(pass, ANY_ERROR).ok >= AWAITED_MIN;
 }
 
-static const char *serving_describe_failures(const struct verdict_facts *facts,
+static const char *serving_describe_failures(const struct evidence_facts *facts,
 					     struct jaco_arena *arena)
 {
 	const struct world_requests *own = &facts->own;
@@ -359,26 +359,26 @@ const char *serving_describe_closed(const struct world_observed *seen, struct ja
 const char *serving_describe(const struct plan_pass *pass, const struct world_replica *replica)
 {
 	const struct world_observed *seen = world_seen(pass->world, replica);
-	struct verdict_facts facts = serving_gather(pass, replica, seen);
-	struct verdict verdict = verdict_judge(&facts);
+	struct evidence_facts facts = serving_gather(pass, replica, seen);
+	struct evidence verdict = evidence_judge(&facts);
 	struct jaco_arena *arena = pass->plan->arena;
 
 	switch (verdict.fault) {
-	case VERDICT_CLOSED_PORT:
+	case EVIDENCE_CLOSED_PORT:
 		return serving_describe_closed(seen, arena);
-	case VERDICT_REFUSING_PORT:
+	case EVIDENCE_REFUSING_PORT:
 		return jaco_arena_printf(arena, "port %u/%s is closed, but open in the old release",
 					 verdict.port.number, verdict.port.is_udp ? "udp" : "tcp");
-	case VERDICT_MISSING_PAGES:
+	case EVIDENCE_MISSING_PAGES:
 		return jaco_arena_printf(
 			arena, "%" PRIu64 " requests got 404 for pages that the old release serves",
 			facts.own.sample.missing);
-	case VERDICT_SLOW:
+	case EVIDENCE_SLOW:
 		return jaco_arena_printf(
 			arena, "it is slow: most responses take over %u ms instead of under %u ms",
 			verdict.slow_ms, verdict.old_ms);
-	case VERDICT_FAILURES:
-	case VERDICT_NONE:
+	case EVIDENCE_FAILURES:
+	case EVIDENCE_NONE:
 		break;
 	}
 	return serving_describe_failures(&facts, arena);

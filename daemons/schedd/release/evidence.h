@@ -1,22 +1,22 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * verdict.h - decides from the requests of a new replica whether its release is bad.
+ * evidence.h - decides from the requests of a new replica whether its release is bad.
  *
  * Pure.  serving.c gathers the facts; jaco-internals(7) documents the thresholds. */
 #pragma once
 
 #include "daemons/schedd/world/world.h"
 
-enum verdict_fault {
-	VERDICT_NONE, /* there is no evidence against it */
-	VERDICT_CLOSED_PORT,
-	VERDICT_FAILURES,
-	VERDICT_REFUSING_PORT,
-	VERDICT_MISSING_PAGES,
-	VERDICT_SLOW,
+enum evidence_fault {
+	EVIDENCE_NONE, /* there is no evidence against it */
+	EVIDENCE_CLOSED_PORT,
+	EVIDENCE_FAILURES,
+	EVIDENCE_REFUSING_PORT,
+	EVIDENCE_MISSING_PAGES,
+	EVIDENCE_SLOW,
 };
 
-struct verdict_facts {
+struct evidence_facts {
 	int64_t now_ms;
 	int64_t since_ms; /* when the replica became healthy */
 	int64_t monitor_ms, timeout_ms, warm_up_ms;
@@ -32,30 +32,30 @@ struct verdict_facts {
 	struct world_baseline baseline; /* of the old ones when the rollout began */
 };
 
-struct verdict {
-	enum verdict_fault fault;
+struct evidence {
+	enum evidence_fault fault;
 	bool is_proven;           /* else the fault is only suspected, and the rollout waits */
-	struct world_port port;   /* of VERDICT_REFUSING_PORT */
-	unsigned slow_ms, old_ms; /* of VERDICT_SLOW: most responses take longer, and took less */
+	struct world_port port;   /* of EVIDENCE_REFUSING_PORT */
+	unsigned slow_ms, old_ms; /* of EVIDENCE_SLOW: most responses take longer, and took less */
 	bool needs_old;  /* its predecessor must keep serving, although nothing is suspected */
 	bool is_final;   /* once that has left, later failures say nothing about the release */
 	int64_t wake_ms; /* when time alone may change the verdict; 0: never */
 };
 
-struct verdict verdict_judge(const struct verdict_facts *facts);
+struct evidence evidence_judge(const struct evidence_facts *facts);
 
-/* Without these, verdict_judge() finds no fault, whatever the old replicas do. */
-bool verdict_has_symptoms(const struct world_requests *own);
+/* Without these, evidence_judge() finds no fault, whatever the old replicas do. */
+bool evidence_has_symptoms(const struct world_requests *own);
 
 /* How long @seen, which may be NULL, is watched.  Served requests shorten the default. */
-int64_t verdict_monitor_ms(const struct world_service *service, const struct world_observed *seen);
+int64_t evidence_monitor_ms(const struct world_service *service, const struct world_observed *seen);
 
 /* After a migration: are the requests @old of an old replica evidence that it still works, or at
  * least works better than the new one with @own? */
-bool verdict_old_works(const struct world_requests *old, const struct world_requests *own);
+bool evidence_old_works(const struct world_requests *old, const struct world_requests *own);
 
 /* The baseline for the requests @old of the replicas that a rollout is about to replace. */
-struct world_baseline verdict_baseline(const struct world_requests *old);
+struct world_baseline evidence_baseline(const struct world_requests *old);
 
 /* Estimate the successes of @requests in the time that its failures span. */
-uint64_t verdict_recent_ok(const struct world_requests *requests);
+uint64_t evidence_recent_ok(const struct world_requests *requests);

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * Plays releases of one replica under seeded traffic.  The ingress's balancer deals the requests,
- * its tally and sample count them, and verdict_judge() decides once a second. */
-#include "daemons/schedd/release/verdict.h"
+ * its tally and sample count them, and evidence_judge() decides once a second. */
+#include "daemons/schedd/release/evidence.h"
 
 #include "daemons/proxyd/decide/balance.h"
 #include "daemons/proxyd/decide/sample.h"
@@ -232,20 +232,20 @@ static struct world_requests report(struct run *r, struct container *c)
 }
 
 /* The steps of replace.c for one replica. */
-static void act(struct run *r, struct verdict_facts *facts)
+static void act(struct run *r, struct evidence_facts *facts)
 {
-	struct verdict verdict;
+	struct evidence verdict;
 
 	facts->is_first = facts->is_last = r->old.is_up;
 	facts->n_sampled = facts->own.sample.ok + facts->own.sample.failed;
-	verdict = verdict_judge(facts);
-	JT_TRUE(verdict.fault == VERDICT_NONE || verdict_has_symptoms(&facts->own));
+	verdict = evidence_judge(facts);
+	JT_TRUE(verdict.fault == EVIDENCE_NONE || evidence_has_symptoms(&facts->own));
 	if (verdict.is_proven) {
 		r->is_undone = true;
 		r->had_gap = !r->old.is_up;
 		r->old.is_up = true;
 		r->new.is_up = r->is_judged = false;
-	} else if (verdict.fault != VERDICT_NONE || verdict.needs_old) {
+	} else if (verdict.fault != EVIDENCE_NONE || verdict.needs_old) {
 		return;
 	} else if (r->old.is_up) {
 		r->old.is_up = false;
@@ -258,11 +258,11 @@ static void act(struct run *r, struct verdict_facts *facts)
 
 static void tick(struct run *r)
 {
-	struct verdict_facts facts = {.now_ms = r->now_ms,
-				      .since_ms = HEALTHY_MS,
-				      .timeout_ms = 60000,
-				      .warm_up_ms = 60000,
-				      .baseline = r->baseline};
+	struct evidence_facts facts = {.now_ms = r->now_ms,
+				       .since_ms = HEALTHY_MS,
+				       .timeout_ms = 60000,
+				       .warm_up_ms = 60000,
+				       .baseline = r->baseline};
 	bool is_first_use = !r->has_used_new && r->new.more.ok + r->new.more.failed > 0;
 	bool is_first_flaw = !r->has_regressed && sample_has_regressed(&r->new.lane);
 
@@ -273,11 +273,11 @@ static void tick(struct run *r)
 	r->has_used_new |= is_first_use;
 	facts.old = report(r, &r->old);
 	facts.own = report(r, &r->new);
-	facts.monitor_ms = verdict_monitor_ms(
+	facts.monitor_ms = evidence_monitor_ms(
 		&(struct world_service){.monitor_ms = MONITOR_MS, .is_monitor_default = true},
 		&(struct world_observed){.requests = facts.own});
 	if (r->now_ms == HEALTHY_MS - GAP_MS) {
-		r->baseline = verdict_baseline(&facts.old);
+		r->baseline = evidence_baseline(&facts.old);
 		r->old.is_up = !r->site->is_stop_first;
 	}
 	if (r->now_ms >= HEALTHY_MS && r->is_judged)
@@ -356,7 +356,7 @@ JT_CASE(bad_release_of_a_busy_site_is_undone_without_a_gap)
 
 JT_CASE(stranger_who_has_the_new_replica_alone_proves_nothing)
 {
-	struct verdict_facts facts = {
+	struct evidence_facts facts = {
 		.now_ms = 100000,
 		.monitor_ms = MONITOR_MS,
 		.timeout_ms = 60000,
@@ -370,14 +370,14 @@ JT_CASE(stranger_who_has_the_new_replica_alone_proves_nothing)
 		.old = {.ok = 100, .sample = {.ok = 100, .served = 100, .served_clients = 6}},
 		.baseline = {.is_set = true, .ok = 100}};
 
-	JT_EQ(verdict_judge(&facts).fault, VERDICT_NONE);
+	JT_EQ(evidence_judge(&facts).fault, EVIDENCE_NONE);
 	facts.own.sample.failed_clients = 2; /* the old replica serves this client */
-	JT_TRUE(verdict_judge(&facts).is_proven);
+	JT_TRUE(evidence_judge(&facts).is_proven);
 }
 
 JT_CASE(unavailable_release_gets_one_minute_while_an_old_replica_serves)
 {
-	struct verdict_facts facts = {
+	struct evidence_facts facts = {
 		.now_ms = 70000,
 		.monitor_ms = MONITOR_MS,
 		.warm_up_ms = 60000,
@@ -391,20 +391,20 @@ JT_CASE(unavailable_release_gets_one_minute_while_an_old_replica_serves)
 		.old = {.ok = 100, .sample = {.ok = 100, .served = 100, .served_clients = 6}},
 		.baseline = {.is_set = true, .ok = 100}};
 
-	JT_TRUE(verdict_judge(&facts).is_proven);
+	JT_TRUE(evidence_judge(&facts).is_proven);
 	facts.old = (struct world_requests){.ok = 0};
-	JT_FALSE(verdict_judge(&facts).is_proven);
-	JT_EQ(verdict_judge(&facts).fault, VERDICT_FAILURES);
+	JT_FALSE(evidence_judge(&facts).is_proven);
+	JT_EQ(evidence_judge(&facts).fault, EVIDENCE_FAILURES);
 }
 
 JT_CASE(old_replica_works_despite_a_few_failures)
 {
 	const struct world_requests fails_all = {.failed = 50}, slow = {.ok = 50};
 
-	JT_TRUE(verdict_old_works(&(struct world_requests){.ok = 999, .failed = 1}, &slow));
-	JT_TRUE(verdict_old_works(&(struct world_requests){.ok = 70, .failed = 30}, &fails_all));
-	JT_FALSE(verdict_old_works(&(struct world_requests){.ok = 70, .failed = 30}, &slow));
-	JT_FALSE(verdict_old_works(&(struct world_requests){.ok = 0}, &fails_all));
+	JT_TRUE(evidence_old_works(&(struct world_requests){.ok = 999, .failed = 1}, &slow));
+	JT_TRUE(evidence_old_works(&(struct world_requests){.ok = 70, .failed = 30}, &fails_all));
+	JT_FALSE(evidence_old_works(&(struct world_requests){.ok = 70, .failed = 30}, &slow));
+	JT_FALSE(evidence_old_works(&(struct world_requests){.ok = 0}, &fails_all));
 }
 
 JT_MAIN(JT_RUN(no_good_release_is_undone),

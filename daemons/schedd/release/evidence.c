@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * verdict.c - see verdict.h.
+ * evidence.c - see evidence.h.
  *
  * The old replicas are the standard, so that a partial fix can replace a broken release, and an
  * outage that hits both is not blamed on the new one.  While one of them still serves, the balancer
@@ -8,7 +8,7 @@
  * one, only requests that it is known to have served count against the new one.
  *
  * Only evidence delays a rollout, and every suspicion ends in time. */
-#include "daemons/schedd/release/verdict.h"
+#include "daemons/schedd/release/evidence.h"
 
 #include "libjaco/base/auto.h"
 #include "libjaco/rules/traffic.h"
@@ -35,17 +35,17 @@ struct share {
 	uint64_t part, all;
 };
 
-static uint64_t verdict_percent(struct share share)
+static uint64_t evidence_percent(struct share share)
 {
 	return share.all ? share.part * 100 / share.all : 0;
 }
 
-static struct share verdict_failures(uint64_t ok, uint64_t failed)
+static struct share evidence_failures(uint64_t ok, uint64_t failed)
 {
 	return (struct share){failed, ok + failed};
 }
 
-static bool verdict_is_due(const struct verdict_facts *f, struct verdict *v, int64_t due_ms)
+static bool evidence_is_due(const struct evidence_facts *f, struct evidence *v, int64_t due_ms)
 {
 	if (f->now_ms < due_ms && (!v->wake_ms || due_ms < v->wake_ms))
 		v->wake_ms = due_ms;
@@ -53,7 +53,7 @@ static bool verdict_is_due(const struct verdict_facts *f, struct verdict *v, int
 }
 
 /* Is @own larger than @old beyond chance?  Pearson's test with Yates's correction. */
-static bool verdict_is_significant(struct share own, struct share old)
+static bool evidence_is_significant(struct share own, struct share old)
 {
 	double n = (double)(own.all + old.all), hits = (double)(own.part + old.part);
 	double excess =
@@ -63,53 +63,53 @@ static bool verdict_is_significant(struct share own, struct share old)
 							    hits * (n - hits);
 }
 
-static bool verdict_are_several(uint64_t clients)
+static bool evidence_are_several(uint64_t clients)
 {
 	return (clients & (clients - 1)) != 0;
 }
 
 /* Does only one of the clients suffer, while others are served? */
-static bool verdict_is_one_client(uint64_t suffering, const struct world_sample *sample)
+static bool evidence_is_one_client(uint64_t suffering, const struct world_sample *sample)
 {
-	return !verdict_are_several(suffering) && (sample->served_clients & ~suffering);
+	return !evidence_are_several(suffering) && (sample->served_clients & ~suffering);
 }
 
 /* With hashing or a cookie, the others may all be clients of an old replica. */
-static bool verdict_fails_one_client(const struct verdict_facts *f)
+static bool evidence_fails_one_client(const struct evidence_facts *f)
 {
 	const struct world_sample *own = &f->own.sample;
 
-	return verdict_is_one_client(own->failed_clients, own) ||
+	return evidence_is_one_client(own->failed_clients, own) ||
 	       (own->failed_clients && !(own->failed_clients & f->old.sample.served_clients) &&
-		verdict_is_one_client(own->failed_clients, &f->old.sample));
+		evidence_is_one_client(own->failed_clients, &f->old.sample));
 }
 
 /* --- failures --- */
 
 /* Did the old replicas have requests in the same seconds? */
-static bool verdict_can_compare(const struct verdict_facts *f)
+static bool evidence_can_compare(const struct evidence_facts *f)
 {
 	return !f->is_backend && (f->old.sample.failed || f->old.sample.ok || f->old.has_waiting);
 }
 
-static bool verdict_is_silent(const struct world_requests *requests)
+static bool evidence_is_silent(const struct world_requests *requests)
 {
 	return requests->ok == 0 && (requests->has_waiting || requests->hung_ms);
 }
 
 /* If the old replicas had no requests, only a replica that serves none at all is worse. */
-static bool verdict_fails_more(const struct verdict_facts *f)
+static bool evidence_fails_more(const struct evidence_facts *f)
 {
 	const struct world_requests *own = &f->own;
-	bool is_silent = verdict_is_silent(own);
-	uint64_t percent = verdict_percent(verdict_failures(own->ok, own->failed));
-	uint64_t old = verdict_percent(verdict_failures(f->baseline.ok, f->baseline.failed));
+	bool is_silent = evidence_is_silent(own);
+	uint64_t percent = evidence_percent(evidence_failures(own->ok, own->failed));
+	uint64_t old = evidence_percent(evidence_failures(f->baseline.ok, f->baseline.failed));
 
-	if (!is_silent && (!own->is_failing || verdict_fails_one_client(f)))
+	if (!is_silent && (!own->is_failing || evidence_fails_one_client(f)))
 		return false;
-	if (!is_silent && verdict_can_compare(f)) {
-		percent = verdict_percent(verdict_failures(own->sample.ok, own->sample.failed));
-		old = verdict_percent(verdict_failures(f->old.sample.ok, f->old.sample.failed));
+	if (!is_silent && evidence_can_compare(f)) {
+		percent = evidence_percent(evidence_failures(own->sample.ok, own->sample.failed));
+		old = evidence_percent(evidence_failures(f->old.sample.ok, f->old.sample.failed));
 		return percent >= old + PERCENT_MIN;
 	}
 	if (f->baseline.ok + f->baseline.failed == 0)
@@ -117,12 +117,12 @@ static bool verdict_fails_more(const struct verdict_facts *f)
 	return (is_silent ? 100 : percent) >= 2 * old + PERCENT_MIN;
 }
 
-static bool verdict_has_hung(const struct verdict_facts *f, struct verdict *v, int64_t for_ms)
+static bool evidence_has_hung(const struct evidence_facts *f, struct evidence *v, int64_t for_ms)
 {
-	return f->own.hung_ms && f->own.ok == 0 && verdict_is_due(f, v, f->own.hung_ms + for_ms);
+	return f->own.hung_ms && f->own.ok == 0 && evidence_is_due(f, v, f->own.hung_ms + for_ms);
 }
 
-static bool verdict_keeps_failing(const struct world_requests *requests)
+static bool evidence_keeps_failing(const struct world_requests *requests)
 {
 	return requests->failed >= FAILURES_MIN && requests->span_ms >= JACO_TRAFFIC_SPAN_MS;
 }
@@ -130,18 +130,19 @@ static bool verdict_keeps_failing(const struct world_requests *requests)
 /* Shares mislead when both releases fail: errors return sooner than long polls, and a replica that
  * is warming up gets few requests until an outage begins.  Requests that were served before decide
  * then.  The service in front of a backend keeps its release, so each regresses there only once. */
-static bool verdict_would_old_serve(const struct verdict_facts *f)
+static bool evidence_would_old_serve(const struct evidence_facts *f)
 {
 	const struct world_sample *own = &f->own.sample, *old = &f->old.sample;
-	struct share before = verdict_failures(f->baseline.ok, f->baseline.failed);
+	struct share before = evidence_failures(f->baseline.ok, f->baseline.failed);
 	uint64_t prompt = old->ok - JACO_MIN(old->slow[POLL_STEP], old->ok);
 
 	if (f->is_backend)
 		return (own->regressed || f->is_of_proxy) && f->own.failed >= ALONE_MIN;
-	if (!verdict_can_compare(f))
-		return own->regressed >= ALONE_MIN && verdict_percent(before) < PERCENT_BROKEN;
-	if (prompt < FAILURES_MIN || !verdict_is_significant(verdict_failures(own->ok, own->failed),
-							     verdict_failures(prompt, old->failed)))
+	if (!evidence_can_compare(f))
+		return own->regressed >= ALONE_MIN && evidence_percent(before) < PERCENT_BROKEN;
+	if (prompt < FAILURES_MIN ||
+	    !evidence_is_significant(evidence_failures(own->ok, own->failed),
+				     evidence_failures(prompt, old->failed)))
 		return false;
 	if (old->failed)
 		return own->regressed >= ALONE_MIN + 4 * old->regressed &&
@@ -150,9 +151,9 @@ static bool verdict_would_old_serve(const struct verdict_facts *f)
 	       (own->failed >= ALONE_MIN && (own->failed_clients & old->served_clients));
 }
 
-static bool verdict_is_to_blame(const struct verdict_facts *f, struct verdict *v)
+static bool evidence_is_to_blame(const struct evidence_facts *f, struct evidence *v)
 {
-	bool hangs = verdict_has_hung(f, v, JACO_TRAFFIC_SPAN_MS);
+	bool hangs = evidence_has_hung(f, v, JACO_TRAFFIC_SPAN_MS);
 	int64_t since_ms = (hangs ? f->now_ms : f->own.last_failed_ms) - JACO_TRAFFIC_SPAN_MS;
 	bool old_fails = f->old.is_failing && f->old.last_failed_ms >= since_ms;
 
@@ -160,29 +161,29 @@ static bool verdict_is_to_blame(const struct verdict_facts *f, struct verdict *v
 	    (old_fails && f->old.sample.is_estimate))
 		return false;
 	return (hangs && !old_fails) ||
-	       (verdict_keeps_failing(&f->own) && verdict_would_old_serve(f));
+	       (evidence_keeps_failing(&f->own) && evidence_would_old_serve(f));
 }
 
 /* A program that is still starting refuses connections, lets them wait, or returns 502 to 504; some
  * serve static files meanwhile.  A stateful one may be migrating its data, whatever it returns. */
-static bool verdict_may_be_starting(const struct verdict_facts *f)
+static bool evidence_may_be_starting(const struct evidence_facts *f)
 {
-	return f->is_stateful || !verdict_keeps_failing(&f->own) || f->own.status == 0 ||
+	return f->is_stateful || !evidence_keeps_failing(&f->own) || f->own.status == 0 ||
 	       (f->own.status >= 502 && f->own.status <= 504);
 }
 
 /* Earlier failures stay in the reports for a minute, even if the program has started since. */
-static bool verdict_still_fails(const struct verdict_facts *f, struct verdict *v, int64_t at_ms)
+static bool evidence_still_fails(const struct evidence_facts *f, struct evidence *v, int64_t at_ms)
 {
-	return verdict_is_due(f, v, at_ms) &&
-	       (verdict_has_hung(f, v, HANG_MS) ||
-		(verdict_keeps_failing(&f->own) && f->own.last_failed_ms >= at_ms - RECENT_MS));
+	return evidence_is_due(f, v, at_ms) &&
+	       (evidence_has_hung(f, v, HANG_MS) ||
+		(evidence_keeps_failing(&f->own) && f->own.last_failed_ms >= at_ms - RECENT_MS));
 }
 
 /* The first fault is reported, unless a later one is proven. */
-static void verdict_find(struct verdict *v, enum verdict_fault fault, bool is_proven)
+static void evidence_find(struct evidence *v, enum evidence_fault fault, bool is_proven)
 {
-	if (v->fault == VERDICT_NONE || (is_proven && !v->is_proven)) {
+	if (v->fault == EVIDENCE_NONE || (is_proven && !v->is_proven)) {
 		v->fault = fault;
 		v->is_proven = is_proven;
 	}
@@ -190,46 +191,46 @@ static void verdict_find(struct verdict *v, enum verdict_fault fault, bool is_pr
 
 /* The ingress avoids a replica that refuses or hangs, so waiting for that costs nothing.  Each 502
  * to 504 reaches a client, though, whom an old replica would have served. */
-static int64_t verdict_start_ms(const struct verdict_facts *f)
+static int64_t evidence_start_ms(const struct evidence_facts *f)
 {
-	return !f->is_stateful && f->own.status && verdict_can_compare(f)
+	return !f->is_stateful && f->own.status && evidence_can_compare(f)
 		       ? JACO_MIN(f->warm_up_ms, f->timeout_ms)
 		       : f->timeout_ms;
 }
 
-static void verdict_check_failures(const struct verdict_facts *f, struct verdict *v)
+static void evidence_check_failures(const struct evidence_facts *f, struct evidence *v)
 {
 	int64_t end_ms = f->since_ms + f->monitor_ms;
-	int64_t timeout_ms = f->since_ms + verdict_start_ms(f);
+	int64_t timeout_ms = f->since_ms + evidence_start_ms(f);
 	bool is_proven = false;
 
-	if (!verdict_fails_more(f))
+	if (!evidence_fails_more(f))
 		return;
-	if (verdict_is_to_blame(f, v)) {
-		is_proven = !verdict_may_be_starting(f) || verdict_still_fails(f, v, timeout_ms);
+	if (evidence_is_to_blame(f, v)) {
+		is_proven = !evidence_may_be_starting(f) || evidence_still_fails(f, v, timeout_ms);
 		end_ms = JACO_MAX(end_ms, timeout_ms);
 	} else if (f->own.sample.regressed >= FAILURES_MIN && f->old.sample.served &&
 		   !f->old.sample.failed) {
 		end_ms += DOUBT_MS; /* a quiet site needs longer for the proof */
 	}
-	if (is_proven || !verdict_is_due(f, v, end_ms + DOUBT_MS))
-		verdict_find(v, VERDICT_FAILURES, is_proven);
+	if (is_proven || !evidence_is_due(f, v, end_ms + DOUBT_MS))
+		evidence_find(v, EVIDENCE_FAILURES, is_proven);
 }
 
 /* --- ports --- */
 
 /* A health check may pass before the program listens, so it has the rollout's timeout for that. */
-static void verdict_check_route_port(const struct verdict_facts *f, struct verdict *v)
+static void evidence_check_route_port(const struct evidence_facts *f, struct evidence *v)
 {
 	int64_t due_ms =
 		JACO_MAX(f->since_ms + f->timeout_ms, f->own.closed_ms + JACO_TRAFFIC_SPAN_MS);
 
 	if (!f->baseline.has_closed_port && f->old.closed_port != f->own.closed_port)
-		verdict_find(v, VERDICT_CLOSED_PORT, verdict_is_due(f, v, due_ms));
+		evidence_find(v, EVIDENCE_CLOSED_PORT, evidence_is_due(f, v, due_ms));
 }
 
 /* Does an old replica accept what @port refuses?  UDP need not reply. */
-static bool verdict_has_closed(const struct verdict_facts *f, struct world_port port)
+static bool evidence_has_closed(const struct evidence_facts *f, struct world_port port)
 {
 	for (size_t i = 0; i < WORLD_PORTS_MAX && port.has_refused && !port.has_answered; i++)
 		if (f->old.ports[i].number == port.number && f->old.ports[i].is_udp == port.is_udp)
@@ -238,14 +239,14 @@ static bool verdict_has_closed(const struct verdict_facts *f, struct world_port 
 }
 
 /* A refusal stays in the reports for up to a minute, so only then is it one after the timeout. */
-static void verdict_check_published_ports(const struct verdict_facts *f, struct verdict *v)
+static void evidence_check_published_ports(const struct evidence_facts *f, struct evidence *v)
 {
 	for (size_t i = 0; i < WORLD_PORTS_MAX; i++) {
-		if (!verdict_has_closed(f, f->own.ports[i]))
+		if (!evidence_has_closed(f, f->own.ports[i]))
 			continue;
 		v->port = f->own.ports[i];
-		verdict_find(v, VERDICT_REFUSING_PORT,
-			     verdict_is_due(f, v, f->since_ms + f->timeout_ms + WINDOW_MS));
+		evidence_find(v, EVIDENCE_REFUSING_PORT,
+			      evidence_is_due(f, v, f->since_ms + f->timeout_ms + WINDOW_MS));
 		return;
 	}
 }
@@ -254,8 +255,8 @@ static void verdict_check_published_ports(const struct verdict_facts *f, struct 
 
 /* Does @fault affect most of the new replica's responses, and few of the old ones'?  Application
  * servers are slow, or return 404, until they have warmed up. */
-static bool verdict_check_most(const struct verdict_facts *f, struct verdict *v,
-			       enum verdict_fault fault, struct share own, struct share old)
+static bool evidence_check_most(const struct evidence_facts *f, struct evidence *v,
+				enum evidence_fault fault, struct share own, struct share old)
 {
 	int64_t warm_ms = f->since_ms + f->warm_up_ms;
 	bool is_proven;
@@ -263,37 +264,38 @@ static bool verdict_check_most(const struct verdict_facts *f, struct verdict *v,
 	if (!jaco_traffic_is_most(own.part, own.all) || old.all < FAILURES_MIN ||
 	    !jaco_traffic_is_most(old.all - JACO_MIN(old.part, old.all), old.all))
 		return false;
-	is_proven = verdict_is_due(f, v, warm_ms) && jaco_traffic_is_fault(own.part, own.all) &&
-		    verdict_is_significant(own, old);
-	if (is_proven || !verdict_is_due(f, v, warm_ms + DOUBT_MS))
-		verdict_find(v, fault, is_proven);
+	is_proven = evidence_is_due(f, v, warm_ms) && jaco_traffic_is_fault(own.part, own.all) &&
+		    evidence_is_significant(own, old);
+	if (is_proven || !evidence_is_due(f, v, warm_ms + DOUBT_MS))
+		evidence_find(v, fault, is_proven);
 	return true;
 }
 
-static void verdict_check_missing(const struct verdict_facts *f, struct verdict *v)
+static void evidence_check_missing(const struct evidence_facts *f, struct evidence *v)
 {
 	const struct world_sample *own = &f->own.sample, *old = &f->old.sample;
 
-	if (!verdict_fails_one_client(f))
-		(void)verdict_check_most(f, v, VERDICT_MISSING_PAGES,
-					 verdict_failures(own->served, own->missing),
-					 verdict_failures(old->served, old->missing));
+	if (!evidence_fails_one_client(f))
+		(void)evidence_check_most(f, v, EVIDENCE_MISSING_PAGES,
+					  evidence_failures(own->served, own->missing),
+					  evidence_failures(old->served, old->missing));
 }
 
 /* A sticky client with slow requests may be the only one that the new replica has. */
-static void verdict_check_speed(const struct verdict_facts *f, struct verdict *v)
+static void evidence_check_speed(const struct evidence_facts *f, struct evidence *v)
 {
 	const struct world_sample *own = &f->own.sample, *old = &f->old.sample;
 
-	if (verdict_is_one_client(own->slow_clients, own) ||
-	    (!verdict_are_several(own->slow_clients) && !(own->slow_clients & old->served_clients)))
+	if (evidence_is_one_client(own->slow_clients, own) ||
+	    (!evidence_are_several(own->slow_clients) &&
+	     !(own->slow_clients & old->served_clients)))
 		return;
 	for (unsigned i = 0; i + SLOW_STEPS < WORLD_SLOW_STEPS; i++) {
 		v->old_ms = WORLD_SLOW_MS << i;
 		v->slow_ms = v->old_ms << SLOW_STEPS;
-		if (verdict_check_most(f, v, VERDICT_SLOW,
-				       (struct share){own->slow[i + SLOW_STEPS], own->served},
-				       (struct share){old->slow[i], old->served}))
+		if (evidence_check_most(f, v, EVIDENCE_SLOW,
+					(struct share){own->slow[i + SLOW_STEPS], own->served},
+					(struct share){old->slow[i], old->served}))
 			return;
 	}
 }
@@ -301,7 +303,7 @@ static void verdict_check_speed(const struct verdict_facts *f, struct verdict *v
 /* --- the verdict --- */
 
 /* An old replica that fails most requests, for example after a migration, is no fallback. */
-static void verdict_plan_comparison(const struct verdict_facts *f, struct verdict *v)
+static void evidence_plan_comparison(const struct evidence_facts *f, struct evidence *v)
 {
 	const struct world_sample *old = &f->old.sample;
 	int64_t end_ms = f->since_ms + f->monitor_ms;
@@ -309,80 +311,80 @@ static void verdict_plan_comparison(const struct verdict_facts *f, struct verdic
 	bool is_busy = JACO_MAX(f->baseline.ok, f->old.ok) >= BUSY_MIN;
 	bool is_broken = old->failed >= FAILURES_MIN &&
 			 jaco_traffic_is_most(old->failed, old->ok + old->failed) &&
-			 !verdict_is_one_client(old->failed_clients, old);
+			 !evidence_is_one_client(old->failed_clients, old);
 
 	v->is_final = f->is_last && (is_broken || (f->n_sampled && f->now_ms >= end_ms));
 	if (!is_busy || is_broken || f->old.closed_port || f->is_backend ||
 	    (!f->is_first && !f->is_last))
 		return;
-	v->needs_old = (f->is_last && !verdict_is_due(f, v, end_ms)) ||
-		       (f->n_sampled < SAMPLE_MIN && !verdict_is_due(f, v, sample_ms));
+	v->needs_old = (f->is_last && !evidence_is_due(f, v, end_ms)) ||
+		       (f->n_sampled < SAMPLE_MIN && !evidence_is_due(f, v, sample_ms));
 }
 
-struct verdict verdict_judge(const struct verdict_facts *facts)
+struct evidence evidence_judge(const struct evidence_facts *facts)
 {
-	struct verdict verdict = {.fault = VERDICT_NONE};
+	struct evidence verdict = {.fault = EVIDENCE_NONE};
 
-	verdict_plan_comparison(facts, &verdict);
+	evidence_plan_comparison(facts, &verdict);
 	if (facts->own.closed_port) {
-		verdict_check_route_port(facts, &verdict);
+		evidence_check_route_port(facts, &verdict);
 		return verdict;
 	}
-	verdict_check_failures(facts, &verdict);
+	evidence_check_failures(facts, &verdict);
 	if (facts->is_backend)
 		return verdict;
-	verdict_check_published_ports(facts, &verdict);
+	evidence_check_published_ports(facts, &verdict);
 	if (facts->old.sample.is_estimate)
 		return verdict;
-	verdict_check_missing(facts, &verdict);
-	verdict_check_speed(facts, &verdict);
+	evidence_check_missing(facts, &verdict);
+	evidence_check_speed(facts, &verdict);
 	return verdict;
 }
 
-bool verdict_has_symptoms(const struct world_requests *own)
+bool evidence_has_symptoms(const struct world_requests *own)
 {
 	for (size_t i = 0; i < WORLD_PORTS_MAX; i++)
 		if (own->ports[i].has_refused)
 			return true;
-	return own->closed_port || own->is_failing || verdict_is_silent(own) ||
+	return own->closed_port || own->is_failing || evidence_is_silent(own) ||
 	       own->sample.missing || own->sample.slow[SLOW_STEPS];
 }
 
-int64_t verdict_monitor_ms(const struct world_service *service, const struct world_observed *seen)
+int64_t evidence_monitor_ms(const struct world_service *service, const struct world_observed *seen)
 {
 	const struct world_requests *own = seen ? &seen->requests : NULL;
 	bool is_proven = own && own->sample.served >= PROVEN_MIN && !own->failed &&
-			 !own->is_check_due && !own->has_waiting && !verdict_has_symptoms(own);
+			 !own->is_check_due && !own->has_waiting && !evidence_has_symptoms(own);
 
 	return is_proven && service->is_monitor_default && !service->is_stateful
 		       ? PROVEN_MS
 		       : service->monitor_ms;
 }
 
-bool verdict_old_works(const struct world_requests *old, const struct world_requests *own)
+bool evidence_old_works(const struct world_requests *old, const struct world_requests *own)
 {
-	uint64_t percent = verdict_percent(verdict_failures(old->ok, old->failed));
+	uint64_t percent = evidence_percent(evidence_failures(old->ok, old->failed));
 
 	return old->ok && (percent < PERCENT_BROKEN ||
-			   2 * percent < verdict_percent(verdict_failures(own->ok, own->failed)));
+			   2 * percent < evidence_percent(evidence_failures(own->ok, own->failed)));
 }
 
-uint64_t verdict_recent_ok(const struct world_requests *requests)
+uint64_t evidence_recent_ok(const struct world_requests *requests)
 {
 	return requests->ok * (uint64_t)JACO_MIN(JACO_MAX(requests->span_ms, 1000), WINDOW_MS) /
 	       WINDOW_MS;
 }
 
 /* An outage that has just begun would be a small share of the whole minute. */
-struct world_baseline verdict_baseline(const struct world_requests *old)
+struct world_baseline evidence_baseline(const struct world_requests *old)
 {
 	uint64_t failed =
-		verdict_is_one_client(old->sample.failed_clients, &old->sample) ? 0 : old->failed;
+		evidence_is_one_client(old->sample.failed_clients, &old->sample) ? 0 : old->failed;
 	bool is_outage = old->is_failing && failed >= FAILURES_MIN;
 	uint64_t ok = old->ok + old->failed ? old->ok : old->sample.datagrams;
 
 	return (struct world_baseline){.is_set = true,
-				       .ok = is_outage ? verdict_recent_ok(old) : ok,
+				       .ok = is_outage ? evidence_recent_ok(old) : ok,
 				       .failed = failed,
 				       .has_closed_port = old->closed_port != 0};
 }
