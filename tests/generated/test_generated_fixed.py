@@ -336,3 +336,17 @@ def test_readers_of_a_new_volume_start_together_and_get_their_standby(life):
                        is_protected=True))
     life.settle(LOSS_S, life.check_well)
     assert life.ledger.nodes_of("db") == life.ledger.nodes_of("init")
+
+
+def test_service_with_a_secret_follows_its_data_back_after_a_rollback(life):
+    db = replace(DB, file="secret", standby="manual")
+    apply(life, db)
+    apply(life, replace(db, release=2))
+    home = life.ledger.nodes_of("db")
+    life.must("promote", "gen/db", "--yes")
+    life.settle(SETTLE_S, life.check_well)
+    roll_back(life)
+    life.settle(SETTLE_S, life.check_well)
+    life.must("promote", "gen/db", "--yes")
+    life.settle(SETTLE_S, life.check_well)
+    assert life.ledger.nodes_of("db") == home

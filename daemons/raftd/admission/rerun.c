@@ -28,7 +28,7 @@ void rerun_list_hash(const struct jaco_manifest *manifest, const struct wire_ser
 	specs->v = pairs;
 }
 
-static const char *rerun_derive_hash(const char *hash, uint64_t revision, struct jaco_arena *arena)
+const char *rerun_derive_hash(const char *hash, uint64_t revision, struct jaco_arena *arena)
 {
 	const char *text = jaco_arena_printf(arena, "%s %llu", hash, (unsigned long long)revision);
 	char *derived = jaco_arena_alloc(arena, JACO_SHA256_TEXT_BYTES);

@@ -127,7 +127,12 @@ static void switch_update_services(struct switching *sw)
 			service->job->data = now->job->data;
 		if (now && !wire_strs_equal(&service->volumes, &now->volumes)) {
 			service->volumes = now->volumes;
-			service->spec_hash = now->spec_hash;
+			/* A rollback may have restored the hash that it had with these volumes. */
+			service->spec_hash =
+				jaco_str_eq(service->spec_hash, now->spec_hash)
+					? rerun_derive_hash(now->spec_hash, sw->deployment.revision,
+							    arena)
+					: now->spec_hash;
 		}
 		if (!service->job && switch_moves_directory(sw, service))
 			service->restart_nonce++; /* its spec stays the same */
