@@ -78,6 +78,10 @@ void plan_print(struct cli *cli, const struct wire_applied *got)
 		out_table(&table, cli, &wire_change_desc, rows, n,
 			  is_narrow ? narrow_columns : change_columns);
 		plan_add_kept_data(&table, cli, &got->kept_data);
+		for (size_t i = 0; i < n; i++)
+			if (rows[i].hint)
+				out_add_message(&table, cli->width,
+						"hint: ", out_printable(&cli->arena, rows[i].hint));
 		fputs(jaco_buf_str(&table), stdout);
 	}
 	if (got->omitted)

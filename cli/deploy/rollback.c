@@ -27,18 +27,30 @@ static const char *rollback_print_choice(struct cli *cli, const struct wire_appl
 }
 
 /* Also with --quiet: the rollback may succeed, and the old code still fail on the data. */
-static void rollback_warn_crossed(const struct wire_applied *got)
+static void rollback_warn_crossed(struct cli *cli, const struct wire_applied *got)
 {
 	const struct wire_rolled_back *to = got->rolled_back;
 	char before[JACO_RFC3339_BYTES];
 
 	if (!to || !got->changed)
 		return;
-	for (size_t i = 0; i < to->migrated.n; i++)
-		fprintf(stderr,
-			"warning: %s/%s may have migrated the data since revision %llu. The "
-			"rollback does not undo that.\n",
-			got->deployment, to->migrated.v[i], (unsigned long long)to->revision);
+	for (size_t i = 0; i < to->migrated.n; i++) {
+		const char *change = wire_dict_get(&to->changes, to->migrated.v[i]);
+
+		if (change)
+			fprintf(stderr,
+				"warning: %s/%s: since revision %llu, %s has changed. The rollback "
+				"does not undo that.\n",
+				got->deployment, to->migrated.v[i],
+				(unsigned long long)to->revision,
+				out_printable(&cli->arena, change));
+		else
+			fprintf(stderr,
+				"warning: %s/%s may have migrated the data since revision %llu. "
+				"The rollback does not undo that.\n",
+				got->deployment, to->migrated.v[i],
+				(unsigned long long)to->revision);
+	}
 	for (size_t i = 0; i < to->downgraded.n; i++)
 		fprintf(stderr,
 			"warning: %s/%s returns to an older version of its database, which may be "
@@ -85,7 +97,6 @@ int deploy_rollback(struct cli *cli, struct jaco_err *err)
 		return -(int)err->code;
 	if (to && !jaco_str_to_u64(to, INT64_MAX, &req.to))
 		return jaco_err_set(err, JACO_VALIDATION_FAILED, "--to %s is not a revision", to);
-	req.failing = revision_is_failing(cli, req.deployment);
 	rollback_look(cli, &req);
 	while (release_request(cli, &wire_raftd_deploy_rollback, &req, req.deployment, &got,
 			       ms >= 0 ? &traffic : NULL, err) < 0) {
@@ -96,7 +107,12 @@ int deploy_rollback(struct cli *cli, struct jaco_err *err)
 		req.discard = true;
 	}
 	upgrade_say_unused(cli, &got);
-	rollback_warn_crossed(&got);
+	rollback_warn_crossed(cli, &got);
+	if (got.rolled_back && got.rolled_back->repeated)
+		fprintf(stderr,
+			"warning: %s was already rolled back, and no earlier release is left. To "
+			"choose a later one, run jaco history %s, and add --to N\n",
+			got.deployment, got.deployment);
 	choice = rollback_print_choice(cli, &got);
 	out_say(cli, "%s: revision %llu applied%s", got.deployment,
 		(unsigned long long)got.revision, choice);

@@ -6,6 +6,7 @@
 
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/keys.h"
+#include "libjaco/rules/migrated.h"
 #include "libjaco/status/remedy.h"
 #include "libjaco/status/report/report.h"
 
@@ -86,6 +87,7 @@ static bool outcome_explain_rollback(const struct jaco_view *view,
 		has_failed |= rollout->to_revision == deployment->revision &&
 			      rollout->state == JACO_ROLLOUT_PAUSED;
 		is_half_done |= deployment->services.v[i].one_shot &&
+				!deployment->services.v[i].inspectable &&
 				rollout->state == JACO_ROLLOUT_ROLLED_BACK;
 	}
 	jaco_err_detail(err, "hint", "revision %" PRIu64 " was rolled back%s%s %s %s",
@@ -100,10 +102,12 @@ static bool outcome_explain_rollback(const struct jaco_view *view,
 }
 
 /* They are too long for a hint, and matter more than the end of the reason. */
-static void outcome_add_choices(const struct wire_deployment *deployment,
+static void outcome_add_choices(const struct jaco_view *view,
+				const struct wire_deployment *deployment,
 				const struct wire_rollout *rollout, struct jaco_err *err)
 {
 	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
+	const char *change = jaco_migrated_find(view, deployment, rollout->from_revision).change;
 	size_t room = sizeof(err->text) - sizeof("; ");
 	const char *choices;
 	char *reason;
@@ -114,8 +118,13 @@ static void outcome_add_choices(const struct wire_deployment *deployment,
 	reason = jaco_arena_strndup(&arena, err->text, JACO_MIN(room, strlen(err->text)));
 	jaco_str_make_utf8(reason);
 	(void)jaco_str_format(err->text, sizeof(err->text), "%s; %s", reason, choices);
-	jaco_err_detail(err, "hint", "revision %" PRIu64 " is paused: it may have migrated data",
-			deployment->revision);
+	if (change)
+		jaco_err_detail(err, "hint", "revision %" PRIu64 " is paused: %s has changed",
+				deployment->revision, change);
+	else
+		jaco_err_detail(err, "hint",
+				"revision %" PRIu64 " is paused: it may have migrated data",
+				deployment->revision);
 }
 
 /* The scheduler reacts to a failed replica at once, but to a missing image only after a timeout. */
@@ -162,7 +171,7 @@ bool outcome_explain(const struct jaco_view *view, const char *name, uint64_t re
 		const struct wire_rollout *rollout = outcome_rollout(view, deployment, i);
 
 		if (rollout && rollout->to_revision == revision && rollout->migrated) {
-			outcome_add_choices(deployment, rollout, err);
+			outcome_add_choices(view, deployment, rollout, err);
 			return true;
 		}
 		is_final &= outcome_explain_rollout(view, deployment, i, err);

@@ -1,10 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cli/follow/revision.h"
 
-#include "cli/follow/await.h"
 #include "libjaco/daemon/keys.h"
 #include "libjaco/model/manifest/finding.h"
-#include "libjaco/status/conditions/conditions.h"
 #include "libjaco/wire/records.h"
 
 int revision_find(struct cli *cli, const char *deployment, bool is_latest,
@@ -17,28 +15,6 @@ bool revision_current(struct cli *cli, const char *deployment, bool is_latest,
 		      struct wire_deployment *out)
 {
 	return revision_find(cli, deployment, is_latest, out, NULL) > 0;
-}
-
-static int revision_find_alarm(const struct jaco_view *view, void *ctx, struct jaco_err *err)
-{
-	const struct await *await = ctx;
-	struct jaco_conditions list =
-		jaco_conditions_list(view, NULL, await->deployment, &await->cli->arena);
-
-	for (size_t i = 0; i < list.n; i++)
-		if ((list.v[i].id == JACO_CONDITIONS_REQUESTS ||
-		     list.v[i].id == JACO_CONDITIONS_CRASHES) &&
-		    !list.v[i].is_result && jaco_conditions_item_needs_action(&list.v[i]))
-			return 1;
-	return 0;
-}
-
-bool revision_is_failing(struct cli *cli, const char *deployment)
-{
-	jaco_auto(await) struct await await = {.cli = cli, .deployment = deployment};
-	struct jaco_err ignored = JACO_ERR_INIT;
-
-	return await_until(&await, 0, revision_find_alarm, &await, &ignored) > 0;
 }
 
 static int revision_load(struct cli *cli, const char *deployment, uint64_t number,

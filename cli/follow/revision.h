@@ -14,9 +14,6 @@ int revision_find(struct cli *cli, const char *deployment, bool is_latest,
 bool revision_current(struct cli *cli, const char *deployment, bool is_latest,
 		      struct wire_deployment *out);
 
-/* Has @deployment an alarm for failing requests or crashes that nothing else explains? */
-bool revision_is_failing(struct cli *cli, const char *deployment);
-
 /* @out may be NULL.  Errors: REVISION_NOT_FOUND; as jaco_manifest_load(). */
 int revision_read(struct cli *cli, const char *deployment, uint64_t number,
 		  struct wire_revision *out, const struct jaco_manifest **out_manifest,

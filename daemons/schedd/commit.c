@@ -152,9 +152,7 @@ static void commit_switch_route(struct builder *b, const struct world_route *rou
 
 static void put_counter(struct builder *b, const struct world_counter *counter)
 {
-	struct wire_counter record = {.next = counter->next,
-				      .home = counter->home[0] ? counter->home : NULL,
-				      .migrated = counter->migrated};
+	struct wire_counter record = record_from_counter(counter);
 
 	put(b, service_key(b, "/counter/", counter->deployment, counter->service), counter->mod,
 	    &wire_counter_desc, &record);

@@ -5,6 +5,7 @@
 
 #include "daemons/schedd/data/expected.h"
 #include "daemons/schedd/release/remembered.h"
+#include "daemons/schedd/world/needed.h"
 #include "daemons/schedd/world/operation_record.h"
 #include "daemons/schedd/world/record.h"
 #include "daemons/schedd/world/requests.h"
@@ -69,6 +70,7 @@ static void take_liveness(struct world_node *node, const struct jaco_view *view,
 		node->is_down = seen->down && !node->is_reachable;
 		if (seen->since)
 			node->unreachable_since_ms = record_ms(seen->since);
+		node->back_ms = node->is_reachable ? record_ms(seen->since) : 0;
 	}
 }
 
@@ -131,7 +133,7 @@ static uint64_t fill_find_switch(const struct jaco_view *view, const struct worl
 	uint64_t last = 0;
 
 	JACO_VIEW_FOREACH_RECORD(view, prefix, wire_kept_volume, kept)
-		if (kept->revision <= service->revision &&
+		if (kept->revision <= service->revision && !kept->renamed &&
 		    jaco_str_is_in(kept->engine_name, service->volumes, service->n_volumes))
 			last = JACO_MAX(last, kept->revision);
 	return last;
@@ -511,12 +513,8 @@ static void fill_books(struct world *world, const struct jaco_view *view, struct
 		world->rollouts[world->n_rollouts++] = record_rollout(entry->msg, entry->revision);
 	JACO_VIEW_FOREACH(view, "/counter/", entry) {
 		struct world_counter *counter = &world->counters[world->n_counters];
-		const struct wire_counter *record = entry->msg;
 
-		*counter = (struct world_counter){.next = record->next,
-						  .migrated = record->migrated,
-						  .home = record->home ? record->home : "",
-						  .mod = entry->revision};
+		*counter = record_counter(entry->msg, entry->revision);
 		world->n_counters += split_key(entry->key, "/counter/", arena, &counter->deployment,
 					       &counter->service);
 	}
@@ -539,6 +537,7 @@ void fill_world(struct world *world, const struct jaco_view *view, const char *s
 	*world = (struct world){.now_ms = now_ms, .reschedule_after_ms = reschedule_after_ms};
 	world->can_save_hourly = !jaco_gate_find_old_node(view, JACO_FEATURE_LIVE_BACKUPS);
 	world->can_roam = !jaco_gate_find_old_node(view, JACO_FEATURE_ROAMING);
+	world->can_look = !jaco_gate_find_old_node(view, JACO_FEATURE_LOOKS);
 	fill_nodes(world, view, self, arena);
 	if (!reschedule_after_ms)
 		world->reschedule_after_ms = RESCHEDULE_MS;
@@ -550,4 +549,5 @@ void fill_world(struct world *world, const struct jaco_view *view, const char *s
 	world_sort(world, arena);
 	fill_routes(world, view, arena);
 	requests_fill(world, view, arena);
+	needed_fill(world, view, arena);
 }

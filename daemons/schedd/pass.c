@@ -41,6 +41,7 @@ void pass_enter(struct plan_pass *pass, size_t i, enum world_phase phase, const 
 
 	replica->phase = phase;
 	replica->is_compared = replica->is_suspended = false;
+	replica->failure = NULL;
 	replica->since_ms = pass->world->now_ms;
 	pass->why[i] = why;
 	if (phase != WORLD_PENDING)

@@ -6,6 +6,7 @@
 #pragma once
 
 #include "daemons/schedd/plan.h"
+#include "daemons/schedd/release/verdict.h"
 
 /* The service being planned: working copies of its records. */
 struct plan_pass {
@@ -27,7 +28,7 @@ struct plan_pass {
 	bool has_rollout;
 	const char *home; /* node of the last stateful replica that left; "": none */
 	uint64_t next_index;
-	uint64_t migrated; /* see world_counter */
+	struct world_migration migration;
 };
 
 struct plan_op *plan_op(struct plan *plan, enum plan_what what, const char *why);
@@ -144,6 +145,8 @@ void drain_nodes(struct plan *plan, const struct world *world);
 void drain_lost(struct plan_pass *pass);
 /* Does its old container stay on a lost node, to serve again if that returns first? */
 bool drain_awaits_successor(const struct plan_pass *pass, const struct world_replica *replica);
+/* Must it then keep serving, since nothing shows yet that its successor does? */
+bool drain_doubts_successor(const struct plan_pass *pass, const struct world_replica *replica);
 void drain_follow_absences(struct plan_pass *pass); /* last in a pass */
 /* Does @replica stay in any drain?  Its data is there, or none of its other hosts is a member. */
 bool drain_is_bound(const struct world *world, const struct world_replica *replica);
@@ -156,6 +159,9 @@ bool drain_must_move(const struct plan_pass *pass, const struct world_replica *r
  * "migrate (service_completed_successfully)".  Without @is_change, a mere restart, only those
  * with `restart: true` count. */
 const char *order_waits_for(const struct plan_pass *pass, bool is_change);
+
+/* The same for a change of another @service of the deployment. */
+bool order_delays(const struct plan_pass *pass, const struct world_service *service);
 
 /* Has a rollout of the deployment's revision paused until a person acts? */
 bool order_is_paused(const struct plan_pass *pass);
@@ -178,66 +184,68 @@ bool order_is_needed(const struct plan_pass *pass);
  * node to move first? */
 bool order_must_move_later(const struct plan_pass *pass, const struct world_replica *replica);
 
-/* failure.c: what follows when a new replica has failed. */
+/* migration.c: whether a release has migrated data. */
 
-enum failure_action {
-	FAILURE_RETURN,           /* to its predecessor; on_failure decides about the revision */
-	FAILURE_RETURN_AND_PAUSE, /* the revision stays, since the data may have changed */
-	FAILURE_LEAVE_AND_PAUSE,  /* it stays, since its predecessor must not start again */
-	FAILURE_SERVE_AND_PAUSE,  /* it fails requests, but nothing is known to do better */
-	FAILURE_WAIT,             /* it may be migrating; the rollout pauses until it is healthy */
-	FAILURE_GO_ON,            /* the old replicas may fail too: requests no longer decide */
+struct migration_finding {
+	bool is_found;      /* the revision may be unable to use the data */
+	const char *change; /* "db: the schema has changed"; NULL: it could not be inspected */
 };
 
-/* @replica has missed its deadline, has exited, or serves badly.  @is_old_up: its predecessor can
- * take over without a new start. */
-enum failure_action failure_decide(const struct plan_pass *pass,
-				   const struct world_replica *replica, bool is_old_up);
+/* Update @pass->migration from what the nodes report. */
+void migration_note(struct plan_pass *pass);
 
-/* May the data be unreadable for @revision by now? */
-bool failure_has_migrated_since(const struct plan_pass *pass, uint64_t revision);
+/* @replica is still starting after its whole timeout, so it may be migrating. */
+void migration_note_slow(struct plan_pass *pass, const struct world_replica *replica);
 
-/* Must the rollout pause instead of going back, because of a migration? */
-bool failure_forbids_rollback(const struct plan_pass *pass);
+/* Must the first container of a release wait, until the schemas from before it are known? */
+bool migration_awaits_schemas(const struct plan_pass *pass);
 
-/* How long the container @seen may take to open its port: @timeout_ms, or less if it runs, and a
- * route's new port seems to be wrong. */
-int64_t failure_limit_ms(const struct plan_pass *pass, const struct world_observed *seen,
-			 int64_t timeout_ms);
+/* Have the nodes look at the deployment's data, if it has any. */
+void migration_ask(struct plan_pass *pass);
 
-/* Is the new container of @replica running, as far as is known, but not healthy yet? */
-bool failure_is_starting(const struct plan_pass *pass, const struct world_replica *replica);
+/* The same unless they were asked since @since_ms.  True while their answers are worth the wait. */
+bool migration_awaits_look(struct plan_pass *pass, int64_t since_ms);
 
-/* Is @replica a migration that has exited with an error? */
-bool failure_is_half_done(const struct plan_pass *pass, const struct world_replica *replica);
+/* What any service of the deployment has done since @revision, or may be doing. */
+struct migration_finding migration_find(const struct plan_pass *pass, uint64_t revision);
 
-/* Does @replica get a new image on the data of its predecessor? */
-bool failure_is_upgrade(const struct world *world, const struct world_service *service,
-			const struct world_replica *replica);
+/* Has a task that nothing waits for run since @revision, and may it have changed data? */
+bool migration_suspects_task(const struct plan_pass *pass, uint64_t revision);
+
+/* Has the data of @replica changed since its predecessor was current? */
+bool migration_pins_replica(const struct plan_pass *pass, const struct world_replica *replica);
+
+/* Is @replica a migration that has failed, and whose data could not be inspected? */
+bool migration_is_half_done(const struct plan_pass *pass, const struct world_replica *replica);
+
+/* Does a rollback replace @replica?  If that fails, the newer release returns. */
+bool migration_is_rollback(const struct world_service *service,
+			   const struct world_replica *replica);
 
 /* Is the service's revision a rollback to before the last migration of its deployment? */
-bool failure_is_crossing(const struct plan_pass *pass);
+bool migration_is_crossing(const struct plan_pass *pass);
 
-/* Update @pass->migrated from what @replica has done. */
-void failure_note_migration(struct plan_pass *pass, const struct world_replica *replica);
+/* cause.c: what a release needs, and whether that is down. */
 
-/* serving.c: judges a new replica by its requests. */
+/* A proxy's own error may be about any service. */
+struct verdict_cause cause_find(const struct plan_pass *pass, bool is_of_proxy);
 
-enum serving_verdict {
-	SERVING_GOOD,    /* or there is no evidence against it */
-	SERVING_DOUBTED, /* it fails; wait until it recovers or has failed for long enough */
-	SERVING_BAD,
-};
+/* Record in the rollout a service that is down and that its replicas have asked for.  They stop
+ * asking in vain when it returns, but take longer to recover. */
+void cause_note(struct plan_pass *pass);
 
-/* Since when everything that the service may need has been up; INT64_MAX: something is down. */
-int64_t serving_dependencies_since(const struct plan_pass *pass, bool is_of_proxy);
+/* serving.c: gathers the requests of a new replica, for evidence.h. */
+
+/* How long the container @seen may take to open its port: the timeout, or less if it runs, and a
+ * route's new port seems to be wrong. */
+int64_t serving_limit_ms(const struct plan_pass *pass, const struct world_observed *seen);
 
 /* How the replicas that a rollout is about to replace have served. */
 struct world_baseline serving_baseline(const struct plan_pass *pass);
 
 /* Does the new generation of @replica serve as well as the old ones?  Doubts end in time. */
-enum serving_verdict serving_judge(const struct plan_pass *pass,
-				   const struct world_replica *replica);
+enum verdict_finding serving_compare(const struct plan_pass *pass,
+				     const struct world_replica *replica);
 
 /* Must the old generation stay until the ingress has tried to connect to the new one? */
 bool serving_awaits_check(const struct plan_pass *pass, const struct world_replica *replica);
@@ -257,22 +265,32 @@ void serving_note_doubt(struct plan_pass *pass);
 /* For a container whose closed_port is set. */
 const char *serving_describe_closed(const struct world_observed *seen, struct jaco_arena *arena);
 
-/* Why the verdict is SERVING_BAD or SERVING_DOUBTED. */
+/* Why its requests are VERDICT_BAD or VERDICT_DOUBTED. */
 const char *serving_describe(const struct plan_pass *pass, const struct world_replica *replica);
 
-/* gate.c: the health gate of a new container. */
+/* facts.c: gathers what verdict.h needs, and puts it into words. */
 
-enum gate { GATE_WAITING, GATE_PASSED, GATE_FAILED };
+/* Is the new container of @replica running, as far as is known, but not healthy yet? */
+bool facts_is_starting(const struct plan_pass *pass, const struct world_replica *replica);
 
-/* Has the present generation become healthy?  Time spent pulling does not count.  Only a container
- * that is running gets the whole timeout. */
-enum gate gate_of(const struct plan_pass *pass, const struct world_replica *replica);
+enum verdict_finding facts_judge(const struct plan_pass *pass, const struct world_replica *replica,
+				 enum verdict_stage stage);
 
-/* Why the new container of @replica has failed, in its gate or later. */
-const char *gate_describe(const struct plan_pass *pass, const struct world_replica *replica);
+/* Has @replica, whose release is on trial, a fault that began with that? */
+bool facts_is_troubled(const struct plan_pass *pass, const struct world_replica *replica,
+		       bool fails_requests);
 
-/* Why the first container of @replica has not become healthy in time; NULL: it has, or may. */
-const char *gate_find_failure(const struct plan_pass *pass, const struct world_replica *replica);
+/* What follows if @replica is VERDICT_BAD, and the rollout could return to @revision, which may be
+ * 0.  Without @replica: if the release has failed, and no container is to return. */
+enum verdict_action facts_decide(struct plan_pass *pass, const struct world_replica *replica,
+				 uint64_t revision);
+
+/* Why the new container of @replica has failed; and the same with its name and node. */
+const char *facts_describe(const struct plan_pass *pass, const struct world_replica *replica);
+const char *facts_name_failure(const struct plan_pass *pass, const struct world_replica *replica);
+
+/* @reason, and what has changed in the data since the revision that the rollout replaces. */
+const char *facts_add_change(const struct plan_pass *pass, const char *reason);
 
 /* replace.c: replaces a replica with its next generation. */
 /* Is the draining container unused on all nodes, or has the drain timed out? */

@@ -36,7 +36,7 @@ static bool replica_eq(const struct world_replica *a, const struct world_replica
 	       a->is_done == b->is_done && a->moves == b->moves &&
 	       is_same_hint(a->returns_to, b->returns_to) && a->is_withheld == b->is_withheld &&
 	       a->is_suspended == b->is_suspended && a->is_compared == b->is_compared &&
-	       a->failed_revision == b->failed_revision &&
+	       a->failed_revision == b->failed_revision && jaco_str_eq(a->failure, b->failure) &&
 	       a->last_generation == b->last_generation && shape_eq(&a->now, &b->now) &&
 	       shape_eq(&a->old, &b->old) && strcmp(a->code, b->code) == 0 &&
 	       strcmp(a->message, b->message) == 0 && is_same_hint(a->near, b->near) &&
@@ -48,7 +48,15 @@ static bool rollout_eq(const struct world_rollout *a, const struct world_rollout
 	return a->revision == b->revision && a->state == b->state && a->n_done == b->n_done &&
 	       a->n_failed == b->n_failed && a->n_total == b->n_total &&
 	       a->baseline.is_set == b->baseline.is_set && a->since_ms == b->since_ms &&
+	       a->trial.is_troubled == b->trial.is_troubled && jaco_str_eq(a->needs, b->needs) &&
 	       strcmp(a->code, b->code) == 0 && strcmp(a->message, b->message) == 0;
+}
+
+static bool plan_is_same_migration(const struct world_migration *a, const struct world_migration *b)
+{
+	return a->ran == b->ran && a->looked == b->looked && a->changed == b->changed &&
+	       jaco_str_eq(a->change, b->change) && a->schema == b->schema &&
+	       a->asked_ms == b->asked_ms;
 }
 
 static void begin_pass(struct plan_pass *pass, const struct world_replica *before, size_t n)
@@ -71,7 +79,8 @@ static void begin_pass(struct plan_pass *pass, const struct world_replica *befor
 		pass->rollout = *rollout;
 	pass->next_index = counter ? counter->next : 0;
 	pass->home = counter ? counter->home : "";
-	pass->migrated = counter ? counter->migrated : 0;
+	if (counter)
+		pass->migration = counter->migration;
 	for (size_t i = 0; i < n; i++) /* a lost counter must not give a number twice */
 		if (!before[i].is_global && before[i].index >= pass->next_index)
 			pass->next_index = before[i].index + 1;
@@ -79,11 +88,12 @@ static void begin_pass(struct plan_pass *pass, const struct world_replica *befor
 
 static void emit_counter(const struct plan_pass *pass)
 {
+	static const struct world_migration none;
 	const struct world_counter *counter =
 		world_counter(pass->world, pass->deployment, pass->name);
 
 	if (pass->next_index == (counter ? counter->next : 0) &&
-	    pass->migrated == (counter ? counter->migrated : 0) &&
+	    plan_is_same_migration(&pass->migration, counter ? &counter->migration : &none) &&
 	    strcmp(pass->home, counter ? counter->home : "") == 0)
 		return;
 	plan_op(pass->plan, PLAN_PUT_COUNTER, "next index")->counter =
@@ -91,7 +101,7 @@ static void emit_counter(const struct plan_pass *pass)
 				       .service = pass->name,
 				       .next = pass->next_index,
 				       .home = pass->home,
-				       .migrated = pass->migrated,
+				       .migration = pass->migration,
 				       .mod = counter ? counter->mod : 0};
 }
 
@@ -351,8 +361,8 @@ static void render_op(struct jaco_buf *out, const struct plan_op *op)
 		jaco_buf_printf(out, "put counter %s/%s %" PRIu64 "%s%s", op->counter.deployment,
 				op->counter.service, op->counter.next,
 				op->counter.home[0] ? " home=" : "", op->counter.home);
-		if (op->counter.migrated)
-			jaco_buf_printf(out, " migrated=%" PRIu64, op->counter.migrated);
+		if (op->counter.migration.ran)
+			jaco_buf_printf(out, " migrated=%" PRIu64, op->counter.migration.ran);
 		jaco_buf_add_char(out, '\n');
 		return;
 	case PLAN_PUT_ROLLOUT:

@@ -17,6 +17,7 @@
 #define JACO_CIDR_MAX       50
 #define JACO_HOOKS_MAX      10   /* of jaco hooks add */
 #define JACO_TEXT_MAX       1024 /* one human sentence on the wire */
+#define JACO_CHANGE_TEXT_MAX 160  /* what a release has changed in its data */
 #define JACO_HASH_MAX       64   /* SHA-256 in hex */
 
 /* The cluster. */

@@ -1,6 +1,6 @@
 recipe_scripts = custom_target('recipe_scripts.c', output: 'recipe_scripts.c', capture: true,
     input: files('recipe/common.sh', 'recipe/mongo.sh', 'recipe/mysql.sh', 'recipe/postgres.sh',
-        'recipe/postgres_log.sh', 'recipe/postgres_settings.sh', 'recipe/redis.sh'),
+        'recipe/postgres_log.sh', 'recipe/postgres_settings.sh', 'recipe/redis.sh', 'recipe/schema.sh'),
     command: [find_program('../../contrib/embed'), 'libjaco/model/recipe/recipe.h', '@INPUT@'])
 major_script = custom_target('major_script.c', output: 'major_script.c', capture: true,
     input: files('recipe/postgres_upgrade.sh'),
@@ -49,7 +49,7 @@ libjaco_model = static_library('jaco-model',
           'manifest/resolve/resolve_volumes_from.c'),
     files('manifest/yaml/lists.c', 'manifest/yaml/read.c', 'manifest/yaml/read_rows.c', 'manifest/yaml/textfile.c',
           'manifest/yaml/yaml.c', 'manifest/yaml/yaml_render.c', 'manifest/yaml/yaml_tree.c'),
-    files('recipe/initial.c', 'recipe/major.c', 'recipe/recipe.c'),
+    files('recipe/initial.c', 'recipe/major.c', 'recipe/recipe.c', 'recipe/schema.c'),
     implicit_include_directories: false,
     include_directories: inc_root,
     dependencies: [dep_base, dep_yaml, dep_jansson])

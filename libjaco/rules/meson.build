@@ -1,6 +1,6 @@
 libjaco_rules = static_library('jaco-rules',
     files('archive.c', 'copies.c', 'copies_update.c', 'delegation.c', 'edge.c', 'expected.c', 'liveness.c', 'loss.c',
-          'needs.c', 'neighbours.c', 'operation.c', 'removed_names.c', 'reversal.c', 'shortage.c', 'sites.c',
+          'migrated.c', 'needs.c', 'neighbours.c', 'operation.c', 'removed_names.c', 'reversal.c', 'shortage.c', 'sites.c',
           'standby.c', 'takeover.c', 'targets.c'),
     files('former.c', 'older_data.c'),
     c_pch: '../..' / precompiled,

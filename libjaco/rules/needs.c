@@ -205,7 +205,7 @@ static const char *needs_find_left(const struct jaco_copies *copies,
 	for (size_t i = 0; !service->job && i < copies->n; i++)
 		if (needs_is_left(copies, move, service->name, &copies->v[i]))
 			return copies->v[i].place;
-	if (!move->counts_doubts)
+	if (!move->counts_doubts && !(service->standby_of && service->replicas > 1))
 		return NULL;
 	return needs_find_unrecorded(copies, service->name, jaco_copies_member(copies, move->from));
 }

@@ -11,6 +11,7 @@
 #include "libjaco/model/manifest/data/pieces.h"
 #include "libjaco/model/manifest/data/protect.h"
 #include "libjaco/model/recipe/recipe.h"
+#include "libjaco/model/recipe/schema.h"
 #include "libjaco/wire/pins.h"
 
 #define NANO_PER_MILLI 1000000
@@ -376,35 +377,37 @@ static struct wire_standby_policy *to_standby(const struct jaco_manifest *manife
 static void set_service(struct wire_service *out, const struct jaco_manifest *manifest,
 			const struct jaco_service *service, struct jaco_arena *arena)
 {
-	*out = (struct wire_service){.name = service->name,
-				     .image = service->image,
-				     .images = to_dict(&service->images, arena),
-				     .spec_hash = jaco_arena_strdup(arena, service->spec_hash),
-				     .replicas = service->replicas,
-				     .per_host = service->per_host,
-				     .placement = service->placement,
-				     .hosts = to_strs(&service->hosts, arena),
-				     .platform = service->platform,
-				     .dns = to_strs(&service->dns, arena),
-				     .network_mode = to_network_mode(service, arena),
-				     .beside = service->beside,
-				     .stateful = service->is_stateful,
-				     .one_shot = service->is_one_shot ||
-						 (jaco_service_may_complete(service) &&
-						  !service->is_needed),
-				     .reschedule = !service->failover_stay,
-				     .disposable =
-					     service->failover_is_set && !service->failover_stay,
-				     .single = service->is_single || service->standby_of,
-				     .standby = to_standby(manifest, service, arena),
-				     .standby_of = service->standby_of,
-				     .host_users = jaco_str_eq(service->userns_mode, "host"),
-				     .max_per_node = service->max_replicas_per_node,
-				     .rollout = to_rollout(service, arena),
-				     .built = service->build.is_set,
-				     .sleep_ms = (uint64_t)service->sleep_ms,
-				     .sleeps_with_dependents = service->sleeps_with_dependents,
-				     .job = to_job(manifest, service, arena)};
+	*out = (struct wire_service){
+		.name = service->name,
+		.image = service->image,
+		.images = to_dict(&service->images, arena),
+		.spec_hash = jaco_arena_strdup(arena, service->spec_hash),
+		.replicas = service->replicas,
+		.per_host = service->per_host,
+		.placement = service->placement,
+		.hosts = to_strs(&service->hosts, arena),
+		.platform = service->platform,
+		.dns = to_strs(&service->dns, arena),
+		.network_mode = to_network_mode(service, arena),
+		.beside = service->beside,
+		.stateful = service->is_stateful,
+		.one_shot = service->is_one_shot ||
+			    (jaco_service_may_complete(service) && !service->is_needed),
+		.reschedule = !service->failover_stay,
+		.disposable = service->failover_is_set && !service->failover_stay,
+		.single = service->is_single || service->standby_of,
+		.shares = service->shares,
+		.has_schema = jaco_schema_is_readable(service),
+		.inspectable = jaco_schema_covers(manifest, service),
+		.standby = to_standby(manifest, service, arena),
+		.standby_of = service->standby_of,
+		.host_users = jaco_str_eq(service->userns_mode, "host"),
+		.max_per_node = service->max_replicas_per_node,
+		.rollout = to_rollout(service, arena),
+		.built = service->build.is_set,
+		.sleep_ms = (uint64_t)service->sleep_ms,
+		.sleeps_with_dependents = service->sleeps_with_dependents,
+		.job = to_job(manifest, service, arena)};
 	JACO_SET(out, service, max_restarts, to_max_restarts(service));
 	set_volumes(out, service, arena);
 	set_restarts_for(out, manifest, service, arena);

@@ -1,8 +1,10 @@
 # SPDX-License-Identifier: Apache-2.0
 """The steps of a history in which the user edits the project or runs a command.  Each takes a Life and dice."""
+from dataclasses import replace
+
 import generated_project
 from generated_life import LOSS_S, NODES, SETTLE_S, WAIT
-from generated_project import LATE_CRASHES, NAME, Project
+from generated_project import LATE_CRASHES, NAME, Project, Service
 from generated_rules import Violation
 
 WEIGHTS = {}    # by step
@@ -55,7 +57,7 @@ def check_bad_release(life, service):
     if life.find_current() == life.project and "jaco rollback" not in status:
         life.report(Violation("trial", "the bad release of %s stays, and status says: %s" % (
             service.name, status.split("\n\n")[0]), service=service.name))
-    if service.domain and not service.pieces and not service.has_device \
+    if service.domain and (service.is_shared or not service.pieces) and not service.has_device \
             and life.project.find(service.name).fault not in LATE_CRASHES and not life.cluster.judge:
         life.check_requests([service.domain])
 
@@ -74,6 +76,31 @@ def break_and_correct(life, dice):
     life.settle(SETTLE_S, life.check_outage_is_reported)
     check_bad_release(life, service)
     life.apply(good.change(service.name, release=service.release + dice.randrange(2)))
+
+
+def restart_after_pause(life, dice):
+    """A migration whose data JACO cannot see keeps the bad release from going back.  The old one serves all along."""
+    sites = [s for s in life.project.active if s.domain and (s.is_shared or not s.pieces) and not s.has_device]
+    if not sites:
+        return
+    site, task = dice.choice(sites), Service(generated_project.choose_name(dice, life.project), role="task")
+    good = replace(life.project, services=(task, *life.project.services)).change(
+        site.name, depends=((task.name, "completed"), *site.depends))
+    if not life.apply(good):
+        return
+    life.recover()
+    life.reset_step()
+    life.apply(good.change(task.name, release=2).change(site.name, release=site.release + 1,
+                                                        fault=dice.choice(("crash", "route"))), may_fail=True)
+    life.wait(dice.choice((0, 0, 1, 2, 5, 10)))
+    life.jaco("restart", dice.choice((NAME, "%s/%s" % (NAME, site.name))), *WAIT)
+    life.wait(SETTLE_S + site.start_s * site.replicas)
+    if life.ledger.releases_of(site.name).count(str(site.release)) != site.replicas:
+        raise Violation("trial", "after the restart, %s runs the releases %s" % (
+            site.name, life.ledger.releases_of(site.name)), service=site.name)
+    if not life.cluster.judge:
+        life.check_requests([site.domain])
+    life.apply(good.change(task.name, release=2))
 
 
 @step(2)

@@ -15,8 +15,8 @@ from generated_rules import Violation
 Step = collections.namedtuple("Step", "name seed")
 History = collections.namedtuple("History", "project steps")
 WEIGHTS = {**generated_commands.WEIGHTS, **generated_failures.WEIGHTS}
-STEPS = {step.__name__: step
-         for step in (*WEIGHTS, generated_commands.move_tags, generated_failures.join, fail_meanwhile)}
+STEPS = {step.__name__: step for step in (*WEIGHTS, generated_commands.move_tags, generated_failures.join,
+                                          generated_commands.restart_after_pause, fail_meanwhile)}
 
 
 def generate(seed):
@@ -25,7 +25,9 @@ def generate(seed):
     for step in dice.choices(list(WEIGHTS), WEIGHTS.values(), k=dice.randint(2, 6)):
         names += ["move_tags"] * (dice.random() < 0.4) + [step.__name__]
     project, steps = generated_project.generate(dice), [Step(name, dice.randrange(1000)) for name in names]
-    return History(project, steps + [Step("fail_meanwhile", dice.randrange(1000))] * (dice.random() < 0.3))
+    steps += [Step("fail_meanwhile", dice.randrange(1000))] * (dice.random() < 0.3)
+    steps += [Step("restart_after_pause", dice.randrange(1000))] * (dice.random() < 0.1)
+    return History(generated_project.add_habits(dice, project), steps)
 
 
 def play_steps(life, history):

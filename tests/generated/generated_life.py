@@ -278,11 +278,13 @@ class Life:
                     s.name, down_s, plain_s), service=s.name, extra_s=down_s - plain_s))
 
     def check_requests(self, domains):
-        """Two containers cannot share data or a device, so such a service is away while it starts."""
+        """Unless two containers may share its data or its device, a service is away while it starts."""
         for s in self.project.active:
             old = self.before and self.before.find(s.name) or s
             has_own = old.own or self.ledger.has_mount(s.name, "/data/own")     # a rollback keeps an image's volume
-            wait_s = max(HOLD_S, s.start_s + 5 if s.pieces or s.has_device or has_own else 0)
+            is_shared = (s.is_shared and self.before and self.before.find(s.name) and set(s.pieces) == set(old.pieces)
+                         and self.before.generation == self.project.generation)
+            wait_s = max(HOLD_S, s.start_s + 5 if (s.pieces and not is_shared) or s.has_device or has_own else 0)
             if s.domain in domains and (failed := self.availability.find_failed_requests(
                     s.domain, self.began, self.cluster.now, wait_s)):
                 self.report(Violation("requests", "requests to %s are %s for %.2f s" % (s.domain, *failed),

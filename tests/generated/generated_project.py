@@ -49,6 +49,8 @@ class Service:
     is_slow: bool = False
     listens: int = PORT
     former_name: str = ""   # its domain survives a new name
+    is_shared: bool = False     # start-first: both releases, and all replicas, write to its volumes at once
+    is_quiet: bool = False      # it writes only logs, like a migration that has nothing to do
 
     @property
     def pieces(self):
@@ -156,7 +158,9 @@ def tidy(project):
                         standby="", replicas=1, is_slow=False)
         written = {piece for other in project.active for piece in other.writes if other.role == "server"}
         is_reader = set(s.pieces) <= set(s.reads) & written and not any(other.standby for other in project.active)
-        if (s.pieces and not is_reader) or s.port == "publish":
+        may_share = s.role == "server" and s.writes and set(s.pieces) <= {"v1", "v2", "relative"}
+        s = replace(s, is_shared=bool(s.is_shared and may_share and s.port != "publish" and not s.has_device))
+        if (s.pieces and not is_reader and not s.is_shared) or s.port == "publish":
             s = replace(s, replicas=1)
         joined = project.joined_pieces(s)
         uncopied = {"absolute", "anonymous", "bound"} | set(SHARED) - written
@@ -191,6 +195,15 @@ def generate(dice):
     project = Project((), is_protected=dice.random() < 0.5)
     for _ in range(dice.choice((1, 2, 2, 3, 3, 4, SERVICES_MAX))):
         project = add_service(dice, project)
+    return project
+
+
+def add_habits(dice, project):
+    """Shared uploads, and programs that migrate nothing."""
+    for s in project.services:
+        project = project.change(s.name, is_quiet=dice.random() < 0.3)
+        if dice.random() < 0.3 and project.change(s.name, is_shared=True).find(s.name).is_shared:
+            project = project.change(s.name, is_shared=True, replicas=dice.choice((1, 1, 2)))
     return project
 
 
@@ -295,6 +308,8 @@ def write_service(project, s, files, judge):
                                  "PORT": s.listens}
     timers = {"START_DELAY_MS": s.start_s, "EXIT_AFTER_MS": LATE_CRASHES.get(s.fault)}
     env.update((key, 1000 * seconds) for key, seconds in timers.items() if seconds)
+    env.update({key: 1 for key, is_set in (("SHARES", s.is_shared), ("ONLY_LOGS", s.is_quiet)) if is_set})
+    deploy = {"replicas": s.replicas > 1 and s.replicas, "update_config": s.is_shared and {"order": "start-first"}}
     variable, source = "RELEASE_" + s.name.upper(), s.variable if judge or "argument" not in s.variable else "plain"
     if source in ("dotenv", "passed", "passed_argument"):
         files[".env"] += "%s=%d\n" % (variable, s.release)
@@ -316,7 +331,7 @@ def write_service(project, s, files, judge):
             name: {"condition": CONDITIONS[kind] or "service_started"} for name, kind in s.depends},
         healthcheck=s.has_check and {"test": ["CMD", "/bin/test", "-e", "/tmp/up"], "interval": "3s", "retries": 40},
         networks={"both": ["default", "back"], "back": ["back"]}.get(s.network),
-        expose=[str(s.listens)] * (s.port == "expose"), deploy=s.replicas > 1 and {"replicas": s.replicas},
+        expose=[str(s.listens)] * (s.port == "expose"), deploy={key: value for key, value in deploy.items() if value},
         ports=["%d:%d" % (9000 + NAMES.index(s.name), s.listens)] * (s.port == "publish"))
     if s.file:
         files["%s.txt" % s.name] = "%s of %s\n" % (s.file, s.name)

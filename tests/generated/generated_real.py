@@ -113,7 +113,7 @@ class Real:
 
     def put_files(self, node, path):
         for host in getattr(self.nodes, node), self.reference.host:
-            lab.sh(*host.enter("install", "-D", "/dev/null", path + "/0"))
+            lab.sh(*host.enter("install", "-D", "/dev/null", path + "/mark-0"))
 
     def compare(self, project, skipped):
         """Except for the @skipped services.  Names follow a container after a moment."""

@@ -101,7 +101,8 @@ class Ledger:
         for other in self.running.values():
             for piece in written(other) & written(event):
                 is_twin = other["env"]["SERVICE"] == service and other["id"] != event["id"]
-                if is_twin or other["node"] != event["node"]:
+                may_share = "SHARES" in event["env"] or "SHARES" in other["env"]
+                if (is_twin and not may_share) or other["node"] != event["node"]:
                     raise Violation("writers", "%s on %s and %s on %s write to %s" % (
                         service, event["node"], other["env"]["SERVICE"], other["node"], piece),
                         service=service, piece=piece)

@@ -44,9 +44,9 @@ class Container:
         found = {}
         for target, mount in self.facts["mounts"].items():
             directory = self.root / target[1:]
-            found[target] = [int(name) for name in os.listdir(directory) if name.isdigit()]
+            found[target] = [int(mark) for mark in re.findall(r"(?m)^mark-(\d+)", "\n".join(os.listdir(directory)))]
             if mount["is_writable"]:
-                (directory / str(mark)).touch()
+                (directory / ("mark-%d%s" % (mark, ".log" * ("ONLY_LOGS" in self.facts["env"])))).touch()
         return found
 
     def look(self):

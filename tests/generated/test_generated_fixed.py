@@ -8,7 +8,7 @@ from dataclasses import replace
 
 import pytest
 
-from generated_failures import boot_twice, cut_power, reinstall, restart_node
+from generated_failures import boot_twice, cut_power, isolate, reinstall, restart_node, restore_power
 from generated_life import LOSS_S, NODES, SETTLE_S, Life
 from generated_project import Project, Service
 from generated_simulator import Simulated
@@ -336,6 +336,86 @@ def test_readers_of_a_new_volume_start_together_and_get_their_standby(life):
                        is_protected=True))
     life.settle(LOSS_S, life.check_well)
     assert life.ledger.nodes_of("db") == life.ledger.nodes_of("init")
+
+
+SITE = Service("web", port="route")
+SLOW = Service("db", is_slow=True, has_check=True)
+
+
+def release_under_requests(life, *services, generation=0, may_fail=False):
+    life.reset_step()
+    life.apply(Project(services, generation), may_fail=may_fail)
+    life.wait(SETTLE_S)
+    life.check_requests([SITE.domain])
+
+
+def test_old_container_outlasts_a_successor_that_no_check_has_seen_ready(life):
+    apply(life, replace(WEB, is_slow=True))
+    life.reset_step()
+    isolate(life, *life.ledger.nodes_of("web"), 70)
+    life.end_step()
+
+
+def test_wrong_port_is_found_although_the_service_never_restarts(life):
+    life.apply(Project((replace(SITE, restart="no", fault="route"),)), may_fail=True)
+    apply(life, replace(SITE, restart="no"))
+    life.jaco("rollback", "gen", "--no-wait")
+    assert not life.find_current().services[0].fault
+
+
+def test_service_with_a_renamed_volume_serves_until_its_dependency_is_replaced(life):
+    site = replace(SITE, writes=("v2",), depends=(("db", "healthy"),))
+    apply(life, replace(SLOW, own="named"), site)
+    release_under_requests(life, replace(SLOW, own="named", release=2), site, generation=1)
+
+
+def test_time_without_its_node_does_not_count_against_a_new_container(life):
+    apply(life, replace(SITE, own="image", is_slow=True))
+    node, = life.ledger.nodes_of("web")
+    life.must("restart", "gen", "--no-wait")
+    life.wait(1)
+    restart_node(life, node, 2 * LOSS_S + 30)
+    life.recover()
+
+
+def test_old_container_serves_when_a_new_image_has_the_wrong_port_after_a_migration(life):
+    site, migration = replace(SITE, image="always", has_check=True), Service("init", role="task")
+    mail = Service("mail", depends=(("init", "completed"),))
+    apply(life, migration, mail, site)
+    life.cluster.move_tags()
+    life.newest_version += 1
+    release_under_requests(life, replace(migration, release=2), mail, replace(site, fault="route"), may_fail=True)
+    apply(life, migration, mail, site)
+
+
+def test_migration_without_data_follows_a_takeover_at_once(life):
+    migration = Service("init", role="task", reads=("relative",))
+    life.apply(Project((migration, replace(DB, reads=("relative",), depends=(("init", "completed"),))),
+                       is_protected=True))
+    life.settle(SETTLE_S, life.check_well)
+    life.must("restart", "gen", "--no-wait")
+    cut_power(life, *life.ledger.nodes_of("db"))
+    life.wait(60)
+    assert life.ledger.releases_of("db")
+    restore_power(life, life.failed_nodes[-1])
+    life.wait(SETTLE_S)
+    life.jaco("loss", "dismiss", "gen")
+
+
+@pytest.mark.parametrize("replicas", [1, 2])
+def test_standby_takes_over_from_a_server_that_runs_both_releases(life, replicas):
+    site = replace(SITE, writes=("v1",), is_shared=True, is_slow=True, replicas=replicas)
+    life.apply(Project((site,), is_protected=True))
+    life.recover()
+    node, = life.ledger.nodes_of("web")
+    life.use(life.project.change("web", release=2))
+    life.save(life.project)
+    life.must("apply", "--no-wait")
+    life.wait(10)
+    assert set(life.ledger.releases_of("web")) == {"1", "2"}
+    isolate(life, node, 150)
+    assert life.ledger.releases_of("web") and node not in life.ledger.nodes_of("web")
+    life.wait(SETTLE_S)
 
 
 def test_service_with_a_secret_follows_its_data_back_after_a_rollback(life):

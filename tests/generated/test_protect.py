@@ -272,8 +272,8 @@ def test_third_server_brings_the_standbys_and_status_names_the_data_until_then(a
     application.cluster.install("n3")
     application.cluster.power("n3", True)
     application.wait(SETTLE_S)
-    assert application.rows()["files"]["standby"] in NODES and application.running == containers
-    assert list_exposed() == ["work"]
+    assert all(application.rows()[name]["standby"] in NODES for name in ("files", "work"))
+    assert application.running == containers and not list_exposed()
 
 
 def test_cache_with_a_volume_in_its_image_moves_like_a_service_without_data(application):

@@ -29,8 +29,8 @@ def test_old_replica_keeps_running_when_the_migration_fails(gen):
     before = gen.running("web")
     said = gen.apply(migrating(2, migrate="crash"), status=1)
     assert "exited with status 1" in said
-    assert "data that its migration changed" in said or "changed part of the data" in said
-    assert gen.get("get", "deployment", "gen")["revision"] == 3 and gen.running("web") == before
+    assert "revision 2 is paused: the directory /data has changed" in said
+    assert gen.rollouts()["migrate"] == "paused" and gen.running("web") == before
 
 
 def test_migrated_release_pauses_and_a_rollback_runs_no_migration(gen):
@@ -46,7 +46,7 @@ def test_migrated_release_pauses_and_a_rollback_runs_no_migration(gen):
     assert gen.running("web") != before and gen.releases("web") == [2] and gen.rollouts()["web"] == "paused"
 
     said = gen.run("rollback", "gen", "--to", "1", "--wait")
-    assert "gen/migrate may have migrated the data since revision 1" in said
+    assert "gen/migrate: since revision 1, the directory /data has changed" in said
     gen.run("stop", "gen", "--wait")
     gen.run("start", "gen", "--wait")
     assert gen.releases("web") == [1] and list_migrations(gen) == [1, 2, 3]
@@ -57,7 +57,7 @@ def test_taking_back_a_rollback_runs_the_newer_migration_again(gen):
     for release in 1, 2:
         gen.apply(migrating(release))
     gen.run("rollback", "gen", "--wait")
-    assert "may have migrated" not in gen.run("rollback", "gen", "--to", "2", "--wait")
+    assert "warning" not in gen.run("rollback", "gen", "--to", "2", "--wait")
     assert list_migrations(gen) == [1, 2, 2] and not gen.running("migrate")
 
 

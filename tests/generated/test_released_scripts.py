@@ -80,7 +80,7 @@ def test_service_of_a_forgotten_profile_blocks_no_release(site):
 @pytest.mark.parametrize("overlay, warning", [("protect:", "nothing is protected"),
                                               ("services: [{name: web, standby: true}]", "start-first has no effect")])
 def test_strict_accepts_what_a_release_has_accepted(site, overlay, warning):
-    site.save({"web": app("files:/data", deploy={"update_config": {"order": "start-first"}})}, overlay)
+    site.save({"web": app("files:/data", image="redis:7", deploy={"update_config": {"order": "start-first"}})}, overlay)
     assert warning in warnings(site, "apply", "--strict")
 
 

@@ -12,6 +12,7 @@ SHOWN = {
     "daemon_status": {"stale", "rss_bytes", "cpu_ms"}, "applied": {"store_revision"},
     "backup_result": {"sealed"}, "context_row": {"in_use", "has_token"}, "mesh_row": {"handshake"},
     "deployment": {"has_pieces"},   # and the leaders of earlier versions
+    "rollback": {"failing"},        # earlier commands send it
     "token": {"created_by"}, "revision": {"author"}, "restart": {"exhausted"},
     "service": {"max_restarts", "limit_cpu_milli", "limit_memory"}, "obs_engine": {"containers"},
     "obs_pressure": {"memory_used", "memory_total", "disk_permille"}, "obs_gen": {"retry_at"},

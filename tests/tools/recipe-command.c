@@ -2,12 +2,13 @@
  *
  * recipe-command - prints a shell command of the database "db", as a node would run it.
  *
- *   recipe-command dump|configure|load|check JACO-YAML-TEXT COMPOSE-TEXT */
+ *   recipe-command dump|configure|load|check|schema JACO-YAML-TEXT COMPOSE-TEXT */
 #include <stdio.h>
 #include <string.h>
 
 #include "libjaco/base/auto.h"
 #include "libjaco/model/manifest/manifest.h"
+#include "libjaco/model/recipe/recipe.h"
 
 int main(int argc, char **argv)
 {
@@ -18,8 +19,8 @@ int main(int argc, char **argv)
 	const struct jaco_service *job;
 
 	if (argc != 4) {
-		fprintf(stderr,
-			"usage: recipe-command dump|configure|load|check JACO-YAML COMPOSE\n");
+		fprintf(stderr, "usage: recipe-command dump|configure|load|check|schema JACO-YAML "
+				"COMPOSE\n");
 		return 2;
 	}
 	if (jaco_manifest_load(&(struct jaco_document){"jaco.yaml", argv[2], strlen(argv[2])},
@@ -35,6 +36,8 @@ int main(int argc, char **argv)
 	}
 	if (strcmp(argv[1], "dump") == 0)
 		puts(job->backup->dump);
+	else if (strcmp(argv[1], "schema") == 0)
+		puts(jaco_recipe_schema(jaco_manifest_service(manifest, "db"), &arena));
 	else if (strcmp(argv[1], "configure") == 0)
 		puts(job->backup->configure ? job->backup->configure : "true");
 	else

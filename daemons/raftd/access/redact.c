@@ -230,6 +230,7 @@ void redact_replica(void *record, struct jaco_arena *arena)
 		redact_generation(&replica->generations.v[i]);
 	if (replica->previous)
 		redact_generation(replica->previous);
+	hide_words(&replica->failure);
 }
 
 void redact_obs_replica(void *record, struct jaco_arena *arena)
@@ -243,6 +244,7 @@ void redact_obs_replica(void *record, struct jaco_arena *arena)
 		hide_words(&gen->not_pulled);
 		gen->fault = NULL;
 		gen->diagnosis = NULL;
+		gen->look = NULL;
 		hide_words(&gen->not_followed);
 		redact_image(&gen->image);
 		hide_words(&gen->content);
@@ -255,6 +257,13 @@ void redact_rollout(void *record, struct jaco_arena *arena)
 	struct wire_rollout *rollout = record;
 
 	hide_words(&rollout->reason);
+}
+
+void redact_counter(void *record, struct jaco_arena *arena)
+{
+	struct wire_counter *counter = record;
+
+	hide_words(&counter->change);
 }
 
 void redact_restart(void *record, struct jaco_arena *arena)

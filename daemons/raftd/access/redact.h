@@ -36,6 +36,7 @@ redact_fn redact_replica;
  * health check said last.  Digests and ids of images go too.  States, codes and times stay. */
 redact_fn redact_obs_replica;
 redact_fn redact_rollout;
+redact_fn redact_counter;
 redact_fn redact_restart;
 redact_fn redact_operation;
 redact_fn redact_cron;

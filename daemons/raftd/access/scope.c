@@ -82,6 +82,7 @@ static const struct veil {
 	{REPLICAS, "", OWNED_BY(wire_replica, deployment), redact_replica, false, true},
 	{OBSERVED, "", OWNED_BY(wire_obs_replica, deployment), redact_obs_replica, false, true},
 	{ROLLOUTS, "", OWNED_BY(wire_rollout, deployment), redact_rollout, false, true},
+	{"/counter/", "", OWNED_BY(wire_counter, deployment), redact_counter, false, true},
 	{RESTARTS, "", UNOWNED(wire_restart), redact_restart, false, true},
 	{CRONS, "", OWNED_BY(wire_cron, deployment), redact_cron, false, true},
 	{NODES, "/hooks", UNOWNED(wire_obs_hooks), redact_obs_hooks, false, true},

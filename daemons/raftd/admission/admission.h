@@ -23,7 +23,6 @@ struct deploy_cause {
 	const struct wire_follow *moved;      /* follow_tag: the tag that has a new image */
 	struct wire_rolled_back *rolled_back; /* rollback: details for the reply */
 	bool may_discard;                     /* rollback: rollback.discard */
-	bool is_failing;                      /* rollback: rollback.failing */
 	const struct wire_operation *upgrade; /* its switch applies the staged files */
 	uint64_t upgrade_revision;            /* store revision of that record */
 	const char *author;                   /* of those files; NULL: the caller */

@@ -9,6 +9,7 @@
 #include "daemons/raftd/admission/rerun.h"
 #include "daemons/raftd/admission/revision.h"
 #include "daemons/raftd/admission/secret.h"
+#include "daemons/raftd/admission/together.h"
 #include "daemons/raftd/admission/upgrade.h"
 #include "daemons/raftd/data/directory.h"
 #include "libjaco/rules/removed_names.h"
@@ -109,7 +110,7 @@ static void commit_copy_placement(const struct apply *apply, struct wire_deploym
 	for (size_t i = 0; i < deployment->services.n; i++) {
 		struct wire_service *service = &deployment->services.v[i];
 
-		service->together = apply->after->services.v[i].together;
+		together_copy(apply->facts, service, &apply->after->services.v[i]);
 		if (wire_dict_get(&apply->moves, service->name))
 			service->restart_nonce++; /* its spec may be the same */
 	}

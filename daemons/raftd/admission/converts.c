@@ -36,8 +36,7 @@ bool converts_data(const struct apply *apply)
 
 		if (!now->is_stateful || now->job)
 			continue;
-		if (!old || !jaco_str_eq(old->image, now->image) ||
-		    !jaco_str_eq(old->update, now->update) || converts_has_new_mount(old, now))
+		if (!old || converts_has_new_mount(old, now))
 			return true;
 	}
 	return false;

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * converts.h - tells whether the previous release may miss or misread what a new one writes. */
+ * converts.h - tells whether the previous release would miss what a new one writes. */
 #pragma once
 
 #include "daemons/raftd/admission/apply.h"

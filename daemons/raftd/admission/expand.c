@@ -2,6 +2,7 @@
 #include "daemons/raftd/admission/expand.h"
 
 #include "daemons/raftd/admission/feature_gate.h"
+#include "daemons/raftd/admission/together.h"
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/keys.h"
 #include "libjaco/model/manifest/data/protect.h"
@@ -38,24 +39,29 @@ static bool expand_is_same(const struct jaco_yaml_node *a, const struct jaco_yam
 	return true;
 }
 
-/* Fill @in with the services of @manifest that keep their replicas from jaco scale. */
-static void expand_list_scaled(const struct api_facts *facts, const struct jaco_manifest *manifest,
-			       struct jaco_derive *in)
+/* Fill @in with what the replicas of @manifest will be, also by jaco scale. */
+static void expand_list_replicas(const struct api_facts *facts,
+				 const struct jaco_manifest *manifest, struct jaco_derive *in)
 {
 	const struct wire_deployment *record =
 		jaco_keys_find_deployment(facts->view, manifest->deployment);
+	struct wire_deployment *next = jaco_records_deployment(manifest, facts->arena);
 
-	for (size_t i = 0; in->deployed && i < in->deployed->n_services; i++) {
-		const struct jaco_service *before = &in->deployed->services[i];
-		const struct jaco_service *now = jaco_manifest_service(manifest, before->name);
-		const struct wire_service *service = jaco_records_service(record, before->name);
+	together_decide(facts, manifest, record && !record->deleting ? record : NULL, next);
+	for (size_t i = 0; i < next->services.n; i++) {
+		const struct wire_service *now = &next->services.v[i];
+		const struct wire_service *old = jaco_records_service(record, now->name);
+		const struct jaco_service *before =
+			in->deployed ? jaco_manifest_service(in->deployed, now->name) : NULL;
+		bool is_scaled = old && old->scaled && before && before->replicas == now->replicas;
+		bool may_share = now->together && !in->is_unshared &&
+				 jaco_protect_may_share(jaco_manifest_service(manifest, now->name));
 
-		if (!service || !service->scaled || !now || now->replicas != before->replicas)
-			continue;
-		if (service->replicas == 0)
-			jaco_strings_add(facts->arena, &in->halted, before->name);
-		else if (service->replicas > 1 && in->deployed->is_protected)
-			jaco_strings_add(facts->arena, &in->scaled, before->name);
+		if (is_scaled && old->replicas == 0)
+			jaco_strings_add(facts->arena, &in->halted, now->name);
+		if (!may_share && (now->replicas > 1 ||
+				   (is_scaled && old->replicas > 1 && in->deployed->is_protected)))
+			jaco_strings_add(facts->arena, &in->spread, now->name);
 	}
 }
 
@@ -67,15 +73,16 @@ static struct jaco_derive expand_prepare(const struct api_facts *facts,
 
 	named->name = files->deployment;
 	paths->copies = api_facts_get_copies(facts, named);
-	return (struct jaco_derive){.arena = facts->arena,
-				    .jaco = files->jaco_tree,
-				    .compose = documents_complete_tree(files),
-				    .deployed = deployed,
-				    .n_servers = paths->copies.n_members,
-				    .needs_root =
-					    !feature_gate_is_open(facts, JACO_FEATURE_LIVE_BACKUPS),
-				    .is_shared = expand_is_shared,
-				    .ctx = paths};
+	return (struct jaco_derive){
+		.arena = facts->arena,
+		.jaco = files->jaco_tree,
+		.compose = documents_complete_tree(files),
+		.deployed = deployed,
+		.n_servers = paths->copies.n_members,
+		.needs_root = !feature_gate_is_open(facts, JACO_FEATURE_LIVE_BACKUPS),
+		.is_unshared = !feature_gate_is_open(facts, JACO_FEATURE_SHARES),
+		.is_shared = expand_is_shared,
+		.ctx = paths};
 }
 
 /* The text is that of an older command.  So the same files remain the same revision, and such a
@@ -129,7 +136,7 @@ void expand_derive(const struct api_facts *facts, const struct jaco_manifest *ma
 	in = expand_prepare(facts, deployed, files, &paths);
 	/* Only an apply changes files to dumps, since it keeps the earlier backups: renamed.h. */
 	in.needs_root |= manifest == deployed && !feature_gate_uses_own_login(deployed);
-	expand_list_scaled(facts, manifest, &in);
+	expand_list_replicas(facts, manifest, &in);
 	keys = jaco_derive_keys(&in);
 	files->derived = keys && !expand_is_same(keys, sent) ? keys : NULL;
 }

@@ -64,6 +64,14 @@ static bool gate_replaces_undeclared(const struct jaco_manifest *manifest)
 	return false;
 }
 
+static bool gate_uses_shares(const struct jaco_manifest *manifest)
+{
+	for (size_t i = 0; i < manifest->n_services; i++)
+		if (manifest->services[i].standby_of && manifest->services[i].replicas > 1)
+			return true;
+	return false;
+}
+
 bool feature_gate_uses_own_login(const struct jaco_manifest *manifest)
 {
 	for (size_t i = 0; i < manifest->n_services; i++) {
@@ -90,6 +98,7 @@ static const struct {
 	{JACO_FEATURE_PATHS, gate_uses_files},
 	{JACO_FEATURE_UNDECLARED, gate_replaces_undeclared},
 	{JACO_FEATURE_LIVE_BACKUPS, feature_gate_uses_own_login},
+	{JACO_FEATURE_SHARES, gate_uses_shares},
 };
 
 static const char *const descriptions[JACO_FEATURE_END] = {

@@ -5,6 +5,7 @@
 
 #include "daemons/raftd/admission/converts.h"
 #include "daemons/raftd/admission/revision.h"
+#include "daemons/raftd/request/deployment.h"
 #include "libjaco/base/str.h"
 #include "libjaco/model/imageref.h"
 #include "libjaco/wire/pins.h"
@@ -49,6 +50,7 @@ void inherit_overrides(const struct apply *apply, struct wire_deployment *deploy
 			service->job->asked = old->job->asked;
 			service->job->required = service->job->prepares ? old->job->required : 0;
 		}
+		service->together = old->together; /* until together_decide() */
 		if (old->scaled && before && before->replicas == service->replicas &&
 		    deploy_may_scale(deployment, service, old->replicas, NULL) >= 0) {
 			JACO_SET(service, service, replicas, old->replicas);
@@ -86,6 +88,17 @@ static void keep_retired(struct apply *apply, struct wire_deployment *deployment
 	}
 }
 
+/* When the revision after the rollback target of @now was applied; 0: not known. */
+static uint64_t inherit_find_end(const struct apply *apply, const struct wire_deployment *now)
+{
+	const struct wire_revision *next =
+		deploy_find_revision(apply->facts, now->name, now->previous + 1);
+
+	if (now->previous + 1 == now->revision)
+		return now->updated;
+	return now->previous && next ? next->time : 0;
+}
+
 void inherit_revision(struct apply *apply, struct wire_deployment *deployment, struct draft *txn)
 {
 	struct jaco_arena *arena = apply->arena;
@@ -107,6 +120,7 @@ void inherit_revision(struct apply *apply, struct wire_deployment *deployment, s
 	if (apply->may_record && apply->req->volumes.n > 0 && is_same_release(apply)) {
 		apply->next.previous = apply->old.previous;
 		deployment->release = old->release ? old->release : old->revision;
+		deployment->rejected = old->rejected;
 	}
 	if (apply->cause->upgrade) { /* it has stopped the database, which looks like a failure */
 		apply->next.previous = apply->old.revision;
@@ -115,10 +129,10 @@ void inherit_revision(struct apply *apply, struct wire_deployment *deployment, s
 	deployment->previous = apply->next.previous;
 	deployment->converts = (deployment->previous != old->revision && old->converts) ||
 			       (!deployment->release && converts_data(apply));
-	deployment->previous_failed =
-		deployment->previous == old->revision
-			? apply->cause->is_failing
-			: deployment->previous == old->previous && old->previous_failed;
+	deployment->previous_failed = deployment->previous == old->previous && old->previous_failed;
+	deployment->previous_ended = inherit_find_end(apply, deployment);
+	if (restored && !apply->cause->undoes && !apply->next.skips)
+		deployment->rejected = old->revision;
 	if (!restored)
 		deployment->restores = is_same_release(apply) ? old->restores : 0;
 	else if (apply->cause->undoes ||

@@ -12,6 +12,8 @@
 #include "libjaco/base/str.h"
 #include "libjaco/rules/liveness.h"
 #include "libjaco/model/cron.h"
+#include "libjaco/model/imageref.h"
+#include "libjaco/model/manifest/data/protect.h"
 #include "libjaco/wire/finding.h"
 #include "libjaco/wire/records.h"
 
@@ -111,6 +113,32 @@ static const char *effect_on_network(const struct plan *plan, const char *name)
 		     : NULL;
 }
 
+static bool plan_stops_first(const struct plan *plan, const struct jaco_service *service)
+{
+	const struct wire_service *record =
+		service ? jaco_records_service(plan->record, service->name) : NULL;
+
+	return record && record->rollout->order == JACO_ORDER_STOP_FIRST;
+}
+
+/* For a site of the user's own code, which stops first only because it has a volume. */
+static const char *plan_suggest_order(const struct plan *plan, const struct jaco_change_item *item)
+{
+	const struct jaco_service *service = jaco_manifest_service(plan->manifest, item->name);
+
+	if (item->kind != JACO_CHANGE_SERVICE || !item->recreates ||
+	    !plan_stops_first(plan, service) || !service->is_routed || !service->image ||
+	    !jaco_str_starts(service->image, JACO_BUILT) || service->rollout.order_is_set ||
+	    !jaco_protect_may_share(service) || !jaco_service_may_overlap(service))
+		return NULL;
+	return jaco_arena_printf(
+		plan->arena,
+		"visitors wait while %s starts. If two releases can share its files, such as "
+		"uploads but no database, add to jaco.yaml: "
+		"services: [{name: %s, rollout: {order: start-first}}]",
+		service->name, service->name);
+}
+
 static const char *effect_of(const struct plan *plan, const struct jaco_change_item *item)
 {
 	const struct jaco_service *service = jaco_manifest_service(plan->manifest, item->name);
@@ -153,7 +181,7 @@ static const char *effect_of(const struct plan *plan, const struct jaco_change_i
 		return "replicas without data leave the nodes that are no longer allowed";
 	if (!item->recreates)
 		return "containers are not changed";
-	return service && service->rollout.order == JACO_ORDER_STOP_FIRST
+	return plan_stops_first(plan, service)
 		       ? "containers are replaced, the old one stops first: expect a short "
 			 "interruption"
 		       : "containers are replaced, the new one starts first";
@@ -252,9 +280,11 @@ static bool add_change(const struct plan *plan, const struct jaco_change_item *i
 	const char *effect = plan_add_sharing(plan, item, effect_of(plan, item));
 	struct wire_change change = {.kind = to_difference(item->change),
 				     .object = object_name(item, arena),
-				     .effect = plan_add_standby(plan, item, effect)};
+				     .effect = plan_add_standby(plan, item, effect),
+				     .hint = plan_suggest_order(plan, item)};
 
-	if (!take_room(room, ROW_BYTES + bytes_of(change.object) + bytes_of(change.effect)))
+	if (!take_room(room, ROW_BYTES + bytes_of(change.object) + bytes_of(change.effect) +
+				     bytes_of(change.hint)))
 		return false;
 	change.fields.v = jaco_arena_alloc_n(arena, item->n_fields + 1, sizeof(*change.fields.v));
 	for (size_t k = 0; k < item->n_fields && change.fields.n < CHANGE_FIELDS_MAX; k++)

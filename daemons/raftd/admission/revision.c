@@ -8,6 +8,7 @@
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/keys.h"
 #include "libjaco/model/recipe/recipe.h"
+#include "libjaco/rules/migrated.h"
 #include "libjaco/rules/operation.h"
 #include "libjaco/rules/targets.h"
 #include "libjaco/wire/records.h"
@@ -87,7 +88,8 @@ static bool revision_is_crashing(const struct api_facts *facts, const struct wir
 	if (rollout->state == JACO_ROLLOUT_ROLLED_BACK)
 		return true;
 	return seen && jaco_records_is_crashing(seen) && !old->converts &&
-	       facts->now_ms < rollout->trial_began + STEADY_MS;
+	       facts->now_ms < rollout->trial_began + STEADY_MS &&
+	       !jaco_migrated_find(facts->view, old, old->previous).is_found;
 }
 
 /* The port of a route that is closed at @replica, which the current revision added; or 0.  A new
@@ -152,10 +154,12 @@ void revision_previous(const struct api_facts *facts, const struct wire_deployme
 {
 	/* what took another back came up once before */
 	out->skips = old->undoes ? NULL : find_flaw(facts, old);
-	if (!out->skips)
+	if (restored) /* whoever leaves a revision that way rejects it */
+		out->previous = restored->previous;
+	else if (!out->skips)
 		out->previous = old->revision;
 	else
-		out->previous = restored ? restored->previous : old->previous;
+		out->previous = old->restores ? old->restores : old->previous;
 	if (!deploy_find_revision(facts, old->name, out->previous))
 		out->previous = 0;
 }
@@ -173,7 +177,7 @@ static const char *revision_explain_skip(const struct api_facts *facts,
 		return "it is the same release, before its data was switched";
 	return next->previous == next->number - 1
 		       ? "an earlier rollback already returned to it or to an older revision"
-		       : "it did not come up";
+		       : "it was rolled back";
 }
 
 void revision_skipped(const struct api_facts *facts, const struct wire_deployment *now,
@@ -218,30 +222,23 @@ static bool revision_is_downgrade(const struct jaco_service *now, const struct j
 			  jaco_arena_strndup(arena, now->image, strcspn(now->image, "@"))) <= 0;
 }
 
-/* Has @service migrated data after the revision that @apply restores? */
-static bool revision_has_migrated(const struct apply *apply, const char *service)
-{
-	const struct wire_counter *counter = jaco_keys_find_counter(
-		apply->facts->view,
-		jaco_arena_printf(apply->arena, "%s/%s", apply->old.name, service));
-
-	return counter && counter->migrated > apply->cause->restored->number;
-}
-
 bool revision_leads_forward(const struct apply *apply)
 {
-	for (size_t i = 0; i < apply->old.services.n; i++)
-		if (revision_has_migrated(apply, apply->old.services.v[i].name))
+	const char *prefix = jaco_keys_counter(
+		apply->arena, jaco_arena_printf(apply->arena, "%s/", apply->old.name));
+
+	JACO_VIEW_FOREACH_RECORD(apply->facts->view, prefix, wire_counter, counter)
+		if (counter->migrated > apply->cause->restored->number)
 			return false;
 	return apply->old.restores && apply->cause->restored->number > apply->old.restores;
 }
 
 /* A migration that is running or has failed may have done part of its work. */
-static bool revision_has_begun(const struct apply *apply, const struct wire_service *service)
+static bool revision_has_begun(const struct apply *apply, const struct jaco_service *service)
 {
 	const char *prefix = deploy_replicas_prefix(apply->arena, apply->old.name, service->name);
 
-	if (!service->one_shot || apply->old.restores)
+	if (!service->is_one_shot || apply->old.restores)
 		return false;
 	JACO_VIEW_FOREACH_RECORD(apply->facts->view, prefix, wire_replica, first)
 		return !first->done && first->generations.n > 0 &&
@@ -264,14 +261,18 @@ void revision_find_crossed(const struct apply *apply, struct wire_rolled_back *o
 		const struct wire_service *service = &apply->old.services.v[i];
 		const char *name = service->name;
 		const struct jaco_service *now = jaco_manifest_service(apply->old_manifest, name);
+		struct jaco_migrated found =
+			jaco_migrated_read(apply->facts->view, &apply->old, name, restored->number);
 
 		has_backup |= service->job && service->job->backup;
 		if (!now || service->job || jaco_str_eq(name, apply->upgrade.plan.service))
 			continue;
 		if (revision_is_downgrade(now, jaco_manifest_service(apply->manifest, name), arena))
 			out->downgraded.v[out->downgraded.n++] = name;
-		else if (revision_has_migrated(apply, name) || revision_has_begun(apply, service))
+		else if (found.is_found || revision_has_begun(apply, now))
 			out->migrated.v[out->migrated.n++] = name;
+		if (found.change)
+			wire_dict_add(&out->changes, name, found.change, arena);
 	}
 	if (has_backup && out->migrated.n + out->downgraded.n > 0 && next)
 		out->before = next->time;

@@ -5,8 +5,8 @@
 
 #include "daemons/raftd/admission/apply.h"
 
-/* Set the rollback target of @out, the revision that follows @old: the last revision that came up,
- * if it is still stored.  If that is not @old, also record why.
+/* Set the rollback target of @out, the revision that follows @old: the last revision that came up
+ * and that nobody has rejected, if it is still stored.  If @old did not come up, also record why.
  *
  * @restored  for a rollback, the revision whose files @out has; else NULL */
 void revision_previous(const struct api_facts *facts, const struct wire_deployment *old,

@@ -9,7 +9,8 @@
 #include "libjaco/daemon/keys.h"
 #include "libjaco/model/manifest/data/mounts.h"
 #include "libjaco/model/manifest/data/pieces.h"
-#include "libjaco/model/recipe/recipe.h"
+#include "libjaco/model/manifest/data/protect.h"
+#include "libjaco/wire/records.h"
 
 /* --- what the files say --- */
 
@@ -59,14 +60,11 @@ const char *together_find_data(const struct jaco_manifest *manifest,
 	return NULL;
 }
 
-/* Why two replicas cannot run side by side; NULL if they can.  The lock files of databases do not
- * always work between containers. */
+/* Why two replicas cannot run side by side; NULL if they can. */
 static const char *together_find_obstacle(const struct jaco_service *service,
 					  const struct wire_service *record)
 {
-	const struct jaco_recipe *recipe = service->is_stateful ? jaco_recipe_find(service) : NULL;
-
-	if (recipe && !recipe->is_sqlite)
+	if (jaco_protect_is_exclusive(service))
 		return "two database servers would damage it";
 	if (record->host_ports.n > 0 || service->network_mode == JACO_NETMODE_HOST)
 		return "each needs the ports of its node";
@@ -121,6 +119,14 @@ static bool together_is_spread(const struct jaco_copies *copies, const struct wi
 
 /* --- decisions --- */
 
+/* An older scheduler would start the second container on another node too. */
+static void together_set_shares(struct wire_service *record, bool is_allowed)
+{
+	record->shares &= is_allowed;
+	if (record->single && !record->shares)
+		record->rollout->order = JACO_ORDER_STOP_FIRST;
+}
+
 /* @old: the record so far, or NULL.  If it is together, replicas are on several nodes only while
  * they move.  An older scheduler would spread them. */
 static void together_set(const struct api_facts *facts, const struct jaco_copies *copies,
@@ -150,7 +156,30 @@ void together_decide(const struct api_facts *facts, const struct jaco_manifest *
 
 		together_set(facts, &copies, manifest, record,
 			     before ? deploy_service(before, record->name) : NULL);
+		together_set_shares(record, feature_gate_is_open(facts, JACO_FEATURE_SHARES));
 	}
+}
+
+void together_copy(const struct api_facts *facts, struct wire_service *record,
+		   const struct wire_service *decided)
+{
+	record->together = decided->together;
+	together_set_shares(record, feature_gate_is_open(facts, JACO_FEATURE_SHARES));
+}
+
+int together_check_standbys(const struct wire_deployment *deployment, struct jaco_err *err)
+{
+	for (size_t i = 0; i < deployment->services.n; i++) {
+		const struct wire_service *record = &deployment->services.v[i];
+
+		if (record->standby_of && jaco_records_has_copies(record))
+			return jaco_err_set(
+				err, JACO_VALIDATION_FAILED,
+				"%s cannot have a standby: its replicas share no node, and each "
+				"may have its own data. Give it one replica",
+				record->name);
+	}
+	return 0;
 }
 
 int together_scale(const struct api_facts *facts, const struct jaco_manifest *manifest,

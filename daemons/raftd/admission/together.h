@@ -18,7 +18,14 @@ const char *together_find_data(const struct jaco_manifest *manifest,
 void together_decide(const struct api_facts *facts, const struct jaco_manifest *manifest,
 		     const struct wire_deployment *before, struct wire_deployment *after);
 
-/* The same for the stored @record of one service, before it is scaled to @replicas.
+/* Give the new @record of a service what was @decided for another record of it. */
+void together_copy(const struct api_facts *facts, struct wire_service *record,
+		   const struct wire_service *decided);
+
+/* A standby has one copy of the data.  Errors: VALIDATION_FAILED - a service has several. */
+int together_check_standbys(const struct wire_deployment *deployment, struct jaco_err *err);
+
+/* Set together in the stored @record of one service, before it is scaled to @replicas.
  * Errors: CONFLICT - its replicas cannot share the only copy of its data. */
 int together_scale(const struct api_facts *facts, const struct jaco_manifest *manifest,
 		   struct wire_service *record, uint32_t replicas, struct jaco_err *err);

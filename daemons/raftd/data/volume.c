@@ -344,6 +344,8 @@ int volume_put(struct draft *txn, const struct api_facts *facts, const struct wi
 						.revision = now->revision,
 						.instead = volume_explicit_name(now->name, volume)};
 
+		kept.renamed =
+			!before && !change->node && jaco_pieces_access_by_any(old, pair->value);
 		volume_put_record(txn, kept);
 		if (old && !before)
 			volume_keep_old_names(txn, old, manifest, kept);

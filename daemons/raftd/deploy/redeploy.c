@@ -53,6 +53,9 @@ static int redeploy_read_rollback_target(const struct api_facts *facts,
 				    (unsigned long long)now.previous);
 	if (to == 0 && redeploy_find_release(facts, &now, &to, err) < 0)
 		return -(int)err->code;
+	answer->repeated = to == 0 && now.rejected;
+	if (answer->repeated) /* it has its effect already */
+		to = now.revision;
 	if (to == 0)
 		return jaco_err_set(err, JACO_NO_PREVIOUS_REVISION,
 				    now.revision == 1
@@ -83,7 +86,6 @@ int raftd_on_deploy_rollback(struct raftd *raftd, struct jaco_call *call,
 				     .rolled_back = rolled_back,
 				     .undoes = req->undoes,
 				     .may_discard = req->discard,
-				     .is_failing = req->failing,
 				     .req = req};
 	const struct api_facts *facts = api_facts_read(raftd, req->deployment, call->arena, err);
 	struct wire_apply apply = {.has = 0};

@@ -10,6 +10,7 @@
 #include "daemons/raftd/admission/rerun.h"
 #include "daemons/raftd/admission/revision.h"
 #include "daemons/raftd/admission/secret.h"
+#include "daemons/raftd/admission/together.h"
 #include "daemons/raftd/data/volume.h"
 #include "daemons/raftd/operation/rewind.h"
 #include "daemons/raftd/request/deployment.h"
@@ -226,7 +227,6 @@ static void switch_keep_containers(struct wire_service *now, const struct wire_s
 		now->spec_hash = before->spec_hash;
 	now->replicas = before->replicas;
 	now->scaled = before->scaled;
-	now->together = before->together;
 	now->restart_nonce = before->restart_nonce;
 	now->followed = before->followed;
 	now->networks = before->networks;
@@ -245,6 +245,7 @@ static int switch_cover_services(struct switching *sw, struct jaco_err *err)
 
 		if (before)
 			switch_keep_containers(now, before);
+		together_copy(sw->facts, now, before ? before : now);
 		if (now->scaled && deploy_may_scale(fresh, now, now->replicas, err) < 0)
 			return jaco_err_pass(err);
 		rerun_list_hash(sw->manifest, now, &specs, sw->txn->arena);

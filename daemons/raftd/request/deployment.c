@@ -193,11 +193,12 @@ int deploy_may_scale(const struct wire_deployment *deployment, const struct wire
 				"%s has a protected anonymous volume, %s. To give up its "
 				"protection, set the replicas in the files and run jaco apply",
 				service->name, deployment->pieces.v[i].name);
-	if (service->single && replicas > 1)
+	if (service->single && replicas > 1 && !(service->shares && service->together))
 		return jaco_err_set(
 			err, JACO_VALIDATION_FAILED,
 			"%s has %s, so it cannot have more than one replica%s", service->name,
-			service->standby_of ? "a standby" : "single: true",
+			service->standby_of ? "a standby of data that it cannot share"
+					    : "single: true",
 			service->standby_of ? ". To give that up, set replicas and standby: false "
 					      "in jaco.yaml, and run jaco apply"
 					    : "");

@@ -97,7 +97,7 @@ void health_rule_of(const struct jaco_service *service, bool is_isolated,
 	 * watched. */
 	if ((rule.kind == HEALTH_TCP || rule.kind == HEALTH_HTTP) && (is_isolated || !rule.port))
 		rule.kind = HEALTH_SETTLE;
-	if (service->is_one_shot && rule.kind != HEALTH_ENGINE)
+	if (service->is_one_shot && !service->is_routed && rule.kind != HEALTH_ENGINE)
 		rule.kind = HEALTH_SETTLE;
 	rule.is_inferred = service->probe.kind == JACO_PROBE_NONE &&
 			   (!service->healthcheck.is_set ||

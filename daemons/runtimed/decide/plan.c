@@ -667,7 +667,8 @@ static void plan_drain(const struct plan_facts *f, int64_t now_ms, struct plan_d
 		plan_set(d, PLAN_NOTHING, JACO_REPLICA_STOPPED);
 		return;
 	}
-	if (f->is_paused && f->container == ENGINE_PAUSED) { /* a stop would let it run */
+	if (f->must_pause || (f->is_paused && f->container == ENGINE_PAUSED)) {
+		/* a stop would let it run */
 		plan_set(d, PLAN_DELETE, JACO_REPLICA_DRAINING);
 		return;
 	}

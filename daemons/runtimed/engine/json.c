@@ -186,23 +186,33 @@ static void parse_container_state(const struct json_cursor *state, struct engine
 	}
 }
 
+/* The source of a local volume is DIRECTORY/NAME/_data. */
+static void parse_volume_directory(const json_t *mount, const char *name,
+				   struct engine_anonymous *out)
+{
+	const char *source = json_string_value(json_object_get(mount, "Source"));
+	char end[ENGINE_NAME_BYTES + 8];
+
+	if (source && jaco_str_format(end, sizeof(end), "/%s/_data", name) &&
+	    jaco_str_ends(source, end) &&
+	    !jaco_str_format(out->directory, sizeof(out->directory), "%.*s/",
+			     (int)(strlen(source) - strlen(end)), source))
+		out->directory[0] = '\0';
+}
+
 static void parse_anonymous_volume(const json_t *mount, const char *name,
 				   struct engine_container *c)
 {
-	const char *source = json_string_value(json_object_get(mount, "Source"));
 	const char *target = json_string_value(json_object_get(mount, "Destination"));
 	const char *id = name + strlen(JACO_REPLICA_VOLUME_PREFIX);
-	const char *end = source ? strstr(source, name) : NULL;
 	struct engine_anonymous *out = &c->anonymous;
 	size_t n = strlen(c->labels.replica_id);
 
 	c->keeps_data = true;
-	if (!end || !target || out->n == JACO_ARRAY_SIZE(out->v) ||
+	if (!out->directory[0] || !target || out->n == JACO_ARRAY_SIZE(out->v) ||
 	    strncmp(id, c->labels.replica_id, n) != 0 || id[n] != '.' ||
 	    !jaco_str_copy(out->v[out->n].suffix, sizeof(out->v->suffix), id + n + 1))
 		return;
-	(void)jaco_str_format(out->directory, sizeof(out->directory), "%.*s", (int)(end - source),
-			      source);
 	if (!jaco_str_copy(out->v[out->n].target, sizeof(out->v->target), target))
 		out->v[out->n].target[0] = '\0';
 	out->v[out->n++].is_scratch = jaco_mounts_is_scratch(target);
@@ -241,6 +251,8 @@ static void parse_anonymous_volumes(const struct json_cursor *at, struct engine_
 		const json_t *mount = json_array_get(mounts, i);
 		const char *name = json_string_value(json_object_get(mount, "Name"));
 
+		if (name)
+			parse_volume_directory(mount, name, &c->anonymous);
 		if (name && jaco_str_starts(name, JACO_REPLICA_VOLUME_PREFIX))
 			parse_anonymous_volume(mount, name, c);
 	}

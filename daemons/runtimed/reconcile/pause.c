@@ -50,6 +50,11 @@ int64_t pause_due_ms(const struct slot *slot)
 	if (!slot->fence.ms || !slot->service || !slot->service->standby_of)
 		return INT64_MAX;
 	standby = pause_find_standby(slot);
+	if (slot->intent != PLAN_RUN) /* its record no longer confirms it */
+		return standby && slot->service->shares && slot->fence.answered_ms
+			       ? JACO_MAX(slot->fence.answered_ms + JACO_TAKEOVER_PAUSE_MS,
+					  standby->asked_ms + UNASKED_MS)
+			       : INT64_MAX;
 	if (!standby)
 		return fence_expiry_ms(slot);
 	return JACO_MIN(fence_expiry_ms(slot),

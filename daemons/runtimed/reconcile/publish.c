@@ -6,6 +6,7 @@
 
 #include <unistd.h>
 
+#include "daemons/runtimed/change/change.h"
 #include "daemons/runtimed/image/content.h"
 #include "daemons/runtimed/image/disk.h"
 #include "daemons/runtimed/image/follow.h"
@@ -139,6 +140,7 @@ static void fill_gen(const struct slot *slot, struct addresses *a, struct wire_o
 			slot->c.anonymous.v[i].is_scratch ? "" : slot->c.anonymous.v[i].target;
 	}
 	gen->diagnosis = diagnose_findings(slot);
+	gen->look = change_find_look(slot);
 	content_fill(slot, gen);
 	follow_fill(slot, gen);
 	if (is_up && slot->c.is_inspected)

@@ -11,6 +11,7 @@
 #include "daemons/runtimed/telemetry/logs.h"
 
 #include "daemons/runtimed/backup/archive.h"
+#include "daemons/runtimed/change/change.h"
 #include "daemons/runtimed/decide/world.h"
 #include "daemons/runtimed/fence/data.h"
 #include "daemons/runtimed/fence/fence.h"
@@ -653,6 +654,8 @@ static void reconcile_visit(struct slot *slot, const struct gate_state *gate, in
 	port_watch_check(slot);
 	wake = JACO_MIN(wake, diagnose_check(slot, now));
 	wake = JACO_MIN(wake, follow_check(slot, now));
+	due = change_check(slot, now);
+	wake = JACO_MIN(wake, due);
 	if (slot->has_health_begun && !slot->probe && slot->r.health.next_ms > now)
 		probe_schedule(slot);
 	due = health_wake_ms(&slot->r.health, slot->probe || slot->probe_timer.is_armed);
@@ -732,6 +735,7 @@ void reconcile(struct runtimed *rt)
 	files_sweep(rt);
 	feed_sweep(rt, false);
 	questions_sweep(rt, false);
+	change_sweep(rt, false);
 	operation_sweep(rt);
 	loss_sweep(rt);
 	move_send_sweep(rt);

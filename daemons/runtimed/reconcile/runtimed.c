@@ -3,6 +3,7 @@
  * runtimed.c - ties the parts together: opens and closes them, and turns pokes into passes. */
 #include "daemons/runtimed/reconcile/runtimed.h"
 #include "daemons/runtimed/backup/questions.h"
+#include "daemons/runtimed/change/change.h"
 #include "daemons/runtimed/image/update.h"
 #include "daemons/runtimed/session/feed.h"
 
@@ -55,9 +56,9 @@ const struct jaco_service_row runtimed_methods[] = {
 #include "libjaco/wire/pass_end.h"
 
 const char *const runtimed_topics[] = {
-	"/cluster/meta", "/node/",     "/deployment/",  "/revision/",  "/replica/",  "/volume/",
-	"/subnet/",      "/obs/node/", "/obs/replica/", "/operation/", "/expected/", "/standby/",
-	"/cron/",        NULL,
+	"/cluster/meta", "/node/",    "/deployment/", "/revision/",    "/replica/",
+	"/volume/",      "/subnet/",  "/obs/node/",   "/obs/replica/", "/operation/",
+	"/expected/",    "/standby/", "/cron/",       "/counter/",     NULL,
 };
 
 /* The view may already be that of another cluster, before it has announced the change. */
@@ -73,6 +74,7 @@ static void end_sessions(struct runtimed *rt, const struct jaco_err *why)
 {
 	feed_sweep(rt, true);
 	questions_sweep(rt, true);
+	change_sweep(rt, true);
 	operation_fini(rt);
 	loss_stop_all(rt);
 	former_call_stop_all(rt, why);
@@ -147,6 +149,7 @@ int runtimed_open(struct runtimed *rt, struct jaco_daemon *daemon, struct jaco_e
 	TAILQ_INIT(&rt->volume_users);
 	TAILQ_INIT(&rt->copiers);
 	TAILQ_INIT(&rt->freezers);
+	TAILQ_INIT(&rt->changes);
 	TAILQ_INIT(&rt->unpacks);
 	TAILQ_INIT(&rt->seeds);
 	TAILQ_INIT(&rt->move_sends);

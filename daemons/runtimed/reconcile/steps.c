@@ -4,6 +4,7 @@
 #include "daemons/runtimed/reconcile/steps.h"
 
 #include "daemons/runtimed/backup/archive.h"
+#include "daemons/runtimed/change/change.h"
 #include "daemons/runtimed/fence/fence.h"
 #include "daemons/runtimed/fence/watchdog.h"
 #include "daemons/runtimed/image/content.h"
@@ -219,13 +220,37 @@ static void step_send_start(struct slot *slot, const struct jaco_err *why)
 	slot->call = engine_container_start(slot->rt->engine, slot->c.id, step_on_started, slot);
 }
 
-static void step_start(struct slot *slot)
+static void step_fetch_and_start(struct slot *slot)
 {
-	CHAOS(container_start);
 	if (files_need_secrets(slot, false) || files_have_new_secrets(slot))
 		files_fetch_secrets(slot, step_send_start);
 	else
 		step_send_start(slot, NULL);
+}
+
+/* Only the engine knows where the volumes are.  Without its answer, they count as migrated. */
+static void step_on_inspected(void *ctx, const struct engine_container *c,
+			      const struct jaco_err *err)
+{
+	struct slot *slot = ctx;
+
+	slot->call = NULL;
+	if (c)
+		change_before_start(slot, c);
+	if (slot->intent == PLAN_RUN && slot->has_container && slot->service)
+		step_fetch_and_start(slot);
+	else
+		outcome_none(slot);
+}
+
+static void step_start(struct slot *slot)
+{
+	CHAOS(container_start);
+	if (change_is_first_start(slot))
+		slot->call = engine_container_inspect(slot->rt->engine, slot->c.id,
+						      step_on_inspected, slot);
+	else
+		step_fetch_and_start(slot);
 }
 
 /* --- new secrets --- */

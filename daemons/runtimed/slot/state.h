@@ -129,6 +129,7 @@ struct runtimed {
 	struct volume_users_list volume_users;
 	TAILQ_HEAD(, copier) copiers;
 	TAILQ_HEAD(, freezer) freezers;
+	TAILQ_HEAD(, change) changes;
 	TAILQ_HEAD(, unpack) unpacks;
 	TAILQ_HEAD(, seed) seeds;
 	TAILQ_HEAD(, move_send) move_sends;

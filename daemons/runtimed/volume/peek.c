@@ -49,7 +49,7 @@ static bool peek_is_bare(int parent, const char *name, int flags, unsigned *n_le
 	return is_bare;
 }
 
-static bool peek_is_shared(const char *path)
+bool peek_is_shared(const char *path)
 {
 	static const uint32_t types[] = {NFS_SUPER_MAGIC,  CIFS_SUPER_MAGIC, SMB2_SUPER_MAGIC,
 					 CEPH_SUPER_MAGIC, FUSE_SUPER_MAGIC, V9FS_MAGIC};
@@ -106,21 +106,29 @@ static void *peek_run(void *peek)
 	return NULL;
 }
 
+bool peek_start_thread(void *(*run)(void *ctx), void *ctx)
+{
+	sigset_t all, before;
+	pthread_t thread;
+	bool has_started;
+
+	sigfillset(&all); /* signals belong to the loop's thread */
+	pthread_sigmask(SIG_BLOCK, &all, &before);
+	has_started = pthread_create(&thread, NULL, run, ctx) == 0;
+	if (has_started)
+		pthread_detach(thread);
+	pthread_sigmask(SIG_SETMASK, &before, NULL);
+	return has_started;
+}
+
 struct peek *peek_begin(struct runtimed *rt, const char *path)
 {
 	struct peek *peek = jaco_alloc(sizeof(*peek));
-	sigset_t all, before;
-	pthread_t thread;
 
 	atomic_init(&peek->n_owners, 2);
 	peek->path = jaco_strdup(path);
-	sigfillset(&all); /* signals belong to the loop's thread */
-	pthread_sigmask(SIG_BLOCK, &all, &before);
-	if (pthread_create(&thread, NULL, peek_run, peek) == 0)
-		pthread_detach(thread);
-	else
+	if (!peek_start_thread(peek_run, peek))
 		atomic_store(&peek->n_owners, 1);
-	pthread_sigmask(SIG_SETMASK, &before, NULL);
 	return peek;
 }
 

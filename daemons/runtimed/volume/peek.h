@@ -16,3 +16,9 @@ bool peek_read(const struct peek *peek, struct wire_obs_place *out);
 
 /* Release @peek, which may be NULL, or still running. */
 void peek_end(struct peek *peek);
+
+/* For other looks at files.  Nobody joins the thread.  False: it could not start. */
+bool peek_start_thread(void *(*run)(void *ctx), void *ctx);
+
+/* Is @path on a network file system?  This may block. */
+bool peek_is_shared(const char *path);

@@ -77,21 +77,29 @@ static void keeper_write(const struct keeper *keeper, const struct wire_standby 
 
 /* --- where the data is, and where its copy goes --- */
 
-/* The reachable node where the service runs on its current data; NULL if there is none. */
+/* The reachable node where the service runs on its current data; NULL if there is none.  Of several
+ * replicas, one that runs is enough. */
 static const struct world_node *keeper_find_home(const struct keeper *keeper)
 {
 	const struct world *world = keeper->world;
 	const char *deployment = keeper->deployment->name, *name = keeper->owner->name;
 	const struct world_service *service = world_service(world, deployment, name);
 	size_t n;
-	const struct world_replica *replica = world_replicas(world, deployment, name, &n);
-	const struct world_observed *seen = n == 1 ? world_seen(world, replica) : NULL;
-	const struct world_node *node = seen ? world_node(world, replica->now.host) : NULL;
+	const struct world_replica *replicas = world_replicas(world, deployment, name, &n);
+	const struct world_node *node = service && n ? world_node(world, replicas->now.host) : NULL;
+	bool is_up = false;
 
-	if (!service || !node || !node->is_reachable || seen->state != JACO_REPLICA_RUNNING ||
-	    replica->now.revision < JACO_MAX(service->switched_in, service->born))
-		return NULL;
-	return replica->phase == WORLD_SETTLED || replica->phase == WORLD_MONITORING ? node : NULL;
+	for (size_t i = 0; node && i < n; i++) {
+		const struct world_replica *replica = &replicas[i];
+		const struct world_observed *seen = world_seen(world, replica);
+
+		if (!jaco_str_eq(replica->now.host, node->name) ||
+		    replica->now.revision < JACO_MAX(service->switched_in, service->born))
+			return NULL;
+		is_up |= seen && seen->state == JACO_REPLICA_RUNNING &&
+			 (replica->phase == WORLD_SETTLED || replica->phase == WORLD_MONITORING);
+	}
+	return is_up && node->is_reachable ? node : NULL;
 }
 
 static bool keeper_is_idle(const struct keeper *keeper)

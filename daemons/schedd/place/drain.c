@@ -48,6 +48,20 @@ static bool drain_is_spare(const struct plan_pass *pass, const struct world_repl
 	       world_seen(pass->world, replica) && !absence_has_data(pass->world, service, replica);
 }
 
+/* Has a standby of the deployment replaced data on @host?  A migration there cannot reach it. */
+static bool drain_has_taken_over(const struct plan_pass *pass, const struct world_shape *shape)
+{
+	for (size_t i = 0; i < pass->world->n_operations; i++) {
+		const struct world_operation *one = &pass->world->operations[i];
+
+		if (one->abandons && !one->is_orphan && shape->revision < one->switched &&
+		    jaco_str_eq(one->deployment, pass->deployment) &&
+		    jaco_str_eq(one->from_node, shape->host))
+			return true;
+	}
+	return false;
+}
+
 /* A standby takes over without waiting for reschedule_after. */
 static bool drain_has_lost(const struct plan_pass *pass, const struct world_replica *replica,
 			   const struct world_shape *shape)
@@ -56,6 +70,8 @@ static bool drain_has_lost(const struct plan_pass *pass, const struct world_repl
 
 	return is_lost(pass->plan, pass->world, node) ||
 	       (node->is_down && !pass->service->is_one_shot && drain_is_spare(pass, replica)) ||
+	       (node->is_down && pass->service->is_job && !pass->service->is_stateful &&
+		drain_has_taken_over(pass, shape)) ||
 	       (!node->is_reachable && replica_find_takeover(pass, shape));
 }
 
@@ -73,14 +89,33 @@ static bool drain_may_revive(const struct plan_pass *pass, const struct world_re
 	       !data_is_gone_from(pass->placement, shape);
 }
 
+/* Without a check, a container counts as healthy long before its program may be ready. */
+static bool drain_may_be_starting(const struct plan_pass *pass, const struct world_replica *replica)
+{
+	const struct world_observed *seen = world_seen(pass->world, replica);
+
+	return seen && seen->has_no_check && seen->state == JACO_REPLICA_RUNNING &&
+	       !plan_is_due(pass->plan, pass->world,
+			    replica->now.placed_ms + pass->service->patience_ms);
+}
+
+bool drain_doubts_successor(const struct plan_pass *pass, const struct world_replica *replica)
+{
+	const struct world_node *node = node_of(pass, replica->old.host);
+
+	return node && node->back_ms > replica->now.placed_ms &&
+	       !jaco_str_eq(node->name, replica->now.host) &&
+	       pass_is_current(pass, &replica->old) && drain_may_be_starting(pass, replica);
+}
+
 bool drain_awaits_successor(const struct plan_pass *pass, const struct world_replica *replica)
 {
 	const char *why;
 
 	return replica->phase == WORLD_STARTING && drain_may_revive(pass, replica, &replica->old) &&
 	       !jaco_str_eq(replica->old.host, replica->now.host) &&
-	       !replica_is_running(pass, replica) && !replica_is_superseded(pass, replica) &&
-	       !drain_must_move(pass, replica, &why);
+	       (!replica_is_running(pass, replica) || drain_may_be_starting(pass, replica)) &&
+	       !replica_is_superseded(pass, replica) && !drain_must_move(pass, replica, &why);
 }
 
 /* The time of a health gate starts again if the node returns. */

@@ -156,6 +156,13 @@ const char *order_waits_for(const struct plan_pass *pass, bool is_change)
 		jaco_arena_alloc_n(pass->plan->arena, pass->world->n_services, sizeof(bool)));
 }
 
+bool order_delays(const struct plan_pass *pass, const struct world_service *service)
+{
+	return order_find_wait(
+		pass, service, true,
+		jaco_arena_alloc_n(pass->plan->arena, pass->world->n_services, sizeof(bool)));
+}
+
 bool order_is_paused(const struct plan_pass *pass)
 {
 	ORDER_FOREACH(pass, service) {

@@ -18,7 +18,7 @@
  * A healthy replica that fails its requests (serving.c) neither ends its predecessor nor settles.
  * With traffic, the first and the last replica stay in STARTING until they have been compared.
  *
- * Unless failure.c forbids it, a failed gate returns the replica to what it was: in STARTING and
+ * Unless verdict.h forbids it, a failed gate returns the replica to what it was: in STARTING and
  * PREPARING the old container never stopped, in the others its spec is started again as a new
  * generation; that of a single one only when the failed one has ended, in RETURNING.  It never
  * starts again on volumes that were replaced.  Where a replica stands is in its record, so a new
@@ -121,7 +121,7 @@ static void start_old_again(struct plan_pass *pass, size_t i, const char *why)
 	replica->now.generation = replica->last_generation - 1;
 	replica->now.fence_ms = replica_fence_ms(pass);
 	replica->now.fence_before_ms = 0;
-	replica->is_done = pass->service->is_job && pass->migrated; /* it does not run twice */
+	replica->is_done = pass->service->is_job && pass->migration.ran; /* it does not run twice */
 	replica->old = (struct world_shape){.host = ""};
 	pass_enter(pass, i, WORLD_SETTLED, why);
 }
@@ -145,26 +145,34 @@ static bool is_restart(const struct plan_pass *pass, const struct world_replica 
 }
 
 /* Returns true if @action lets the new container continue as if nothing had happened. */
-static bool replace_keep(struct plan_pass *pass, const struct world_replica *replica,
-			 enum failure_action action, const char *reason)
+static bool replace_keep(struct plan_pass *pass, size_t i, enum verdict_action action,
+			 const char *reason)
 {
+	struct world_replica *replica = &pass->work[i];
+
 	switch (action) {
-	case FAILURE_WAIT:
-		if (failure_is_upgrade(pass->world, pass->service, replica))
-			pass->migrated = pass->service->revision; /* it has had time for that */
+	case VERDICT_LOOK:
+		if (!replica->failure && !facts_is_starting(pass, replica)) {
+			replica->failure = plan_text(pass->plan, facts_describe(pass, replica));
+			pass->why[i] = "failed; the nodes look at the data";
+		}
+		return true;
+	case VERDICT_WAIT:
+		migration_note_slow(pass, replica);
 		progress_pause(pass, replica->now.host, reason, true);
 		return true;
-	case FAILURE_SERVE_AND_PAUSE:
+	case VERDICT_SERVE_AND_PAUSE:
 		progress_pause(pass, replica->now.host, reason, false);
 		break;
-	case FAILURE_GO_ON:
+	case VERDICT_GO_ON:
 		pass->rollout.baseline.is_set = false;
 		break;
-	case FAILURE_RETURN:
-	case FAILURE_RETURN_AND_PAUSE:
-	case FAILURE_LEAVE_AND_PAUSE:
+	case VERDICT_RETURN:
+	case VERDICT_RETURN_AND_PAUSE:
+	case VERDICT_LEAVE_AND_PAUSE:
 		return false;
 	}
+	replica->failure = NULL;
 	plan_wake(pass->plan, pass->world->now_ms); /* for its next step */
 	return true;
 }
@@ -173,18 +181,18 @@ static void fail(struct plan_pass *pass, size_t i)
 {
 	const struct world_service *service = pass->service;
 	struct world_replica *replica = &pass->work[i];
-	const char *reason = plan_text(pass->plan, gate_describe(pass, replica));
+	enum verdict_action action = facts_decide(
+		pass, replica, progress_is_active(pass) ? pass->rollout.from_revision : 0);
+	const char *reason = facts_add_change(pass, facts_name_failure(pass, replica));
 	const char *host = replica->now.host;
 	bool was_restart = is_restart(pass, replica);
 	bool is_old_up = replica->phase == WORLD_STARTING || replica->phase == WORLD_PREPARING;
 	bool goes_on = progress_is_active(pass) && service->on_failure == JACO_ON_FAILURE_CONTINUE;
 	bool is_kept = replica_keeps_release(pass, replica); /* no verdict on the new release */
-	enum failure_action action =
-		is_kept ? FAILURE_RETURN : failure_decide(pass, replica, is_old_up);
 
-	if (replace_keep(pass, replica, action, reason))
+	if (replace_keep(pass, i, action, reason))
 		return;
-	if (!is_old_up && (goes_on || action == FAILURE_LEAVE_AND_PAUSE ||
+	if (!is_old_up && (goes_on || action == VERDICT_LEAVE_AND_PAUSE ||
 			   !replica->old.generation || data_is_replaced(service, &replica->old))) {
 		replica->old = (struct world_shape){.host = ""};
 		pass_enter(pass, i, WORLD_SETTLED, "failed, continuing");
@@ -200,7 +208,7 @@ static void fail(struct plan_pass *pass, size_t i)
 	/* A restart that failed has not happened: who asks once more gets it. */
 	if (was_restart && service->on_failure != JACO_ON_FAILURE_CONTINUE)
 		replica->nonce--;
-	progress_fail(pass, i, host, reason, action != FAILURE_RETURN);
+	progress_fail(pass, i, host, reason, action != VERDICT_RETURN);
 }
 
 /* Is every other replica that runs still on trial, or about to be? */
@@ -302,7 +310,8 @@ static bool replace_can_repeat(const struct plan_pass *pass, const struct world_
 	if (world_is_prepared(replica))
 		return true;
 	return replica->phase == WORLD_STARTING &&
-	       !absence_has_data(pass->world, pass->service, replica) &&
+	       (pass->service->has_standby ||
+		!absence_has_data(pass->world, pass->service, replica)) &&
 	       (!pass->service->is_job || !world_seen(pass->world, replica));
 }
 
@@ -318,26 +327,14 @@ void replace_leave_down_nodes(struct plan_pass *pass)
 	}
 }
 
-/* It was healthy, and has ended or fails its check since.  A fence does not count. */
-static bool has_relapsed(const struct world_observed *observed)
-{
-	return observed && strcmp(observed->code, jaco_code_name(JACO_QUORUM_LOST)) != 0 &&
-	       (observed->state == JACO_REPLICA_FAILED ||
-		observed->state == JACO_REPLICA_DEGRADED ||
-		observed->state == JACO_REPLICA_STARTING);
-}
-
 /* Both containers serve until the verdict, so a bad one only has to leave the ingress. */
 static void replace_compare(struct plan_pass *pass, size_t i)
 {
 	struct world_replica *replica = &pass->work[i];
-	enum serving_verdict verdict = serving_judge(pass, replica);
 
-	if (verdict == SERVING_BAD) {
-		fail(pass, i);
-	} else if (verdict == SERVING_DOUBTED || serving_awaits_check(pass, replica)) {
+	if (serving_awaits_check(pass, replica) || drain_doubts_successor(pass, replica))
 		return;
-	} else if (serving_needs_old(pass, replica)) {
+	if (serving_needs_old(pass, replica)) {
 		if (!replica->is_compared)
 			pass->why[i] = "healthy, compared with the old one";
 		replica->is_compared = true;
@@ -345,6 +342,17 @@ static void replace_compare(struct plan_pass *pass, size_t i)
 		serving_conclude(pass, replica);
 		pass_enter(pass, i, WORLD_YIELDING, "healthy");
 	}
+}
+
+/* Fails @pass->work[i] if it is bad. */
+static enum verdict_finding replace_judge(struct plan_pass *pass, size_t i,
+					  enum verdict_stage stage)
+{
+	enum verdict_finding finding = facts_judge(pass, &pass->work[i], stage);
+
+	if (finding == VERDICT_BAD)
+		fail(pass, i);
+	return finding;
 }
 
 /* The old one is let go when the new one beside it is healthy, or in PREPARING ready to start. */
@@ -367,19 +375,8 @@ static void advance_starting(struct plan_pass *pass, size_t i)
 		pass_enter(pass, i, replica->phase, "superseded");
 		return;
 	}
-	if (replica->is_compared && has_relapsed(world_seen(pass->world, replica))) {
-		fail(pass, i);
+	if (replace_judge(pass, i, VERDICT_START) != VERDICT_GOOD)
 		return;
-	}
-	switch (gate_of(pass, replica)) {
-	case GATE_FAILED:
-		fail(pass, i);
-		return;
-	case GATE_WAITING:
-		return;
-	case GATE_PASSED:
-		break;
-	}
 	if (replica->phase == WORLD_PREPARING) {
 		(void)stop_old(pass, i, "prepared");
 		return;
@@ -405,12 +402,8 @@ static int64_t trial_ends(const struct plan_pass *pass, const struct world_repli
 
 static void advance_yielding(struct plan_pass *pass, size_t i)
 {
-	struct world_replica *replica = &pass->work[i];
-
-	if (has_relapsed(world_seen(pass->world, replica)) ||
-	    serving_judge(pass, replica) == SERVING_BAD)
-		fail(pass, i);
-	else if (replace_is_drained(pass, replica))
+	if (replace_judge(pass, i, VERDICT_WATCH) != VERDICT_BAD &&
+	    replace_is_drained(pass, &pass->work[i]))
 		watch_or_settle(pass, i, "old one drained");
 }
 
@@ -418,33 +411,26 @@ static void advance_monitoring(struct plan_pass *pass, size_t i)
 {
 	struct world_replica *replica = &pass->work[i];
 	const struct world_observed *observed = world_seen(pass->world, replica);
-	enum serving_verdict verdict = serving_judge(pass, replica);
 	/* it may have got its first request only when the old one left */
 	int64_t due = serving_awaits_requests(pass, replica)
 			      ? replica->since_ms + pass->service->monitor_ms
 			      : trial_ends(pass, replica, observed);
 
-	if (replica_is_outdated(pass, replica)) {
-		settle(pass, i); /* something else is wanted by now */
-	} else if (has_relapsed(observed) || verdict == SERVING_BAD) {
-		fail(pass, i);
-	} else if (plan_is_due(pass->plan, pass->world, due) && verdict == SERVING_GOOD) {
+	if (replica_is_outdated(pass, replica) || /* something else is wanted by now */
+	    (replace_judge(pass, i, VERDICT_WATCH) == VERDICT_GOOD &&
+	     plan_is_due(pass->plan, pass->world, due)))
 		settle(pass, i);
-	}
 }
 
-/* Others are yet to be replaced.  An engine or a machine that restarts meanwhile says nothing of
- * the revision. */
+/* Others are yet to be replaced. */
 static void advance_settled(struct plan_pass *pass, size_t i)
 {
 	struct world_replica *replica = &pass->work[i];
-	const struct world_observed *observed = world_seen(pass->world, replica);
 
-	if (!replica->old.generation || !is_on_trial(pass, replica))
-		return;
-	if ((has_relapsed(observed) && observed->failures) ||
-	    serving_judge(pass, replica) == SERVING_BAD)
-		fail(pass, i);
+	if (replica->old.generation && is_on_trial(pass, replica))
+		(void)replace_judge(pass, i, VERDICT_REST);
+	else
+		replica->failure = NULL;
 }
 
 /* The node that @replica would get if it left @from; that may be @from again, or PLACEMENT_NONE. */
@@ -555,10 +541,8 @@ void replace_advance(struct plan_pass *pass, size_t i)
 	case WORLD_GATING:
 		if (replica_is_superseded(pass, replica))
 			replace_gated(pass, i);
-		else if (gate_of(pass, replica) == GATE_PASSED)
+		else if (replace_judge(pass, i, VERDICT_START) == VERDICT_GOOD)
 			watch_or_settle(pass, i, "healthy");
-		else if (gate_of(pass, replica) == GATE_FAILED)
-			fail(pass, i);
 		return;
 	case WORLD_MONITORING:
 		advance_monitoring(pass, i);
@@ -606,6 +590,18 @@ static bool replace_may_repeat(const struct plan_pass *pass, const struct world_
 	return replica->is_done && (pass->service->is_job || !seen || seen->lacks_container);
 }
 
+/* The containers of a service with a standby may overlap only on one copy of their data. */
+static bool replace_may_overlap(const struct plan_pass *pass, const struct world_replica *replica,
+				bool moves)
+{
+	const struct world_service *service = pass->service;
+
+	if (service->is_stop_first ||
+	    (service->is_single && (moves || data_is_replaced(service, &replica->now))))
+		return false;
+	return moves || !hold_passes_volumes(pass, replica);
+}
+
 /* Returns whether the step was begun. */
 bool replace_begin(struct plan_pass *pass, size_t i, const char *why)
 {
@@ -635,7 +631,7 @@ bool replace_begin(struct plan_pass *pass, size_t i, const char *why)
 		replace_alone(pass, i);
 		return pass->why[i] != NULL;
 	}
-	if (!pass->service->is_stop_first && (moves || !hold_passes_volumes(pass, replica)))
+	if (replace_may_overlap(pass, replica, moves))
 		replace_beside(pass, i, WORLD_STARTING, why);
 	else if (moves)
 		return stop_old(pass, i, why);

@@ -35,7 +35,7 @@ static void rollout_follow_port(struct plan_pass *pass, size_t i)
 	struct world_replica *replica = &pass->work[i];
 
 	if (pass->service->n_routes == 0 || pass->is_dropped[i] || pass->why[i] ||
-	    !failure_is_starting(pass, replica) || !pass_is_current(pass, &replica->now) ||
+	    !facts_is_starting(pass, replica) || !pass_is_current(pass, &replica->now) ||
 	    replica->now.revision == pass->service->revision)
 		return;
 	replica->now.revision = pass->service->revision;
@@ -76,7 +76,7 @@ static void rollout_skip_migration(struct plan_pass *pass, size_t i)
 		node = data_find_new_node(pass->world, service, &replica->now);
 	if (!pass_is_current(pass, &replica->now))
 		replica_place(pass, i, (size_t)(node - pass->world->nodes));
-	else if (i < pass->n_before || pass->migrated <= service->restores)
+	else if (i < pass->n_before || pass->migration.ran <= service->restores)
 		return;
 	replica->old = (struct world_shape){.host = ""};
 	replica->is_done = true;
@@ -223,7 +223,7 @@ struct progress {
 static bool rollout_doubts_settled(const struct plan_pass *pass,
 				   const struct world_replica *replica)
 {
-	return replica->phase == WORLD_SETTLED && serving_judge(pass, replica) == SERVING_DOUBTED;
+	return replica->phase == WORLD_SETTLED && serving_compare(pass, replica) == VERDICT_DOUBTED;
 }
 
 static struct progress count(struct plan_pass *pass)
@@ -239,7 +239,7 @@ static struct progress count(struct plan_pass *pass)
 		n_total++;
 		progress.any_differs |= replica_is_outdated(pass, replica);
 		if (replica->phase == WORLD_MONITORING &&
-		    serving_judge(pass, replica) == SERVING_GOOD)
+		    serving_compare(pass, replica) == VERDICT_GOOD)
 			progress.n_watched++;
 		else if (rollout_doubts_settled(pass, replica))
 			progress.in_flight++;
@@ -285,7 +285,8 @@ static void begin_steps(struct plan_pass *pass, unsigned in_flight)
 	bool is_release = is_change(pass);
 	const char *why = NULL;
 
-	if (!plan_is_due(pass->plan, pass->world, due))
+	if (!plan_is_due(pass->plan, pass->world, due) ||
+	    (is_release && migration_awaits_schemas(pass)))
 		return;
 	if (is_release || rollout_follows_restart(pass)) {
 		const char *what = rollout_has_replaced_data(pass)
@@ -329,7 +330,7 @@ static void rollout_end_overdue(struct plan_pass *pass)
 	if (!pass->has_rollout || rollout->state != JACO_ROLLOUT_PAUSED || !rollout->is_overdue)
 		return;
 	for (size_t i = 0; i < pass->n_work && rollout->revision == pass->service->revision; i++)
-		if (failure_is_starting(pass, &pass->work[i]))
+		if (facts_is_starting(pass, &pass->work[i]))
 			return;
 	rollout->state = JACO_ROLLOUT_IN_PROGRESS;
 	rollout->is_overdue = rollout->is_migrated = false;
@@ -353,6 +354,7 @@ static void supersede(struct plan_pass *pass)
 	rollout->trial = trial_begin(pass, rollout->from_revision);
 	rollout->n_failed = 0;
 	rollout->code = rollout->message = "";
+	rollout->needs = NULL;
 }
 
 /* The revision goes back by raftd's own hand, as `jaco rollback` would do it; asked for as long as
@@ -410,14 +412,26 @@ static void end_trials(struct plan_pass *pass, const char *why)
 	}
 }
 
+/* A later rollback warns of what the release has changed, such as a migration at its start. */
+static void rollout_complete(struct plan_pass *pass)
+{
+	struct world_rollout *rollout = &pass->rollout;
+	bool is_undo = strcmp(rollout->code, "health_gate_failed") == 0 && rollout->n_failed == 0;
+
+	rollout->state = is_undo ? JACO_ROLLOUT_ROLLED_BACK : JACO_ROLLOUT_COMPLETED;
+	if (rollout->from_revision && !pass->service->is_job && !pass->service->restores)
+		migration_ask(pass);
+}
+
 void rollout_pass(struct plan_pass *pass)
 {
 	struct progress progress;
 
 	rollout_end_overdue(pass);
 	supersede(pass);
+	migration_note(pass);
+	cause_note(pass);
 	for (size_t i = 0; i < pass->n_work; i++) {
-		failure_note_migration(pass, &pass->work[i]);
 		rollout_skip_migration(pass, i);
 		rollout_follow_port(pass, i);
 		if (!pass->is_dropped[i] && !pass->why[i])
@@ -435,10 +449,7 @@ void rollout_pass(struct plan_pass *pass)
 	progress = count(pass);
 	if (progress_is_active(pass) && !progress.any_differs && progress.in_flight == 0 &&
 	    progress.n_watched == 0)
-		pass->rollout.state = strcmp(pass->rollout.code, "health_gate_failed") == 0 &&
-						      pass->rollout.n_failed == 0
-					      ? JACO_ROLLOUT_ROLLED_BACK
-					      : JACO_ROLLOUT_COMPLETED;
+		rollout_complete(pass);
 	if (!progress_is_active(pass))
 		end_trials(pass, "the rollout is over");
 	else if (!is_any_to_come(pass))

@@ -10,6 +10,7 @@
 
 #include "daemons/schedd/pass.h"
 #include "libjaco/base/str.h"
+#include "libjaco/model/ids.h"
 
 #define UNTRIED_MS 10000 /* for the first result */
 #define KEPT_MS    15000 /* for a port of a container that has been healthy all along */
@@ -110,6 +111,39 @@ static bool routes_has_successor(const struct plan_pass *pass)
 	return false;
 }
 
+/* Could @replica be waiting for the data, a port or a device of a removed service? */
+static bool routes_is_blocked(const struct world *world, const struct world_replica *replica)
+{
+	static const char *const waits[] = {"", "depends_on_unmet", "isolation_pending",
+					    JACO_REPLICA_PREPARED};
+	const struct world_observed *seen = world_seen(world, replica);
+
+	return replica->phase == WORLD_PENDING ||
+	       (seen && seen->state == JACO_REPLICA_PENDING &&
+		!jaco_str_is_in(seen->code, waits, JACO_ARRAY_SIZE(waits)));
+}
+
+/* Does the successor wait for a dependency, such as its migration, that needs nothing of ours? */
+static bool routes_is_successor_delayed(const struct plan_pass *pass)
+{
+	bool is_delayed = false;
+
+	ORDER_FOREACH(pass, other)
+	{
+		size_t n;
+		const struct world_replica *replicas =
+			world_replicas(pass->world, other->deployment, other->name, &n);
+
+		for (size_t i = 0; i < n; i++)
+			if (routes_is_blocked(pass->world, &replicas[i]))
+				return false;
+		is_delayed |=
+			JACO_FIND(other->routes, other->n_routes, .from_service, pass->name) &&
+			order_delays(pass, other);
+	}
+	return is_delayed;
+}
+
 /* The successors of a removed service may need its data or its ports, and it stops only after the
  * services that depend on it. */
 bool routes_keep_removed(const struct plan_pass *pass)
@@ -121,11 +155,24 @@ bool routes_keep_removed(const struct plan_pass *pass)
 		if (other->is_retired && (other == pass->service || pass->service->n_depends > 0) &&
 		    (other->is_stop_first || other->is_stateful || other->n_host_ports > 0) &&
 		    routes_runs(pass->world, other->deployment, other->name))
-			return false;
+			return routes_is_successor_delayed(pass);
 	return true;
 }
 
 /* --- the rollout --- */
+
+/* Why the first container of @replica has not become healthy in time; NULL: it has, or may. */
+static const char *routes_find_bad_start(const struct plan_pass *pass,
+					 const struct world_replica *replica)
+{
+	const struct world_observed *seen = world_seen(pass->world, replica);
+
+	if (seen && jaco_str_eq(seen->code, "depends_on_unmet"))
+		return NULL;
+	return facts_judge(pass, replica, VERDICT_START) == VERDICT_BAD
+		       ? facts_name_failure(pass, replica)
+		       : NULL;
+}
 
 /* Why a route cannot come to @replica, which has no node or was down before; or NULL. */
 static const char *routes_find_absence(const struct plan_pass *pass,
@@ -138,7 +185,7 @@ static const char *routes_find_absence(const struct plan_pass *pass,
 		if (routes_find_healthy(pass, &pass->work[i]))
 			return NULL;
 	if (replica->now.generation)
-		return gate_find_failure(pass, replica);
+		return routes_find_bad_start(pass, replica);
 	return routes_runs(pass->world, pass->deployment, pass->name)
 		       ? NULL
 		       : jaco_arena_printf(pass->plan->arena, "%s has no node: %s", replica->id,
@@ -150,16 +197,15 @@ static const char *routes_find_failure(const struct plan_pass *pass,
 				       const struct world_replica *replica)
 {
 	const struct world_observed *seen = routes_find_healthy(pass, replica);
-	const struct world_service *service = pass->service;
 	int64_t limit_ms;
 
 	if (!seen)
 		return replica->now.generation && replica->now.placed_ms >= pass->rollout.started_ms
-			       ? gate_find_failure(pass, replica)
+			       ? routes_find_bad_start(pass, replica)
 			       : routes_find_absence(pass, replica);
 	if (routes_ask(pass, seen) != ROUTES_CLOSED)
 		return NULL;
-	limit_ms = failure_limit_ms(pass, seen, service->timeout_ms);
+	limit_ms = serving_limit_ms(pass, seen);
 	if (!plan_is_due(pass->plan, pass->world,
 			 JACO_MAX(seen->since_ms + limit_ms, pass->rollout.started_ms + KEPT_MS)))
 		return NULL;
@@ -174,15 +220,18 @@ static void routes_judge(struct plan_pass *pass)
 		const struct world_replica *replica = &pass->work[i];
 		bool is_settled =
 			replica->phase == WORLD_SETTLED && pass_is_current(pass, &replica->now);
+		enum verdict_action action;
 		const char *reason;
 
 		if (pass->is_dropped[i] || !(is_settled || replica->phase == WORLD_PENDING) ||
 		    replica->failed_revision == pass->service->revision)
 			continue;
 		reason = routes_find_failure(pass, replica);
-		if (reason)
-			progress_fail(pass, i, replica->now.host, plan_text(pass->plan, reason),
-				      failure_forbids_rollback(pass));
+		action = reason ? facts_decide(pass, NULL, pass->rollout.from_revision)
+				: VERDICT_LOOK;
+		if (action != VERDICT_LOOK)
+			progress_fail(pass, i, replica->now.host, facts_add_change(pass, reason),
+				      action != VERDICT_RETURN);
 	}
 }
 

@@ -15,6 +15,7 @@
 #include "daemons/schedd/release/evidence.h"
 
 #define NOTED_MS           60000 /* a doubt that lasts longer is reported */
+#define WRONG_PORT_MS      45000
 #define CHECK_WAIT_MS      5000
 #define ANY_ERROR          INT64_MIN
 #define AWAITED_MIN        3  /* requests of the old replicas that promise one for a new replica */
@@ -80,39 +81,18 @@ static struct world_requests serving_sum_old(const struct plan_pass *pass, unsig
 	return sum;
 }
 
-/* Since when a replica of @service has been up without interruption; INT64_MAX: none is up. */
-static int64_t serving_up_since(const struct world *world, const struct world_service *service)
+/* Without a check, a container counts as healthy before its program has opened any port. */
+int64_t serving_limit_ms(const struct plan_pass *pass, const struct world_observed *seen)
 {
-	size_t n;
-	const struct world_replica *replicas =
-		world_replicas(world, service->deployment, service->name, &n);
-	int64_t since_ms = n ? INT64_MAX : INT64_MIN;
+	const struct world_service *service = pass->service;
+	bool is_timeout_written = service->timeout_ms == service->patience_ms;
+	bool has_started = !seen->has_no_check || seen->listener;
 
-	for (size_t i = 0; i < n; i++) {
-		const struct world_replica *replica = &replicas[i];
-		const struct world_node *node = world_node(world, replica->now.host);
-		const struct world_observed *seen = world_seen(world, replica);
-
-		if (replica->is_done ||
-		    (service->is_one_shot && seen && seen->state == JACO_REPLICA_FAILED))
-			return INT64_MIN;
-		if (node && node->is_reachable && seen && seen->state == JACO_REPLICA_RUNNING)
-			since_ms = JACO_MIN(since_ms, seen->since_ms);
-	}
-	return since_ms;
-}
-
-/* Many compose files do not list their database in depends_on, so any stateful service counts.  A
- * proxy's own error may be about any service. */
-int64_t serving_dependencies_since(const struct plan_pass *pass, bool is_of_proxy)
-{
-	int64_t since_ms = INT64_MIN;
-
-	ORDER_FOREACH(pass, other)
-		if (other != pass->service && !other->job && !other->is_job && !other->is_retired &&
-		    (is_of_proxy || other->is_stateful || order_needs(pass->service, other->name)))
-			since_ms = JACO_MAX(since_ms, serving_up_since(pass->world, other));
-	return since_ms;
+	for (size_t i = 0; i < service->n_routes && !service->is_undo && !is_timeout_written; i++)
+		if (seen->listens_elsewhere || (seen->is_unhealthy && service->is_stateful) ||
+		    (has_started && seen->requests.closed_port == service->routes[i].port))
+			return JACO_MIN(service->timeout_ms, WRONG_PORT_MS);
+	return service->timeout_ms;
 }
 
 static void serving_add_dependent(struct world_requests its, int64_t since_ms,
@@ -161,7 +141,7 @@ struct world_baseline serving_baseline(const struct plan_pass *pass)
 	    dependents.failed * 100 >= (dependents.ok + dependents.failed) * DEPENDENTS_PERCENT) {
 		baseline.ok = dependents.ok;
 		baseline.failed = dependents.failed;
-	} else if (failure_is_crossing(pass)) {
+	} else if (migration_is_crossing(pass)) {
 		baseline.failed += serving_sum_dependents(pass, 0).failed;
 	}
 	return baseline;
@@ -180,7 +160,7 @@ static bool serving_is_backend(const struct plan_pass *pass, const struct eviden
 		return false;
 	if (old->ok + old->failed + own->ok + own->failed == 0)
 		return !own->has_waiting && !own->hung_ms && !facts->old.ok;
-	return !old->failed && !own->is_failing && failure_is_crossing(pass) &&
+	return !old->failed && !own->is_failing && migration_is_crossing(pass) &&
 	       serving_sum_dependents(pass, 0).failed > 0;
 }
 
@@ -217,9 +197,8 @@ static int64_t serving_start_ms(const struct plan_pass *pass, const struct world
 			strcmp(seen->listener, jaco_arena_printf(pass->plan->arena, "127.0.0.1:%u",
 								 seen->requests.closed_port)) == 0;
 
-	return is_local && !pass->service->is_stateful
-		       ? pass->service->patience_ms
-		       : failure_limit_ms(pass, seen, pass->service->timeout_ms);
+	return is_local && !pass->service->is_stateful ? pass->service->patience_ms
+						       : serving_limit_ms(pass, seen);
 }
 
 static struct evidence_facts serving_gather(const struct plan_pass *pass,
@@ -240,7 +219,7 @@ static struct evidence_facts serving_gather(const struct plan_pass *pass,
 		facts.old = serving_sum_old(pass, facts.own.closed_port);
 	}
 	if (!facts.own.closed_port && serving_is_backend(pass, &facts)) {
-		bool is_crossing = failure_is_crossing(pass);
+		bool is_crossing = migration_is_crossing(pass);
 
 		/* a rollback often follows a release at once, whose start has left errors */
 		facts.own =
@@ -264,50 +243,50 @@ static struct evidence_facts serving_gather(const struct plan_pass *pass,
 		facts.old = serving_sum_old(pass, facts.own.closed_port);
 	}
 	if (facts.own.failed || facts.own.hung_ms)
-		facts.dependencies_ms = serving_dependencies_since(pass, facts.is_of_proxy);
+		facts.dependencies_ms = cause_find(pass, facts.is_of_proxy).up_ms;
 	return facts;
 }
 
-static struct evidence serving_get_verdict(const struct plan_pass *pass,
-					   const struct world_replica *replica)
+static struct evidence serving_get_evidence(const struct plan_pass *pass,
+					    const struct world_replica *replica)
 {
 	const struct world_observed *seen = serving_find_subject(pass, replica);
 	struct evidence_facts facts;
-	struct evidence verdict;
+	struct evidence evidence;
 
 	if (!seen)
 		return (struct evidence){.fault = EVIDENCE_NONE};
 	facts = serving_gather(pass, replica, seen);
-	verdict = evidence_judge(&facts);
-	if (verdict.wake_ms)
-		plan_wake(pass->plan, verdict.wake_ms);
-	return verdict;
+	evidence = evidence_judge(&facts);
+	if (evidence.wake_ms)
+		plan_wake(pass->plan, evidence.wake_ms);
+	return evidence;
 }
 
-enum serving_verdict serving_judge(const struct plan_pass *pass,
-				   const struct world_replica *replica)
+enum verdict_finding serving_compare(const struct plan_pass *pass,
+				     const struct world_replica *replica)
 {
-	struct evidence verdict = serving_get_verdict(pass, replica);
+	struct evidence evidence = serving_get_evidence(pass, replica);
 
-	return verdict.fault == EVIDENCE_NONE ? SERVING_GOOD
-	       : verdict.is_proven            ? SERVING_BAD
-					      : SERVING_DOUBTED;
+	return evidence.fault == EVIDENCE_NONE ? VERDICT_GOOD
+	       : evidence.is_proven            ? VERDICT_BAD
+					       : VERDICT_DOUBTED;
 }
 
 bool serving_needs_old(const struct plan_pass *pass, const struct world_replica *replica)
 {
-	struct evidence verdict = serving_get_verdict(pass, replica);
+	struct evidence evidence = serving_get_evidence(pass, replica);
 
-	for (size_t i = 0; verdict.is_final && i < pass->n_work; i++)
+	for (size_t i = 0; evidence.is_final && i < pass->n_work; i++)
 		if (!pass->is_dropped[i] && &pass->work[i] != replica &&
-		    serving_judge(pass, &pass->work[i]) != SERVING_GOOD)
+		    serving_compare(pass, &pass->work[i]) != VERDICT_GOOD)
 			return true;
-	return verdict.needs_old;
+	return evidence.needs_old;
 }
 
 void serving_conclude(struct plan_pass *pass, const struct world_replica *replica)
 {
-	if (serving_get_verdict(pass, replica).is_final)
+	if (serving_get_evidence(pass, replica).is_final)
 		pass->rollout.baseline.is_set = false;
 }
 
@@ -360,15 +339,16 @@ const char *serving_describe(const struct plan_pass *pass, const struct world_re
 {
 	const struct world_observed *seen = world_seen(pass->world, replica);
 	struct evidence_facts facts = serving_gather(pass, replica, seen);
-	struct evidence verdict = evidence_judge(&facts);
+	struct evidence evidence = evidence_judge(&facts);
 	struct jaco_arena *arena = pass->plan->arena;
 
-	switch (verdict.fault) {
+	switch (evidence.fault) {
 	case EVIDENCE_CLOSED_PORT:
 		return serving_describe_closed(seen, arena);
 	case EVIDENCE_REFUSING_PORT:
 		return jaco_arena_printf(arena, "port %u/%s is closed, but open in the old release",
-					 verdict.port.number, verdict.port.is_udp ? "udp" : "tcp");
+					 evidence.port.number,
+					 evidence.port.is_udp ? "udp" : "tcp");
 	case EVIDENCE_MISSING_PAGES:
 		return jaco_arena_printf(
 			arena, "%" PRIu64 " requests got 404 for pages that the old release serves",
@@ -376,7 +356,7 @@ const char *serving_describe(const struct plan_pass *pass, const struct world_re
 	case EVIDENCE_SLOW:
 		return jaco_arena_printf(
 			arena, "it is slow: most responses take over %u ms instead of under %u ms",
-			verdict.slow_ms, verdict.old_ms);
+			evidence.slow_ms, evidence.old_ms);
 	case EVIDENCE_FAILURES:
 	case EVIDENCE_NONE:
 		break;
@@ -394,7 +374,7 @@ void serving_note_doubt(struct plan_pass *pass)
 		const struct world_observed *seen = serving_find_subject(pass, replica);
 
 		if (pass->is_dropped[i] || !pass_is_under_way(replica->phase) || !seen ||
-		    serving_judge(pass, replica) != SERVING_DOUBTED ||
+		    serving_compare(pass, replica) != VERDICT_DOUBTED ||
 		    !plan_is_due(pass->plan, pass->world, serving_since(replica, seen) + NOTED_MS))
 			continue;
 		if (!pass->rollout.code[0])

@@ -4,14 +4,14 @@
  *
  * 1. Only a forward release is on trial, and only if its predecessor was not crashing too.
  * 2. A restart or a switch of data continues the trial.  The next release ends it.
- * 3. It fails if half of the replicas keep crashing, although their dependencies are up.
- * 4. It never fails if the data may have changed its form or place, whatever on_failure says.  The
- *    data has been in use for minutes, so any doubt counts. */
+ * 3. It fails if half of the replicas keep crashing, and verdict.h blames one of them.
+ * 4. It never fails if the data has changed its form or place, whatever on_failure says.  The data
+ *    has been in use for minutes, so any doubt counts. */
 #include "daemons/schedd/pass.h"
+#include "daemons/schedd/release/evidence.h"
 
-#define TRIAL_MS    (5 * 60 * 1000)
 #define UNSTEADY_RESTARTS 3
-#define RECOVERY_MS 30000 /* after the return of a dependency, a crash may still be its result */
+#define LOOK_AGE_MS       10000
 
 static bool trial_is_crashing(const struct plan_pass *pass)
 {
@@ -36,7 +36,7 @@ static bool trial_was_unsteady(const struct plan_pass *pass)
 		const struct world_observed *seen = world_seen(pass->world, &pass->work[i]);
 
 		if (seen && seen->restarts >= UNSTEADY_RESTARTS &&
-		    pass->world->now_ms - seen->since_ms < TRIAL_MS)
+		    pass->world->now_ms - seen->since_ms < WORLD_TRIAL_MS)
 			return true;
 	}
 	return trial_is_crashing(pass);
@@ -53,11 +53,6 @@ struct world_trial trial_begin(const struct plan_pass *pass, uint64_t from_revis
 	return (struct world_trial){.release = service->release};
 }
 
-static bool trial_is_down(const struct world_observed *seen)
-{
-	return seen->state == JACO_REPLICA_DEGRADED || seen->state == JACO_REPLICA_FAILED;
-}
-
 /* After a run of a minute, a container is restarted so quickly that it is never seen down. */
 static const char *trial_describe(const struct plan_pass *pass, const struct world_replica *replica)
 {
@@ -65,52 +60,63 @@ static const char *trial_describe(const struct plan_pass *pass, const struct wor
 
 	return jaco_arena_printf(pass->plan->arena, "%s on %s did not keep running: %s",
 				 replica->id, replica->now.host,
-				 trial_is_down(seen) ? seen->message
-						     : "it exited or became unhealthy three times");
+				 seen->state == JACO_REPLICA_DEGRADED ||
+						 seen->state == JACO_REPLICA_FAILED
+					 ? seen->message
+					 : "it exited or became unhealthy three times");
 }
 
-/* A replica that keeps crashing, by no fault of a dependency; or NULL. */
+/* A replica that keeps crashing by the fault of its release; or NULL. */
 static const struct world_replica *trial_find_witness(const struct plan_pass *pass)
 {
-	int64_t up_ms = serving_dependencies_since(pass, false);
-
-	for (size_t i = 0; i < pass->n_work; i++) {
-		const struct world_replica *replica = &pass->work[i];
-		const struct world_observed *seen = world_seen(pass->world, replica);
-
-		if (!seen || !seen->is_crashing || replica->phase != WORLD_SETTLED)
-			continue;
-		if (up_ms <= pass->rollout.trial.began_ms ||
-		    (trial_is_down(seen) && up_ms < seen->since_ms - RECOVERY_MS))
-			return replica;
-	}
+	for (size_t i = 0; i < pass->n_work; i++)
+		if (pass->work[i].phase == WORLD_SETTLED &&
+		    facts_judge(pass, &pass->work[i], VERDICT_TRIAL) == VERDICT_BAD)
+			return &pass->work[i];
 	return NULL;
 }
 
-/* A task may be a migration although nothing waits for it, and a rollback runs its old one. */
-static bool trial_has_run_task(const struct plan_pass *pass, const struct world_service *task)
+/* Rule 4.  A change that is known needs no further look; any other follows the last crash. */
+static bool trial_may_return(struct plan_pass *pass, const struct world_replica *witness)
 {
-	const struct world_rollout *rollout =
-		world_rollout(pass->world, task->deployment, task->name);
-	size_t n;
-	const struct world_replica *first =
-		world_replicas(pass->world, task->deployment, task->name, &n);
+	int64_t now_ms = pass->world->now_ms,
+		crashed_ms = world_seen(pass->world, witness)->since_ms;
+	int64_t since_ms = JACO_MAX(now_ms - LOOK_AGE_MS, crashed_ms <= now_ms ? crashed_ms : 0);
+	uint64_t revision = pass->service->previous_revision;
 
-	return n > 0 && !task->job && first->is_done &&
-	       ((rollout && rollout->revision > task->previous_revision) ||
-		first->now.placed_ms >= pass->rollout.started_ms);
+	return revision && !pass->service->converts && !migration_find(pass, revision).change &&
+	       !migration_awaits_look(pass, since_ms) && !migration_find(pass, revision).is_found &&
+	       !migration_suspects_task(pass, revision);
 }
 
-/* Rule 4. */
-static bool trial_may_return(const struct plan_pass *pass)
+/* The requests of a backend arrive at the services in front of it. */
+static bool trial_fails_requests(const struct plan_pass *pass)
 {
-	const struct world_service *service = pass->service;
+	ORDER_FOREACH(pass, service)
+	{
+		size_t n;
+		const struct world_replica *replicas =
+			world_replicas(pass->world, service->deployment, service->name, &n);
 
-	ORDER_FOREACH(pass, other)
-		if (trial_has_run_task(pass, other))
-			return false;
-	return service->previous_revision && !service->converts &&
-	       !failure_has_migrated_since(pass, service->previous_revision);
+		for (size_t i = 0; i < n; i++) {
+			const struct world_observed *seen = world_seen(pass->world, &replicas[i]);
+
+			if (seen && evidence_has_symptoms(&seen->requests))
+				return true;
+		}
+	}
+	return false;
+}
+
+/* Alarms that are read later offer the rollback only then. */
+static void trial_note_trouble(struct plan_pass *pass)
+{
+	struct world_trial *trial = &pass->rollout.trial;
+	bool fails_requests = !trial->is_troubled && trial_fails_requests(pass);
+
+	for (size_t i = 0; i < pass->n_work && !trial->is_troubled; i++)
+		trial->is_troubled =
+			facts_is_troubled(pass, &pass->work[i], fails_requests && i == 0);
 }
 
 void trial_pass(struct plan_pass *pass)
@@ -120,16 +126,18 @@ void trial_pass(struct plan_pass *pass)
 	const struct world_replica *witness;
 
 	if (!pass->has_rollout || rollout->state != JACO_ROLLOUT_COMPLETED ||
-	    !rollout->trial.release || rollout->trial.release != service->release)
+	    !rollout->trial.release)
 		return;
-	if (!rollout->trial.began_ms)
+	if (!rollout->trial.began_ms && rollout->trial.release == service->release)
 		rollout->trial.began_ms = pass->world->now_ms;
-	if (pass->world->now_ms - rollout->trial.began_ms >= TRIAL_MS ||
-	    service->on_failure != JACO_ON_FAILURE_ROLLBACK || !trial_is_crashing(pass) ||
-	    !trial_may_return(pass))
+	if (pass->world->now_ms - rollout->trial.began_ms >= WORLD_TRIAL_MS)
+		return;
+	trial_note_trouble(pass);
+	if (rollout->trial.release != service->release ||
+	    service->on_failure != JACO_ON_FAILURE_ROLLBACK || !trial_is_crashing(pass))
 		return;
 	witness = trial_find_witness(pass);
-	if (!witness)
+	if (!witness || !trial_may_return(pass, witness))
 		return;
 	rollout->revision = service->revision;
 	rollout->from_revision = service->previous_revision;

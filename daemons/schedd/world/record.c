@@ -28,7 +28,8 @@ static void take_policy(struct world_service *out, const struct wire_service *se
 	out->monitor_ms = 5000;
 	if (!policy)
 		return;
-	out->is_stop_first = policy->order == JACO_ORDER_STOP_FIRST;
+	out->is_stop_first =
+		policy->order == JACO_ORDER_STOP_FIRST || (service->single && !service->shares);
 	out->parallel = JACO_MAX(policy->parallel, 1u);
 	out->timeout_ms = policy->timeout_ms;
 	out->patience_ms = policy->patience_ms ? policy->patience_ms : policy->timeout_ms;
@@ -135,12 +136,16 @@ struct world_service record_service(const struct wire_deployment *deployment,
 		.revision = deployment->revision,
 		.born = deployment->born,
 		.applied_ms = record_ms(deployment->asked),
+		.updated_ms = record_ms(deployment->updated),
 		.certified_ms = deployment->certificates.n ? record_ms(deployment->updated) : 0,
 		.is_deleted = deployment->deleting,
 		.is_stopped = deployment->stopped,
 		.release = deployment->release ? deployment->release : deployment->revision,
 		.converts = deployment->converts,
-		.previous_revision = deployment->previous,
+		.has_schema = service->has_schema,
+		.is_inspectable = service->inspectable,
+		.previous_revision =
+			deployment->rejected ? deployment->rejected : deployment->previous,
 		.is_undo = deployment->undoes != 0,
 		.restores = deployment->restores,
 		.spec_hash = service->spec_hash,
@@ -272,6 +277,7 @@ struct world_replica record_replica(const struct wire_replica *replica, uint64_t
 		.is_done = replica->done,
 		.is_compared = replica->compared,
 		.failed_revision = replica->failed_revision,
+		.failure = replica->failure,
 		.code = text(replica->code),
 		.message = text(replica->message),
 		.near = text(replica->near),
@@ -313,9 +319,53 @@ struct world_rollout record_rollout(const struct wire_rollout *rollout, uint64_t
 		.host = rollout->host,
 		.baseline = {rollout->judged, rollout->old_ok, rollout->old_failed,
 			     rollout->old_closed},
-		.trial = {rollout->trial, record_ms(rollout->trial_began)},
+		.needs = rollout->needs,
+		.trial = {rollout->trial, record_ms(rollout->trial_began), rollout->troubled},
 		.mod = mod,
 	};
+}
+
+struct world_counter record_counter(const struct wire_counter *counter, uint64_t mod)
+{
+	return (struct world_counter){.next = counter->next,
+				      .home = text(counter->home),
+				      .migration = {.ran = counter->migrated,
+						    .looked = counter->looked,
+						    .changed = counter->changed,
+						    .change = counter->change,
+						    .schema = counter->schema,
+						    .schema_since = counter->schema_since,
+						    .asked_ms = record_ms(counter->asked)},
+				      .mod = mod};
+}
+
+struct wire_counter record_from_counter(const struct world_counter *counter)
+{
+	const struct world_migration *migration = &counter->migration;
+
+	return (struct wire_counter){.next = counter->next,
+				     .home = counter->home[0] ? counter->home : NULL,
+				     .deployment = migration->change ? counter->deployment : NULL,
+				     .migrated = migration->ran,
+				     .looked = migration->looked,
+				     .changed = migration->changed,
+				     .change = migration->change,
+				     .schema = migration->schema,
+				     .schema_since = migration->schema_since,
+				     .asked = (uint64_t)migration->asked_ms};
+}
+
+static struct world_look record_look(const struct wire_data_look *look)
+{
+	if (!look)
+		return (struct world_look){.is_present = false};
+	return (struct world_look){.is_present = true,
+				   .has_failed = look->failed,
+				   .is_final = look->final,
+				   .asked_ms = record_ms(look->asked),
+				   .revision = look->revision,
+				   .schema = look->schema,
+				   .change = look->change};
 }
 
 struct world_observed record_observed(const struct wire_obs_replica *replica,
@@ -342,6 +392,7 @@ struct world_observed record_observed(const struct wire_obs_replica *replica,
 			gen->fault && jaco_faults_find(gen->fault->code) == JACO_FAULTS_WRONG_PORT,
 		.is_unhealthy = gen->unhealthy,
 		.has_no_check = gen->unchecked,
+		.look = record_look(gen->look),
 		.listener = gen->diagnosis && gen->diagnosis->listeners.n
 				    ? gen->diagnosis->listeners.v[0]
 				    : NULL,
@@ -507,6 +558,7 @@ struct wire_replica record_from_replica(const struct world_replica *replica, int
 		.done = replica->is_done,
 		.compared = replica->is_compared,
 		.failed_revision = replica->failed_revision,
+		.failure = replica->failure,
 		.phase = phase_word(replica),
 		.returning = replica->phase == WORLD_RETURNING,
 		.since = (uint64_t)replica->since_ms,
@@ -557,6 +609,8 @@ struct wire_rollout record_from_rollout(const struct world_rollout *rollout, int
 		.old_closed = rollout->baseline.has_closed_port,
 		.trial = rollout->trial.release,
 		.trial_began = (uint64_t)rollout->trial.began_ms,
+		.troubled = rollout->trial.is_troubled,
+		.needs = rollout->needs,
 	};
 }
 

@@ -21,6 +21,9 @@ struct world_replica record_replica(const struct wire_replica *replica, uint64_t
 struct world_rollout record_rollout(const struct wire_rollout *rollout, uint64_t mod);
 struct world_sleep record_sleep(const struct wire_sleep *sleep, uint64_t mod);
 struct world_cron record_cron(const struct wire_cron *cron, uint64_t mod, struct jaco_arena *arena);
+/* Without the names, which are in its key. */
+struct world_counter record_counter(const struct wire_counter *counter, uint64_t mod);
+struct wire_counter record_from_counter(const struct world_counter *counter);
 struct world_observed record_observed(const struct wire_obs_replica *replica,
 				      const struct wire_obs_gen *gen);
 

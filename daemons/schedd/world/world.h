@@ -51,6 +51,7 @@ struct world_node {
 	bool is_reachable;                      /* by gossip */
 	bool is_down; /* its machine has failed unexpectedly, and the timeouts are auto */
 	int64_t unreachable_since_ms;           /* when not reachable */
+	int64_t back_ms;                        /* since when it is reachable; 0: not known */
 	uint64_t cpu_milli, memory_bytes; /* capacity; 0 unknown: reservations are not checked */
 	const char **volumes;             /* of deployments that are or were */
 	size_t n_volumes;
@@ -101,6 +102,7 @@ struct world_service {
 	uint64_t born;   /* older replicas are of a deployment that was deleted */
 	bool is_deleted; /* with its deployment */
 	int64_t applied_ms; /* last apply of its deployment */
+	int64_t updated_ms; /* its last change of any kind */
 	int64_t certified_ms; /* its deployment's certificates arrived no later; 0: it has none */
 	bool awaits_job;      /* a service of its deployment does, see rules/older_data.h */
 	int64_t prepared_ms;  /* when that wait last ended */
@@ -127,7 +129,7 @@ struct world_service {
 	bool is_stateful;
 	bool has_index;      /* a first replica needs @index, to find its anonymous volumes */
 	uint64_t index;
-	bool is_single;      /* never two containers at once */
+	bool is_single;      /* never containers on two nodes; with is_stop_first, never two */
 	bool has_standby;    /* its data may be promoted on another node */
 	bool is_promotable;  /* and a drain can count on that */
 	bool needs_takeover; /* its primary has failed, and its standby could take over */
@@ -144,7 +146,8 @@ struct world_service {
 	unsigned max_failure_permille;
 	uint64_t release;           /* the revision, not counting switches of data */
 	bool converts;              /* see deployment.converts */
-	uint64_t previous_revision; /* the last that came up; 0 none */
+	bool has_schema, is_inspectable; /* as in its record */
+	uint64_t previous_revision;      /* to which a failure returns; 0 none */
 	bool is_undo;               /* the revision takes a failed one back */
 	uint64_t restores;          /* by a rollback, of either kind; 0: a forward release */
 	struct world_route *routes; /* those that are pending */
@@ -210,6 +213,7 @@ struct world_replica {
 	bool is_compared;         /* STARTING: it was healthy, and serves beside the old one */
 	bool is_suspended;        /* only its fence runs, and that can be cancelled */
 	bool is_done;             /* it has completed, and no node has to run it any more */
+	const char *failure;      /* why `now` has failed, until the verdict; or NULL */
 	const char *code, *message; /* PENDING: why */
 	const char *near, *hurdle, *unmet; /* so: placement_nearest(), its rule, the constraint */
 	uint64_t mod;               /* store revision of the record; 0: not stored yet */
@@ -255,6 +259,14 @@ struct world_requests {
 	struct world_port ports[WORLD_PORTS_MAX];
 };
 
+/* A data_look. */
+struct world_look {
+	bool is_present, has_failed, is_final;
+	int64_t asked_ms;
+	uint64_t revision, schema;
+	const char *change; /* or NULL */
+};
+
 struct world_observed {
 	const char *id, *host;
 	uint64_t generation;
@@ -275,6 +287,11 @@ struct world_observed {
 	bool listens_elsewhere; /* than at the port of its check */
 	const char *listener; /* an address that it listens on, if it fails; NULL: unknown */
 	struct world_requests requests;
+	struct world_look look;
+	/* While it fails in a release: the services of any deployment that it asks for or names. */
+	const struct world_service **needs;
+	size_t n_needs;
+	bool has_neighbours; /* then: it is in a shared network */
 };
 
 struct world_run {
@@ -321,9 +338,12 @@ struct world_baseline {
 	bool has_closed_port;
 };
 
+#define WORLD_TRIAL_MS (INT64_C(5) * 60 * 1000)
+
 struct world_trial {
 	uint64_t release; /* 0: none is on trial */
 	int64_t began_ms; /* 0: its rollout has not completed */
+	bool is_troubled; /* a fault has begun with it */
 };
 
 struct world_rollout {
@@ -337,16 +357,26 @@ struct world_rollout {
 	const char *host;           /* where its replica failed; may be NULL */
 	bool is_overdue;            /* paused until a container that is still starting is healthy */
 	bool is_migrated; /* paused because the old release may be unable to use the data */
+	const char
+		*needs; /* "deployment/service", for lack of which a replica has failed; or NULL */
 	struct world_baseline baseline;
 	struct world_trial trial;
 	uint64_t mod;
+};
+
+/* What a service has done to its data, or for a database what was done to it; migration.c. */
+struct world_migration {
+	uint64_t ran, looked, changed; /* revisions, see rules/migration.h */
+	const char *change;            /* in that last one; NULL: not known */
+	uint64_t schema, schema_since; /* the last that was seen, and the revision of the first */
+	int64_t asked_ms;              /* for a look at the deployment's data */
 };
 
 struct world_counter {
 	const char *deployment, *service;
 	uint64_t next;
 	const char *home;  /* "": none */
-	uint64_t migrated; /* the last revision in which it changed the data; failure.c */
+	struct world_migration migration;
 	uint64_t mod;
 };
 
@@ -428,6 +458,8 @@ struct world {
 	int64_t changed_ms;          /* of the last change of a deployment that this leader saw */
 	bool can_save_hourly;        /* all nodes support world_job.is_hourly */
 	bool can_roam;               /* all nodes support world_job.roams */
+	bool can_look;               /* all nodes report world_look */
+	bool needs_neighbours;       /* a verdict may depend on other deployments */
 	int64_t connected_ms;        /* no former member was reachable after this time */
 	struct world_node *nodes;    /* by name */
 	size_t n_nodes;

@@ -510,6 +510,7 @@ struct jaco_service {
 	/* health and order */
 	struct jaco_healthcheck healthcheck;
 	struct jaco_probe probe;
+	bool is_routed;              /* a route leads to it */
 	uint16_t default_probe_port; /* first routed, published or exposed TCP port; 0 none */
 	struct jaco_dependency *depends_on; /* sorted by service */
 	size_t n_depends_on;
@@ -534,6 +535,7 @@ struct jaco_service {
 	bool is_single;      /* single: true */
 	const struct jaco_standby *standby; /* that it owns; or NULL */
 	const char *standby_of; /* the owner of the standby whose data it writes; or NULL */
+	bool shares;            /* with standby_of: its containers may run side by side */
 	bool proxy_protocol; /* of its published TCP ports */
 	const char *reload_signal; /* new contents of secrets replace no container; NULL: they do */
 	bool is_stateful;   /* writable named volume or bind */
@@ -549,6 +551,10 @@ uint32_t jaco_service_restart_budget(const struct jaco_service *service);
  * restart: says that it is to go on, and nothing that it serves anybody: no port, no healthcheck,
  * no other service that waits for it to be healthy. */
 bool jaco_service_may_complete(const struct jaco_service *service);
+
+/* Apart from its data, can a second container of @service start while the first one runs?  Not with
+ * a port, an address or a device that only one of them can have. */
+bool jaco_service_may_overlap(const struct jaco_service *service);
 
 /* Is its image Traefik, nginx-proxy, caddy-docker-proxy, or a companion of one?  JACO's ingress
  * replaces these. */

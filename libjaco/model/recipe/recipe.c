@@ -302,6 +302,16 @@ const char *jaco_recipe_save(const struct jaco_service *service, struct jaco_are
 				 recipe_common_sh, recipe->script);
 }
 
+const char *jaco_recipe_schema(const struct jaco_service *service, struct jaco_arena *arena)
+{
+	const struct jaco_recipe *recipe = jaco_recipe_find(service);
+
+	return jaco_arena_printf(arena, "action=list_%s own_login=%s\n%s%s%srun",
+				 recipe->script == recipe_mysql_sh ? "mysql" : "postgres",
+				 jaco_recipe_uses_own_login(recipe, service) ? "1" : "",
+				 recipe_common_sh, recipe->script, recipe_schema_sh);
+}
+
 const char *jaco_recipe_log(const struct jaco_service *service, const struct jaco_backup *backup,
 			    struct jaco_arena *arena)
 {

@@ -66,10 +66,14 @@ void jaco_recipe_expand(const struct jaco_recipe *recipe, const struct jaco_serv
 /* The command that makes @service write what it has only in memory; NULL if it needs none. */
 const char *jaco_recipe_save(const struct jaco_service *service, struct jaco_arena *arena);
 
+/* The command that lists the schema of @service, for which jaco_schema_is_readable() holds. */
+const char *jaco_recipe_schema(const struct jaco_service *service, struct jaco_arena *arena);
+
 /* The value for log_script of @backup, a PostgreSQL database. */
 const char *jaco_recipe_log(const struct jaco_service *service, const struct jaco_backup *backup,
 			    struct jaco_arena *arena);
 
 /* The scripts, embedded by the build. */
 extern const char recipe_common_sh[], recipe_mongo_sh[], recipe_mysql_sh[], recipe_postgres_sh[],
-	recipe_postgres_log_sh[], recipe_postgres_settings_sh[], recipe_redis_sh[];
+	recipe_postgres_log_sh[], recipe_postgres_settings_sh[], recipe_redis_sh[],
+	recipe_schema_sh[];

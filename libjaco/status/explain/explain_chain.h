@@ -121,8 +121,8 @@ const struct wire_rollout *chain_find_failed(const struct jaco_view *view,
  * CHAIN_DEPTH_MAX services. */
 bool chain_is_short(const struct chain *chain, const char *deployment, const char *service);
 
-/* Has the current revision just replaced a release that served?  The old release of a stateful
- * service may not read its data any more, so a rollback is unsafe advice then. */
+/* Has the current revision just replaced a release that served?  Not if it has migrated data, since
+ * a rollback is unsafe advice then. */
 bool chain_is_new_release(const struct jaco_view *view, const struct wire_deployment *record);
 
 /* Add the rollback of a recent release of @record to the @remedy for a fault of @service.  @record

@@ -3,23 +3,29 @@
  * explain_release.c - names a recent release as a possible cause, and offers its rollback. */
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"
+#include "libjaco/rules/migrated.h"
 #include "libjaco/status/explain/explain_chain.h"
-#include "libjaco/wire/records.h"
 
-#define OFFERED_MS (60 * 60 * 1000) /* an alarm may be read long after it began */
+#define TRIAL_MS   (INT64_C(5) * 60 * 1000)
+#define OFFERED_MS (INT64_C(60) * 60 * 1000) /* an alarm may be read long after it began */
 
 struct release {
 	uint64_t number, previous; /* 0: none is recent */
-	bool may_have_migrated;
 };
 
-static bool release_is_recent(const struct wire_rollout *rollout, int64_t limit_ms)
+/* Can a fault of now have begun with the release of @rollout?  schedd knows that once the trial has
+ * ended, or a service that it needs has gone down, or its data has moved. */
+static bool release_is_suspect(const struct wire_deployment *record,
+			       const struct wire_rollout *rollout, int64_t limit_ms)
 {
 	uint64_t ended = rollout->trial_began ? rollout->trial_began : rollout->updated;
+	int64_t age_ms = jaco_time_wall_ms() - (int64_t)ended;
 
-	return (rollout->from_revision || rollout->trial) &&
-	       rollout->old_failed <= rollout->old_ok &&
-	       jaco_time_wall_ms() - (int64_t)ended < limit_ms;
+	if (!(rollout->from_revision || rollout->trial) || rollout->old_failed > rollout->old_ok)
+		return false;
+	if (rollout->troubled || rollout->state == JACO_ROLLOUT_PAUSED)
+		return age_ms < limit_ms;
+	return age_ms < TRIAL_MS && !rollout->needs && !record->release;
 }
 
 /* The current release, or an earlier one if that was the last to change @subject. */
@@ -28,28 +34,25 @@ static struct release release_find(const struct jaco_view *view,
 				   int64_t limit_ms)
 {
 	struct release found = {record->release ? record->release : record->revision,
-				record->previous, record->converts};
+				record->previous};
 	const struct wire_rollout *own =
 		subject ? jaco_view_getf(view, "/rollout/%s/%s", record->name, subject) : NULL;
-	bool is_recent = false;
+	bool is_suspect = false;
 
 	if (own && own->trial && own->trial < found.number && own->from_revision &&
-	    !record->restores && release_is_recent(own, limit_ms))
-		found = (struct release){own->trial, own->from_revision, false};
+	    !record->restores && release_is_suspect(record, own, limit_ms))
+		found = (struct release){own->trial, own->from_revision};
 	for (size_t i = 0; i < record->services.n; i++) {
-		const struct wire_service *service = &record->services.v[i];
-		const struct wire_rollout *rollout =
-			jaco_view_getf(view, "/rollout/%s/%s", record->name, service->name);
+		const struct wire_rollout *rollout = jaco_view_getf(
+			view, "/rollout/%s/%s", record->name, record->services.v[i].name);
 
 		if (!rollout || rollout->to_revision < found.number)
 			continue;
 		if (rollout->state == JACO_ROLLOUT_ROLLED_BACK)
 			return (struct release){.number = 0};
-		found.may_have_migrated |=
-			service->stateful || jaco_records_is_migration(record, service->name);
-		is_recent |= release_is_recent(rollout, limit_ms);
+		is_suspect |= release_is_suspect(record, rollout, limit_ms);
 	}
-	return is_recent && found.previous && !record->previous_failed && !record->undoes
+	return is_suspect && found.previous && !record->previous_failed && !record->undoes
 		       ? found
 		       : (struct release){.number = 0};
 }
@@ -60,15 +63,31 @@ static struct release release_find_restored(const struct wire_deployment *record
 	bool is_recent = jaco_time_wall_ms() - (int64_t)record->updated < OFFERED_MS;
 
 	return is_recent && record->previous && record->previous < record->restores
-		       ? (struct release){record->restores, record->previous, true}
+		       ? (struct release){record->restores, record->previous}
 		       : (struct release){.number = 0};
+}
+
+/* What a rollback of @release would not undo, as the end of a sentence. */
+static const char *release_describe_data(const struct jaco_view *view,
+					 const struct wire_deployment *record,
+					 struct release release, struct jaco_arena *arena)
+{
+	struct jaco_migrated found = jaco_migrated_find(view, record, release.previous);
+
+	if (!found.is_found)
+		return "";
+	return jaco_arena_printf(
+		arena, ", which undoes no migration%s%s",
+		found.change ? ", although {change} has changed" : "",
+		release.previous == record->previous ? jaco_report_restore(record, arena) : "");
 }
 
 bool chain_is_new_release(const struct jaco_view *view, const struct wire_deployment *record)
 {
 	struct release release = release_find(view, record, NULL, CHAIN_RELEASE_MS);
 
-	return release.number && !release.may_have_migrated;
+	return release.number && !record->converts &&
+	       !jaco_migrated_find(view, record, release.previous).is_found;
 }
 
 static bool release_is_offered(const struct jaco_remedy *remedy)
@@ -99,8 +118,8 @@ void chain_add_rollback(struct jaco_remedy *remedy, const struct jaco_view *view
 			"; if revision %llu is the cause, run `jaco rollback %s --to %llu`%s",
 			(unsigned long long)release.number, record->name,
 			(unsigned long long)release.previous,
-			release.may_have_migrated ? ", which undoes no migration" : ""),
-		NULL);
+			release_describe_data(view, record, release, arena)),
+		JACO_VALUES("change", jaco_migrated_find(view, record, release.previous).change));
 }
 
 void chain_offer_rollback(struct chain *chain, const struct wire_deployment *record,

@@ -47,10 +47,9 @@ void jaco_report_until(char out[static 16], uint64_t wall_ms)
 }
 
 const char *const jaco_report_prefixes[] = {
-	"/expected/",
-	"/cluster/",     "/deployment/", "/replica/", "/rollout/", "/route/", "/tcproute/",
-	"/obs/replica/", "/obs/node/",   "/node/",    "/subnet/",  "/cron/", "/operation/",
-	"/standby/",     NULL};
+	"/expected/",  "/cluster/",     "/deployment/", "/replica/", "/rollout/", "/route/",
+	"/tcproute/",  "/obs/replica/", "/obs/node/",   "/node/",    "/subnet/",  "/cron/",
+	"/operation/", "/standby/",     "/counter/",    NULL};
 
 /* The scheduler's verdict, or an unreachable node, overrides the node's last report. */
 static void report_override_state(const struct jaco_view *view, const struct wire_replica *replica,
@@ -329,30 +328,36 @@ const char *jaco_report_rollback(const struct wire_deployment *deployment, struc
 				 (unsigned long long)deployment->previous);
 }
 
-/* The choices after a release that may have migrated data.  Only raftd knows when the restored
- * revision ended, so `jaco rollback` names the backup. */
+const char *jaco_report_restore(const struct wire_deployment *deployment, struct jaco_arena *arena)
+{
+	char time[JACO_RFC3339_BYTES];
+	bool has_backup = false;
+
+	for (size_t i = 0; i < deployment->services.n; i++)
+		has_backup |=
+			deployment->services.v[i].job && deployment->services.v[i].job->backup;
+	if (!has_backup || !deployment->previous_ended)
+		return "";
+	jaco_rfc3339_render(time, (int64_t)deployment->previous_ended);
+	return jaco_arena_printf(arena,
+				 "; if the old release fails on the data, then run `jaco backup "
+				 "restore %s --at %.19s.%03dZ`, which loses all later writes",
+				 deployment->name, time, (int)(deployment->previous_ended % 1000));
+}
+
+/* The choices after a release that has migrated data, or may have. */
 static const char *report_choices(const struct wire_deployment *deployment,
 				  const struct wire_rollout *rollout, struct jaco_arena *arena)
 {
 	const char *text = "fix this and run `jaco apply` again, which loses no data";
 	const char *rollback = jaco_report_rollback(deployment, arena);
-	bool has_backup = false;
 
 	if (rollout->overdue)
 		text = jaco_arena_printf(arena, "wait, as it keeps running; or %s", text);
 	if (!rollback)
 		return text;
-	for (size_t i = 0; i < deployment->services.n; i++)
-		has_backup |=
-			deployment->services.v[i].job && deployment->services.v[i].job->backup;
-	return jaco_arena_printf(
-		arena,
-		"%s; or run `%s`, which undoes no migration, so the old release may fail on the "
-		"data%s",
-		text, rollback,
-		has_backup ? "; it prints the command that restores the last backup from before "
-			     "the release, which loses all later writes"
-			   : "");
+	return jaco_arena_printf(arena, "%s; or run `%s`, which undoes no migration%s", text,
+				 rollback, jaco_report_restore(deployment, arena));
 }
 
 const char *jaco_report_rollout(const struct wire_deployment *deployment,

@@ -100,6 +100,15 @@ class Server:
         self.sh("until %s; do sleep 0.2; done" % self.probe)    # one exec costs more than many probes
         return self
 
+    def list_changes(self, run, scripts):
+        """For each script, the names of the objects in which the schema differs afterwards."""
+        schemas = [set(self.run("schema").decode().splitlines())]
+        for script in scripts:
+            run(script)
+            schemas.append(set(self.run("schema").decode().splitlines()))
+        return {script: {line.split(None, 1)[1] for line in before ^ after}
+                for script, before, after in zip(scripts, schemas, schemas[1:])}
+
     def restore(self, dump):
         """Load, check, and replace the container.  Returns what check found."""
         configured = self.attempt("configure", dump[:1 << 18])
@@ -115,6 +124,15 @@ class Server:
         self.wait()
         return found
 
+
+# What each statement migrates, in any database with a table of orders.
+MIGRATES = {
+    "create table schema_migrations(version int)": {"table schema_migrations"},
+    "insert into orders(id) values (5000); create temporary table scratch(n int)": set(),
+    "insert into schema_migrations values (1)": {"table schema_migrations"},
+    "alter table orders add column extra int": {"table orders"},
+    "create index by_extra on orders(extra)": {"table orders"},
+}
 
 # --- PostgreSQL ---
 
@@ -177,6 +195,14 @@ def test_postgres_keeps_all_databases_and_roles(host, source):
     assert "is not a dump of PostgreSQL" in new.refuses("load")
     assert "is incomplete" in postgres(host).refuses("load", dump[:dump.index(b"-- JACO: end of roles\n\\.")])
     assert "invalid input syntax" in postgres(host).refuses("load", dump.replace(b"\n500\t", b"\nx\t"))
+
+
+def test_postgres_lists_what_a_migration_changes_and_a_restore_does_not(host):
+    old = postgres(host).wait()
+    assert old.list_changes(lambda script: psql(old, script), MIGRATES) == MIGRATES
+    new = postgres(host)
+    new.restore(old.run("dump"))
+    assert sorted(new.run("schema").splitlines()) == sorted(old.run("schema").splitlines())
 
 
 def test_postgres_loads_the_archive_of_one_database(host, source):
@@ -336,7 +362,7 @@ def test_mysql_keeps_all_databases_and_accounts(host, image, variable):
     old = Server(host, image, {"MYSQL_ROOT_PASSWORD": "old", "MYSQL_DATABASE": "shop", "MYSQL_USER": "web",
                                "MYSQL_PASSWORD": "old"}, files=MY_INIT).wait()
     mysql(old, MY_DATA, "old")
-    dump = old.run("dump")
+    dump, schema = old.run("dump"), sorted(old.run("schema").splitlines())
     new = Server(host, image, {variable: "/run/password", "MYSQL_DATABASE": "shop", "MYSQL_USER": "web",
                                "MYSQL_PASSWORD": "rotated"},
                  files={"/run/password": "new\n", **MY_INIT})
@@ -345,6 +371,7 @@ def test_mysql_keeps_all_databases_and_accounts(host, image, variable):
                  "select count(*) from mysql.user where user = 'root' and host = '%'", "new") \
         == ["🐘", "00FF0D0A27", "two", "NULL", "orders", "0"]
     assert mysql(new, "select n, other.f() from other.v", "app", "app") == ["7", "8"]
+    assert sorted(new.run("schema").splitlines()) == schema
     assert mysql(new, "select count(*) from shop.orders", "rotated", "web") == ["2"]
 
     # the command that jaco apply used to suggest
@@ -359,6 +386,7 @@ def test_mysql_keeps_all_databases_and_accounts(host, image, variable):
     assert "is not a dump of MariaDB" in new.refuses("load")
     assert "is incomplete" in new.refuses("load", dump[:dump.index(b"\n--\n") + 1])
     assert "Column count" in new.refuses("load", dump.replace(b"(2,'two',", b"(2,"))
+    assert old.list_changes(lambda script: mysql(old, "use shop; " + script, "old"), MIGRATES) == MIGRATES
     mysql(old, "alter user root@localhost identified by ''", "old")  # as in linuxserver's image
     assert b"end of dump" in old.run("dump")
     mysql(old, "alter user root@localhost identified by 'changed'", "")

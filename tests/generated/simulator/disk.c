@@ -4,6 +4,7 @@
  * list of marks, which programs append to, and the time of its newest write. */
 #include <string.h>
 
+#include "daemons/runtimed/change/walk.h"
 #include "daemons/runtimed/image/disk.h"
 #include "daemons/runtimed/loss/comparison.h"
 #include "daemons/runtimed/operation/directories.h"
@@ -211,15 +212,20 @@ struct peek {
 	struct wire_obs_place seen;
 };
 
-struct peek *peek_begin(struct runtimed *rt, const char *path)
+static const json_t *disk_find_path(const struct runtimed *rt, const char *path)
 {
-	struct peek *peek = jaco_alloc(sizeof(*peek));
 	char name[PATH_MAX];
-	const json_t *entry;
 
 	if (sscanf(path, "/volumes/%255[^/]", name) != 1)
 		(void)jaco_str_copy(name, sizeof(name), path);
-	entry = disk_find(node_of(rt), name);
+	return disk_find(node_of(rt), name);
+}
+
+struct peek *peek_begin(struct runtimed *rt, const char *path)
+{
+	struct peek *peek = jaco_alloc(sizeof(*peek));
+	const json_t *entry = disk_find_path(rt, path);
+
 	peek->seen.content = !entry ? JACO_CONTENT_MISSING
 			     : json_array_size(json_object_get(entry, "marks"))
 				     ? JACO_CONTENT_FILLED
@@ -238,6 +244,59 @@ bool peek_read(const struct peek *peek, struct wire_obs_place *out)
 void peek_end(struct peek *peek)
 {
 	jaco_free(peek);
+}
+
+/* --- walks: each entry has its latest mark that is no log --- */
+
+struct walk {
+	struct runtimed *rt;
+	json_t *places; /* by target: its path, and that mark at the start */
+	struct walk_result result;
+};
+
+struct walk *walk_new(struct runtimed *rt, const struct jaco_pairs *places)
+{
+	struct walk *walk = jaco_alloc(sizeof(*walk));
+
+	*walk = (struct walk){rt, json_object()};
+	for (const struct jaco_pair *at = places->items; at < places->items + places->n; at++)
+		json_object_set_new(walk->places, at->key,
+				    json_pack("{s:s, s:I}", "path", at->value, "changed",
+					      (json_int_t)sim_number(disk_find_path(rt, at->value),
+								     "changed")));
+	return walk;
+}
+
+bool walk_is_busy(const struct walk *walk)
+{
+	return false;
+}
+
+void walk_compare(struct walk *walk)
+{
+	const char *target;
+	json_t *place;
+
+	walk->result = (struct walk_result){.is_known = true};
+	json_object_foreach(walk->places, target, place)
+	{
+		walk->result.is_known &= *sim_text(place, "path") != '\0';
+		if (sim_number(disk_find_path(walk->rt, sim_text(place, "path")), "changed") >
+		    sim_number(place, "changed"))
+			(void)jaco_str_format(walk->result.change, sizeof(walk->result.change),
+					      "the directory %s", target);
+	}
+}
+
+struct walk_result walk_get_result(const struct walk *walk)
+{
+	return walk->result;
+}
+
+void walk_free(struct walk *walk)
+{
+	json_decref(walk ? walk->places : NULL);
+	jaco_free(walk);
 }
 
 /* --- moves: fill->state is set in the phase hold --- */

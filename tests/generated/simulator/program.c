@@ -4,12 +4,15 @@
  *
  * It adds a mark to its data when it starts, and on request.  Between the marks it writes all the
  * time, so each entry of a disk also has the time of its newest write. */
+#include <string.h>
+
 #include "daemons/runtimed/slot/probe.h"
 #include "daemons/runtimed/slot/slot.h"
 #include "libjaco/base/str.h"
 #include "tests/generated/simulator/request.h"
 
 #define TASK_MS 2000 /* that a task or a crashing program runs; twice that at most */
+#define EXEC_MS 100
 
 static bool program_is_running(const json_t *container)
 {
@@ -96,16 +99,18 @@ static void program_write(struct sim_node *node, json_t *container, const char *
 	n_marks++;
 	json_object_foreach(json_object_get(container, "mounts"), target, mount)
 	{
-		const json_t *entry;
-		json_t *marks;
+		json_t *entry, *marks;
 
 		(void)disk_ensure(node, sim_text(mount, "source"), NULL);
 		entry = disk_find(node, sim_text(mount, "source"));
 		marks = json_object_get(entry, "marks");
 		json_object_set_new(found, target, json_copy(marks));
 		json_object_set(until, target, json_object_get(entry, "until"));
-		if (json_is_true(json_object_get(mount, "is_writable")))
-			json_array_append_new(marks, json_integer(n_marks));
+		if (!json_is_true(json_object_get(mount, "is_writable")))
+			continue;
+		json_array_append_new(marks, json_integer(n_marks));
+		if (!program_setting(container, "ONLY_LOGS"))
+			sim_set(entry, "changed", n_marks);
 	}
 	sim_record(event, container,
 		   json_pack("{s:o, s:o, s:i}", "found", found, "until", until, "mark", n_marks));
@@ -122,6 +127,31 @@ void program_write_all(struct sim_node *node)
 		if (program_is_running(container))
 			program_write(node, container, "write");
 	}
+}
+
+/* All databases have one schema, and each start of a program with NEW_TABLE adds to it. */
+static unsigned n_tables;
+
+static void program_on_exec(struct request *request)
+{
+	char line[32];
+
+	for (unsigned i = 0; request->call.each.line && i <= n_tables; i++) {
+		(void)jaco_str_format(line, sizeof(line), "1 table t%u", i);
+		request->call.each.line(request->call.ctx, false, line, strlen(line));
+	}
+	request_succeed(request);
+}
+
+struct engine_call *engine_exec(struct engine *engine, const char *container,
+				const struct jaco_hook *hook, demux_line_fn *each_line,
+				engine_done_fn *done, void *ctx)
+{
+	struct engine_call *call =
+		request_plain(engine, EXEC_MS, program_on_exec, container, done, ctx);
+
+	call->each.line = each_line;
+	return call;
 }
 
 /* --- start and end --- */
@@ -231,6 +261,7 @@ void program_start(struct sim_node *node, json_t *container)
 	sim_set(container, "started", jaco_time_wall_ms());
 	sim_set(container, "finished", 0);
 	program_write(node, container, "start");
+	n_tables += program_setting(container, "NEW_TABLE") != 0;
 	ingress_check();
 	if (delay_ms)
 		jaco_timer_arm(&program_schedule(node, container, 1, program_on_ready)->timer,

@@ -294,9 +294,10 @@ def test_a_second_rollback_does_not_return_to_a_failing_release(node):
         rpc.call("deploy.apply", jaco=b"deployment: twice\n", compose=b"services: {web: {image: 'x:%s'}}" % tag.encode())
     assert rpc.call("deploy.rollback", deployment="twice", to=1, failing=True)["revision"] == 3
     assert not rpc.call("deploy.rollback", deployment="twice", to=1).get("changed")
-    fails("no_previous_revision", "add --to 2", rpc.call, "deploy.rollback", deployment="twice")
+    again = rpc.call("deploy.rollback", deployment="twice")
+    assert again["revision"] == 3 and again["rolled_back"]["repeated"]
     assert rpc.call("deploy.rollback", deployment="twice", to=2)["revision"] == 4
-    assert rpc.call("deploy.rollback", deployment="twice")["rolled_back"]["revision"] == 3
+    assert rpc.call("deploy.rollback", deployment="twice")["rolled_back"]["revision"] == 1
     rpc.call("deploy.delete", deployment="twice")
 
 

@@ -143,6 +143,8 @@ def test_every_command_says_the_same_on_both_transports(three, person, command):
     local = person.run("--socket", node.path(), *words, stdin="secret\n")
     if command == "backup":
         os.remove(person.home + "/out.jacobak")
+    if command == "rollback":   # a second one would go further back
+        deploy(node, "shop")
     remote = person.run(*words, stdin="secret\n")
     same = [[re.sub(" +", " ", TIMES.sub("T", text)) for text in (got.stdout, got.stderr)] + [got.returncode]
             for got in (local, remote)]

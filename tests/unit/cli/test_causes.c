@@ -188,7 +188,8 @@ JT_CASE(release_of_a_neighbour_is_named_unless_its_own_is_newer)
 	site_open(&site, 50);
 	put(&site.world, "/rollout/data/db", &wire_rollout_desc, &rollout);
 	expect_alarm(&site, "neighbour_released", "`jaco rollback data --to 1`");
-	site.data.service.stateful = true;
+	put(&site.world, "/counter/data/db", &wire_counter_desc,
+	    &(struct wire_counter){.migrated = 2});
 	expect_alarm(&site, "neighbour_released", "`jaco logs data/db`");
 	site.blog.record.updated = rollout.updated + 1;
 	expect_alarm(&site, "requests_failing", "`jaco logs blog/web`");

@@ -242,8 +242,35 @@ JT_CASE(failures_after_a_release_suggest_a_rollback)
 	shop.deployment.previous_failed = true;
 	JT_TRUE(!strstr(status(&shop).alarms.v[0], "rollback"));
 	shop.deployment.previous_failed = false;
-	shop.services[0].stateful = true;
-	expect(&shop, "requests_failing", "--to 1`, which undoes no migration");
+	put(&shop.world, "/counter/shop/web", &wire_counter_desc,
+	    &(struct wire_counter){.migrated = 2, .looked = 2});
+	JT_TRUE(!strstr(status(&shop).alarms.v[0], "migration"));
+	put(&shop.world, "/counter/shop/web", &wire_counter_desc,
+	    &(struct wire_counter){
+		    .migrated = 2, .looked = 2, .changed = 2, .change = "the file /a"});
+	expect(&shop, "requests_failing",
+	       "--to 1`, which undoes no migration, although the file /a has changed");
+	end(&shop.world);
+}
+
+JT_CASE(failures_that_began_after_the_trial_do_not_name_the_release)
+{
+	struct wire_rollout rollout = {.deployment = "shop",
+				       .service = "web",
+				       .state = JACO_ROLLOUT_COMPLETED,
+				       .from_revision = 1,
+				       .to_revision = 2,
+				       .updated = (uint64_t)jaco_time_wall_ms() - 600000};
+	struct shop shop;
+
+	open_shop(&shop);
+	shop.deployment.revision = 2;
+	shop.deployment.previous = 1;
+	put(&shop.world, "/rollout/shop/web", &wire_rollout_desc, &rollout);
+	JT_TRUE(!strstr(status(&shop).alarms.v[0], "rollback"));
+	rollout.troubled = true;
+	put(&shop.world, "/rollout/shop/web", &wire_rollout_desc, &rollout);
+	expect(&shop, "requests_failing", "`jaco rollback shop --to 1`");
 	end(&shop.world);
 }
 
@@ -775,6 +802,7 @@ JT_MAIN(JT_RUN(restart_in_a_crash_loop_is_no_recovery),
 	JT_RUN(failing_handshakes_are_an_alarm_unless_the_certificate_is_being_ordered),
 	JT_RUN(limits_of_the_ingress_outrank_log_lines),
 	JT_RUN(one_slow_report_is_no_fault_until_another_request_waits),
+	JT_RUN(failures_that_began_after_the_trial_do_not_name_the_release),
 	JT_RUN(few_or_rare_failures_are_no_fault),
 	JT_RUN(brief_past_and_intended_failures_are_no_fault),
 	JT_RUN(planned_absence_excuses_failures_until_its_services_are_overdue),

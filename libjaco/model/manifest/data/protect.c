@@ -141,10 +141,32 @@ bool jaco_protect_is_path(const struct jaco_service *service, const struct jaco_
 		 jaco_mounts_is_named_like_file(mount->target));
 }
 
+/* The lock files of databases do not always work between containers. */
+bool jaco_protect_is_exclusive(const struct jaco_service *s)
+{
+	const struct jaco_recipe *recipe = s->is_stateful ? jaco_recipe_find(s) : NULL;
+
+	return recipe && !recipe->is_sqlite;
+}
+
+bool jaco_protect_may_share(const struct jaco_service *s)
+{
+	for (size_t i = 0; i < s->n_mounts; i++)
+		if (s->mounts[i].is_covered && !s->mounts[i].is_withdrawn)
+			return false;
+	return s->is_stateful && !s->is_single && !s->job && !jaco_protect_is_exclusive(s);
+}
+
+bool jaco_protect_has_copies(const struct jaco_service *s)
+{
+	if (s->placement == JACO_PLACE_GLOBAL || s->per_host > 1 || (s->per_host && s->hosts.n > 1))
+		return true;
+	return s->replicas > 1 && (s->placement_is_set || !jaco_protect_may_share(s));
+}
+
 const char *jaco_protect_find_obstacle(const struct jaco_service *s, struct jaco_arena *arena)
 {
-	if (s->placement == JACO_PLACE_GLOBAL || s->replicas > 1 || s->per_host > 1 ||
-	    (s->per_host && s->hosts.n > 1))
+	if (jaco_protect_has_copies(s))
 		return jaco_arena_printf(arena, "%s has several replicas", s->name);
 	if (s->placement == JACO_PLACE_HOSTS && s->hosts.n == 1)
 		return jaco_arena_printf(arena, "%s may run only on %s", s->name,

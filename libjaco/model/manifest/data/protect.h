@@ -30,6 +30,16 @@ bool jaco_protect_is_uncovered(const struct jaco_mount *mount);
 /* Is @mount an absolute path that can be covered as a directory? */
 bool jaco_protect_is_path(const struct jaco_service *service, const struct jaco_mount *mount);
 
+/* Is @service a database server, of which two would damage one copy of the data? */
+bool jaco_protect_is_exclusive(const struct jaco_service *service);
+
+/* May two containers of @service write to its data at once, if the user asks for that? */
+bool jaco_protect_may_share(const struct jaco_service *service);
+
+/* Do the files let replicas of @service run on several nodes?  If not, the cluster may still have
+ * such replicas, see raftd's together.h. */
+bool jaco_protect_has_copies(const struct jaco_service *service);
+
 /* Why the data of @service can have no standby, or NULL. */
 const char *jaco_protect_find_obstacle(const struct jaco_service *service,
 				       struct jaco_arena *arena);

@@ -18,10 +18,11 @@ struct jaco_derive {
 	const struct jaco_yaml_node *jaco; /* it has protect: */
 	const struct jaco_yaml_node *compose;
 	const struct jaco_manifest *deployed; /* or NULL */
-	struct jaco_strings scaled;           /* services with more replicas than the files say */
+	struct jaco_strings spread;           /* services whose replicas share no node */
 	struct jaco_strings halted;           /* those that are scaled to none */
 	size_t n_servers;                     /* 0: unknown */
 	bool needs_root;                      /* no dump may use jaco_recipe_uses_own_login() */
+	bool is_unshared;                     /* a member lacks JACO_FEATURE_SHARES */
 	bool (*is_shared)(void *ctx, const char *path); /* is it on a network file system? */
 	void *ctx;
 

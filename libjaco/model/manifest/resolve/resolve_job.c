@@ -50,6 +50,7 @@ static void job_convert(struct jobs *jobs, struct jaco_service *s, const struct 
 	job_clear_names(jobs, s);
 	s->n_ports = s->n_expose = s->n_depends_on = 0;
 	s->default_probe_port = 0;
+	s->is_routed = false;
 	s->healthcheck =
 		(struct jaco_healthcheck){.is_set = true, .kind = JACO_HEALTHCHECK_DISABLED};
 	s->probe = (struct jaco_probe){.kind = JACO_PROBE_NONE};

@@ -565,6 +565,8 @@ void jaco_resolve_ports(struct resolve *resolve)
 			tell_unpublished(resolve, s);
 		}
 		s->default_probe_port = first_probe_port(resolve, s);
+		for (size_t k = 0; k < resolve->manifest->n_routes; k++)
+			s->is_routed |= jaco_route_has(&resolve->manifest->routes[k], s->name);
 		if (s->probe.kind == JACO_PROBE_HTTP && s->probe.port == 0 &&
 		    s->default_probe_port == 0)
 			jaco_resolve_error(

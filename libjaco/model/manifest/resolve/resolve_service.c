@@ -131,10 +131,8 @@ static bool is_shared_device(const struct jaco_device *device)
 	return device->is_cdi;
 }
 
-/* Can a second container of the service start while the first one runs?  Not with a port, an
- * address or a device that only one of them can have.  Host-mode ports are no obstacle: the ingress
- * listens there. */
-static bool may_overlap(const struct jaco_service *service)
+/* Host-mode ports are no obstacle: the ingress listens there. */
+bool jaco_service_may_overlap(const struct jaco_service *service)
 {
 	for (size_t i = 0; i < service->n_devices; i++)
 		if (!is_shared_device(&service->devices[i]))
@@ -143,8 +141,7 @@ static bool may_overlap(const struct jaco_service *service)
 		if (service->attachments[i].mac_address || service->attachments[i].address ||
 		    service->attachments[i].address6)
 			return false;
-	return !service->is_stateful && !service->mac_address &&
-	       service->network_mode != JACO_NETMODE_HOST &&
+	return !service->mac_address && service->network_mode != JACO_NETMODE_HOST &&
 	       service->network_mode != JACO_NETMODE_SERVICE;
 }
 
@@ -196,8 +193,9 @@ static void resolve_rollout(struct compose_service *service, const struct overla
 	if (overlay && overlay->delay_ms.is_set)
 		rollout->delay_ms = overlay->delay_ms.value;
 	if (!rollout->order_is_set)
-		rollout->order = may_overlap(&service->s) ? JACO_ORDER_START_FIRST
-							  : JACO_ORDER_STOP_FIRST;
+		rollout->order = !service->s.is_stateful && jaco_service_may_overlap(&service->s)
+					 ? JACO_ORDER_START_FIRST
+					 : JACO_ORDER_STOP_FIRST;
 	if (service->s.is_single)
 		rollout->order = JACO_ORDER_STOP_FIRST;
 }

@@ -6,6 +6,7 @@
 #include "libjaco/model/manifest/advice.h"
 #include "libjaco/model/manifest/data/mounts.h"
 #include "libjaco/model/manifest/data/pieces.h"
+#include "libjaco/model/manifest/data/protect.h"
 #include "libjaco/model/manifest/resolve/resolve.h"
 #include "libjaco/model/recipe/recipe.h"
 
@@ -170,11 +171,23 @@ static void standby_take_limit(struct group *group, const struct jaco_service *s
 		*limit_ms = entry->max_loss_ms;
 }
 
-/* Two containers of a member never run at once, and none starts without the data. */
+static void standby_stop_first(const struct group *group, struct jaco_service *s)
+{
+	struct jaco_read *read = group->resolve->read;
+
+	if (!s->job && s->rollout.order_is_set && s->rollout.order == JACO_ORDER_START_FIRST)
+		jaco_advice_add(read->findings, group->pos,
+				jaco_arena_printf(read->arena, "services.%s.standby", s->name),
+				NULL,
+				"start-first has no effect: with a standby, the old container of a "
+				"database or of an anonymous volume stops first");
+	s->rollout.order = JACO_ORDER_STOP_FIRST;
+}
+
+/* The containers of a member never run on two nodes at once, and none starts without the data. */
 static void standby_add_member(struct group *group, struct jaco_service *s)
 {
-	if (s->placement == JACO_PLACE_GLOBAL || s->replicas > 1 || s->per_host > 1 ||
-	    (s->per_host && s->hosts.n > 1))
+	if (jaco_protect_has_copies(s))
 		jaco_resolve_error(group->resolve, JACO_VALIDATION_FAILED, group->pos,
 				   group->owner->name, "standby", "give it one replica",
 				   "%s has several replicas, and each may have its own data",
@@ -192,15 +205,9 @@ static void standby_add_member(struct group *group, struct jaco_service *s)
 	group->standby.fails_over |= !s->job && !s->failover_stay;
 	standby_take_limit(group, s);
 	s->failover_stay = true;
-	if (!s->job && s->rollout.order_is_set && s->rollout.order == JACO_ORDER_START_FIRST)
-		jaco_advice_add(
-			group->resolve->read->findings, group->pos,
-			jaco_arena_printf(group->resolve->read->arena, "services.%s.standby",
-					  s->name),
-			NULL,
-			"start-first has no effect: with a standby, the old container stops "
-			"first. For releases without a pause, write standby: false");
-	s->rollout.order = JACO_ORDER_STOP_FIRST;
+	s->shares = jaco_protect_may_share(s);
+	if (!s->shares)
+		standby_stop_first(group, s);
 	s->standby_of = group->owner->name;
 }
 

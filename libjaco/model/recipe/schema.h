@@ -1,0 +1,15 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * schema.h - says whose schema a node can read, and whether that shows what a migration has done.
+ *
+ * Pure.  jaco_recipe_schema() has the command. */
+#pragma once
+
+#include "libjaco/model/manifest/manifest.h"
+
+/* Is @service a PostgreSQL, MariaDB or MySQL server with one copy of its data? */
+bool jaco_schema_is_readable(const struct jaco_service *service);
+
+/* Can the task or service with data @service migrate only its volumes, and such servers?  Not if
+ * its variables name a database elsewhere, nor if nothing shows where its data is. */
+bool jaco_schema_covers(const struct jaco_manifest *manifest, const struct jaco_service *service);

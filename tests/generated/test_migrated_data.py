@@ -1,0 +1,125 @@
+# SPDX-License-Identifier: Apache-2.0
+"""A bad release goes back unless the nodes find that it has migrated data, in the simulator."""
+import pytest
+
+from generated_deployment import after, server, task
+from test_release_order import gen  # noqa: F401 - the fixture
+
+ROUTE = "routes: [{domain: web.localhost, service: web, port: 80}]\n"
+START_FIRST = "services: [{name: web, rollout: {order: start-first}}]\n"
+TRIAL_S = 300
+
+
+def given(service, **environment):
+    return {**service, "environment": {**service["environment"], **environment}}
+
+
+def with_database(release, web="server", image="postgres:17", **migration):
+    return {"db": server(image=image, volumes=["db:/var/lib/postgresql/data"]),
+            "migrate": given(task(release), **migration), "web": server(release, web, depends_on=after("migrate"))}
+
+
+def with_uploads(release, role="server", **environment):
+    return {"web": given(server(release, role, image="example/app:%d" % release, volumes=["files:/data"]),
+                         **environment)}
+
+
+def get_revision(gen):
+    return gen.get("get", "deployment", "gen")["revision"]
+
+
+@pytest.mark.parametrize("role", ["task", "crash"])
+def test_migration_that_changes_nothing_allows_the_rollback(gen, role):
+    gen.apply(with_database(1), ROUTE)
+    said = gen.apply(with_database(2, "crash", ROLE=role), ROUTE, status=1)
+    assert "revision 2 was rolled back" in said and "migrat" not in said.rpartition("Hint")[2]
+    assert gen.releases("web") == [1]
+
+
+def test_new_table_pauses_the_release_and_is_named(gen):
+    gen.apply(with_database(1), ROUTE)
+    said = gen.apply(with_database(2, "crash", NEW_TABLE=1), ROUTE, status=1)
+    assert "the schema (table t1) of db has changed" in said and gen.rollouts()["web"] == "paused"
+    assert "the schema (table t1) has changed" in gen.run("rollback", "gen", "--wait")
+
+
+@pytest.mark.parametrize("keys", [{"image": "mongo:7"}, {"DATABASE_URL": "postgres://me@db.example.com/shop"}])
+def test_database_that_cannot_be_inspected_counts_as_migrated(gen, keys):
+    gen.apply(with_database(1, **keys), ROUTE)
+    assert "it may have migrated data" in gen.apply(with_database(2, "crash", **keys), ROUTE, status=1)
+
+
+def test_rollback_over_an_idle_migration_does_not_warn(gen):
+    for release in 1, 2:
+        gen.apply(with_database(release), ROUTE)
+    assert "warning" not in gen.run("rollback", "gen", "--wait")
+
+
+@pytest.mark.parametrize("migration, revision", [({}, 3), ({"NEW_TABLE": 1}, 2)])
+def test_crashes_on_trial_go_back_only_to_the_same_schema(gen, migration, revision):
+    gen.apply(with_database(1), ROUTE)
+    services = with_database(2, **migration)
+    gen.apply({**services, "web": given(services["web"], EXIT_AFTER_MS=20000)}, ROUTE)
+    gen.cluster.settle(TRIAL_S, None)
+    assert get_revision(gen) == revision
+
+
+def test_release_that_exits_at_once_is_taken_back_within_15_seconds(gen):
+    gen.apply(with_uploads(1), ROUTE)
+    gen.apply(with_uploads(2, "crash", ONLY_LOGS=1), ROUTE, status=1)
+    assert gen.releases("web") == [1] and gen.running("web")[0]["time"] - gen.events("exit")[0]["time"] < 15
+
+
+def test_old_release_does_not_start_on_files_that_the_new_one_has_changed(gen):
+    gen.apply(with_uploads(1), ROUTE)
+    assert "the directory /data of web has changed" in gen.apply(with_uploads(2, "crash"), ROUTE, status=1)
+    assert gen.rollouts()["web"] == "paused" and 1 not in gen.releases("web")
+
+
+def test_writes_of_a_worker_do_not_keep_the_site_down(gen):
+    worker = {"worker": server(volumes=["files:/data"])}
+    gen.apply({**with_uploads(1), **worker}, ROUTE)
+    assert "revision 2 was rolled back" in gen.apply({**with_uploads(2, "crash"), **worker}, ROUTE, status=1)
+    assert gen.releases("web") == [1]
+
+
+def test_new_image_that_was_healthy_may_have_migrated_a_database_elsewhere(gen):
+    elsewhere = {"DATABASE_URL": "postgres://me@db.example.com/shop", "ONLY_LOGS": 1}
+    gen.apply(with_uploads(1, **elsewhere), ROUTE)
+    gen.apply(with_uploads(2, EXIT_AFTER_MS=20000, **elsewhere), ROUTE)
+    gen.cluster.settle(TRIAL_S, None)
+    assert get_revision(gen) == 2
+
+
+def test_replicas_of_a_worker_do_not_hide_a_migration_of_its_files(gen):
+    def release(number, web):
+        return {"migrate": task(number, volumes=["files:/data"]),
+                "web": server(number, web, depends_on=after("migrate")),
+                "worker": server(volumes=["files:/data"], deploy={"replicas": 2})}
+    gen.apply(release(1, "server"), ROUTE)
+    assert "the directory /data has changed" in gen.apply(release(2, "crash"), ROUTE, status=1)
+
+
+def test_scale_of_a_service_with_a_standby_outlasts_a_release(gen):
+    overlay = ROUTE + "protect: true\nbackup: off\n"
+    gen.apply(with_uploads(1), overlay)
+    gen.run("scale", "gen/web", "3", "--wait")
+    gen.apply(with_uploads(2), overlay)
+    assert gen.releases("web") == [2] * 3 and gen.get("status")["standbys"][0]["state"] == "current"
+
+
+def test_files_that_both_releases_share_are_never_migrated(gen):
+    overlay = ROUTE + START_FIRST + "protect: true\nbackup: off\n"
+    gen.apply(with_uploads(1), overlay)
+    before = gen.running("web")
+    assert "revision 2 was rolled back" in gen.apply(with_uploads(2, "crash"), overlay, status=1)
+    assert gen.running("web") == before and gen.get("status")["standbys"][0]["state"] == "current"
+
+
+def test_second_rollback_does_not_return_to_the_rejected_release(gen):
+    for release in 1, 2, 3:
+        gen.apply({"web": server(release)}, ROUTE)
+    for release in 2, 1, 1:
+        gen.run("rollback", "gen", "--wait")
+        gen.settle()
+        assert gen.releases("web") == [release]
