@@ -8,7 +8,10 @@
  *
  * An inferred check never completes its handshake: it answers the SYN-ACK with a reset, so the
  * program has no connection to accept or to log.  Reading /proc/PID/net/tcp instead would miss a
- * broken network, and make the kernel scan the connection table of the whole host each time. */
+ * broken network, and make the kernel scan the connection table of the whole host each time.
+ *
+ * But many servers open their port before they have loaded the application.  So while a predecessor
+ * serves the route, the first check completes, sends nothing, and waits until the program hangs up. */
 #include "daemons/runtimed/slot/probe.h"
 
 #include <errno.h>
@@ -33,17 +36,19 @@
 #define TIMER_MS   1000 /* margin, so that our own timer fires before the HTTP client's */
 #define START_MS   2000 /* a closed port is not examined earlier: most programs are starting */
 #define BATCH_MS   250  /* probes of healthy containers are sent together, to wake up less often */
+#define ACCEPT_MS  15000 /* a program that never hangs up is delayed by this */
 #define STALL_MS   100  /* a reading of the stall time serves all probes that begin this soon */
 
 struct probe {
 	struct jaco_life life;
 	struct slot *slot;
 	struct jaco_io io;
-	struct jaco_timer timer;
+	struct jaco_timer timer, accept_timer;
 	int fd;         /* TCP socket, or -1 */
 	uint16_t port;  /* that it connects to */
 	size_t n_tried; /* ports */
 	bool is_refused;
+	bool has_waited; /* for the program to accept it */
 	struct jaco_http_call *http;
 	struct engine_call *check;
 	int64_t sent_ms;
@@ -169,11 +174,51 @@ static void probe_finish(struct slot *slot, bool is_ok, bool is_late, const char
 	probe_schedule(slot);
 }
 
+static void probe_send_tcp(struct probe *probe);
+
+static bool probe_may_await_accept(const struct probe *probe)
+{
+	const struct slot *slot = probe->slot;
+
+	if (probe->has_waited || !slot->rule.is_inferred || slot->rule.expects_proxy ||
+	    slot->rule.exposed.n > 0 || slot->r.health.verdict != HEALTH_UNKNOWN ||
+	    !slot->service || !slot->service->is_routed)
+		return false;
+	for (const struct slot *old = slot_first(slot->rt, slot->id); old; old = old->sibling)
+		if (old->generation < slot->generation && old->r.state == JACO_REPLICA_RUNNING)
+			return true;
+	return false;
+}
+
+/* A program that fails to load resets the connection, but so do some that work.  The port tells. */
+static void probe_on_accepted(struct jaco_io *io, unsigned events, void *ctx)
+{
+	struct probe *probe = ctx;
+
+	jaco_io_stop(io);
+	jaco_timer_disarm(&probe->accept_timer);
+	probe->sent_ms = runtimed_now(probe->slot->rt);
+	probe_send_tcp(probe);
+}
+
+static void probe_on_not_accepted(struct jaco_timer *timer, void *ctx)
+{
+	probe_on_accepted(&((struct probe *)ctx)->io, 0, ctx);
+}
+
 static void probe_finish_tcp(struct probe *probe, int error)
 {
 	const struct health_rule *rule = &probe->slot->rule;
 	char text[ENGINE_TEXT_BYTES] = "";
 
+	if (!error && probe_may_await_accept(probe) && shutdown(probe->fd, SHUT_WR) == 0) {
+		probe->has_waited = true;
+		jaco_timer_disarm(&probe->timer);
+		jaco_timer_arm(&probe->accept_timer, ACCEPT_MS);
+		jaco_life_watch(&probe->life, &probe->io, probe->fd, JACO_IO_READ,
+				probe_on_accepted, probe);
+		return;
+	}
 	/* A failed send does not fail the probe. */
 	if (!error && rule->expects_proxy && !rule->is_inferred)
 		(void)send(probe->fd, JACO_INGRESS_LOCAL, JACO_INGRESS_LOCAL_BYTES, MSG_NOSIGNAL);
@@ -183,8 +228,6 @@ static void probe_finish_tcp(struct probe *probe, int error)
 		jaco_str_format(text, sizeof(text), "port %u: %s", rule->port, strerror(error));
 	probe_finish(probe->slot, !error, false, text);
 }
-
-static void probe_send_tcp(struct probe *probe);
 
 static void probe_on_connected(struct jaco_io *io, unsigned events, void *ctx)
 {
@@ -353,6 +396,7 @@ void probe_send(struct slot *slot)
 	probe->io.fd = -1;
 	jaco_life_begin(&probe->life, slot->rt->loop, on_probe_over);
 	jaco_life_timer(&probe->life, &probe->timer, probe_on_timeout, probe);
+	jaco_life_timer(&probe->life, &probe->accept_timer, probe_on_not_accepted, probe);
 	slot->probe = probe;
 	probe->sent_ms = runtimed_now(slot->rt);
 	probe->waited_ms = probe_read_stall_ms(slot->rt, probe->sent_ms);

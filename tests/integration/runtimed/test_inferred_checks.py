@@ -14,7 +14,7 @@ SHORT = "services: [{name: db, rollout: {timeout: 6s}}]\n"  # so a port of the i
 SERVE = "busybox httpd -f -p 5432 & echo $! >/tmp/pid"
 
 
-def release(lab, revision, script, more="", jaco=SHORT):
+def release(lab, revision, script, more="", jaco=SHORT, old="drain"):
     """The script is in the environment, so that all revisions have the same command."""
     if revision == 1:
         made = lab.api.call("POST", "/containers/create",
@@ -26,7 +26,7 @@ def release(lab, revision, script, more="", jaco=SHORT):
        environment: {SCRIPT: '%s'}%s}
 volumes: {data: {}}
 """ % (IMAGE, script, more), revision=revision, jaco=jaco)
-    return lab.want("db", image=IMAGE, generations=[(n, "run" if n == revision else "drain", n)
+    return lab.want("db", image=IMAGE, generations=[(n, "run" if n == revision else old, n)
                                                     for n in range(1, revision + 1)])
 
 
@@ -35,8 +35,8 @@ def inside(lab, rid, script):
                            "/bin/sh", "-c", script], check=True, capture_output=True, text=True).stdout
 
 
-def tcp_counter(lab, rid, name):
-    with open("/proc/%d/net/snmp" % lab.api.inspect(lab.seen(rid)["container_id"])["State"]["Pid"]) as f:
+def tcp_counter(lab, rid, name, *generation):
+    with open("/proc/%d/net/snmp" % lab.api.inspect(lab.seen(rid, *generation)["container_id"])["State"]["Pid"]) as f:
         names, values = (line.split() for line in f if line.startswith("Tcp:"))
     return int(values[names.index(name)])
 
@@ -46,6 +46,16 @@ def test_database_is_healthy_when_it_listens_and_sees_no_connection(lab):
     seen = lab.wait_healthy(rid)
     assert seen["image_port"] == 5432 and not seen.get("unchecked")
     assert tcp_counter(lab, rid, "PassiveOpens") == 0
+
+
+def test_successor_of_a_site_must_accept_one_connection(lab):
+    route = "routes: [{domain: db.test, service: db, port: 5432, tls: off}]\n"
+    rid = release(lab, 1, SERVE, jaco=route)
+    lab.wait_healthy(rid)
+    assert tcp_counter(lab, rid, "PassiveOpens") == 0
+    release(lab, 2, ": second; " + SERVE, jaco=route, old="run")
+    lab.wait_told(rid, lambda g: g["generation"] == 2 and g.get("healthy"), "is healthy")
+    assert tcp_counter(lab, rid, "PassiveOpens", 2) == 1
 
 
 def test_written_tcp_check_connects(lab):
