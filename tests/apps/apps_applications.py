@@ -172,23 +172,23 @@ class Notes(Application):
     """The reference application: the most common shape of a team's own project."""
     name, web, data = "notes", "web", ["db", "web"]
     images = ["example/django:4.2", "postgres:17", "redis:8"]       # the first is the base of its Dockerfile
-    VERSION = "Release {0}, schema {0}."
+    VERSION = "Release {}, schema {}."
 
     def __init__(self, cluster):
         super().__init__(cluster)
-        self.versions = [self.VERSION.format(1)]
+        self.versions = [self.VERSION.format(1, 1)]
         self.pictures = set()       # the entries that have one
 
-    def prepare_upgrade(self):
-        """New code with a migration: the files in releases/NUMBER, or else one that adds a column."""
+    def prepare_upgrade(self, is_migration=True):
+        """New code: the files in releases/NUMBER, or else a migration that adds a column."""
         number, migrations = len(self.versions) + 1, pathlib.Path(self.directory, "notes/migrations")
         changes = "%s/releases/%d" % (HERE, number)
         if os.path.isdir(changes):
             shutil.copytree(changes, self.directory, dirs_exist_ok=True)
-        else:
+        elif is_migration:
             (migrations / ("%04d_extra.py" % number)).write_text(MIGRATION % (max(migrations.glob("0*")).stem, number))
         self.edit("RELEASE = %d" % (number - 1), "RELEASE = %d" % number, "notes/__init__.py")
-        self.versions.append(self.VERSION.format(number))
+        self.versions.append(self.VERSION.format(number, len(list(migrations.glob("0*")))))
 
     def deploy(self, developer=None):
         """A teammate first gets the administrator's files, with the .env."""
@@ -196,7 +196,7 @@ class Notes(Application):
         if developer is not self.cluster.admin:
             shutil.copytree(self.directory, developer.home + "/" + self.name, dirs_exist_ok=True)
         developer.start_engine()
-        developer.jaco("apply --build --wait", self.name)
+        return developer.jaco("apply --build --wait", self.name)
 
     def set_up(self):
         self.jaco("run -e DJANGO_SUPERUSER_PASSWORD=%s notes/web -- python manage.py createsuperuser --noinput "

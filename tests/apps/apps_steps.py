@@ -1,7 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
 """The steps in the life of an application.  Each is taken for all applications at once, and judged by using them."""
 import collections
+import concurrent.futures
 import contextlib
+import pathlib
 import re
 import threading
 import time
@@ -16,6 +18,14 @@ STEPS = {}      # name: function of the cluster and the applications, in the ord
 ONLY = {}       # name: the classes of the applications that take this step
 SET_UP = ["begin_on_one_server", "grow_to_three_servers", "install"]       # every run begins with these
 RARE_DRILL = 'drill: "0 0 29 2 *"'
+START_FIRST = "services: [{name: web, rollout: {order: start-first}}]"
+FAULTS = {      # of the reference application: the file, its good text and the bad one
+    "missing library": ("notes/wsgi.py", "application = get", "import markdown_it\napplication = get"),
+    "errors": ("notes/urls.py", "Note.objects.values_list()", "Note.objects.value_list()"),
+    "wrong port": ("Dockerfile", "0.0.0.0:8000", "0.0.0.0:8080"),
+    "late crash": ("notes/wsgi.py", "application = get", "import os, threading\n"
+                   "threading.Timer(15, os.kill, (1, 3)).start()\napplication = get"),
+}
 LOSS_MARGIN = 2     # the promised loss is an estimate
 PASSED, FAILED, NOT_RUN = "passed", "FAILED", "not run"
 Result = collections.namedtuple("Result", "verdict reason", defaults=[""])
@@ -78,6 +88,14 @@ def no_failed_request(application, occasion):
     with visitor(application) as errors:
         yield
     require(not errors, "%d requests failed during %s: %s" % (len(errors), occasion, errors[:1]))
+
+
+@contextlib.contextmanager
+def no_failed_upload(application):
+    errors = []
+    with diarist(application, errors.append):
+        yield
+    require(not errors, "%d uploads failed: %s" % (len(errors), errors[:1]))
 
 
 def without_downtime(application, command):
@@ -150,10 +168,6 @@ def roll_back(application):
 
 @step
 def scale(application):
-    """A service with a standby has only one replica, so it gives the standby up meanwhile."""
-    no_standby = "services: [{name: %s, standby: false}]\nprotect:" % application.web
-    application.edit("protect:", no_standby, "jaco.yaml")
-    without_downtime(application, "apply --wait")
     service = "%s/%s" % (application.name, application.web)
     try:
         without_downtime(application, "scale --wait %s 3" % service)
@@ -163,8 +177,6 @@ def scale(application):
         application.check()
     application.use()
     without_downtime(application, "scale --wait --reset " + service)
-    application.edit(no_standby, "protect:", "jaco.yaml")
-    without_downtime(application, "apply --wait")
     application.use()
 
 
@@ -267,6 +279,125 @@ def cut_power(application):
         cluster.use([server])
         application.use()
         cluster.use(servers)
+
+
+def start_first(application):
+    """The line that the plan suggests.  The second release renames a column, so it comes before."""
+    if len(application.versions) == 1:
+        apply_upgrade(application)
+    if START_FIRST not in pathlib.Path(application.directory, "jaco.yaml").read_text():
+        application.edit("First title", "Other title")
+        require(START_FIRST in application.jaco("apply --dry-run"), "the plan does not suggest start-first")
+        application.edit("Other title", "First title")
+        application.edit("protect:", START_FIRST + "\nprotect:", "jaco.yaml")
+        application.jaco("apply --wait")
+
+
+def release_under_uploads(application, is_migration=True):
+    application.prepare_upgrade(is_migration)
+    with no_failed_request(application, "a good release"), no_failed_upload(application):
+        application.deploy()
+    application.shows(application.versions[-1])
+
+
+def release_fault(application, name):
+    """What the apply says.  Its files are correct again afterwards."""
+    path, good, bad = FAULTS[name]
+    application.edit(good, bad, path)
+    try:
+        return application.deploy()
+    except Refused as refusal:
+        return str(refusal)
+    finally:
+        application.edit(bad, good, path)
+
+
+def take_back_fault(application, name):
+    """Its migration has nothing to do, so nobody has to act."""
+    def is_taken_back():
+        return (application.cluster.get("get deployment notes")["revision"] == revision + 2
+                and all(row["state"] != "in_progress" for row in application.cluster.get("get rollouts notes")))
+    revision = application.cluster.get("get deployment notes")["revision"]
+    with contextlib.ExitStack() as stack:
+        if name in ("missing library", "wrong port"):       # such a container never gets a request
+            clients = no_failed_request(application, "the release with a " + name), no_failed_upload(application)
+        else:
+            clients = visitor(application), diarist(application)
+        for client in clients:
+            stack.enter_context(client)
+        application.cluster.say("a release with a fault: " + name, release_fault(application, name))
+        wait_for("the automatic rollback", is_taken_back, 180)
+    application.use()
+
+
+def pause_migrated_release(application):
+    """The old release keeps serving.  Returns the commands that the apply suggests."""
+    application.prepare_upgrade()
+    with no_failed_request(application, "the migrated release"):
+        said = release_fault(application, "missing library")
+    require("table notes_note" in said, "the change is not named: " + said)
+    return re.findall("`jaco ((?:rollback|backup restore) [^`]*)`", said.rpartition("Error: ")[2])
+
+
+@step
+@only(Notes)
+def take_back_bad_releases(application):
+    """With start-first and standbys.  In the end, the printed commands undo a migration."""
+    start_first(application)
+    release_under_uploads(application)
+    take_back_fault(application, "missing library")
+    wait_for_standbys(application)
+    application.jaco("backup run notes")
+    roll_back, restore = pause_migrated_release(application)
+    require("table notes_note" in application.jaco(roll_back + " --wait"), "the rollback does not warn")
+    application.jaco(restore + " --wait --yes")
+    application.cluster.dismiss_losses()
+    application.shows(application.versions[-2])
+    application.use()
+    application.deploy()
+    application.shows(application.versions[-1])
+
+
+def cut_power_between_releases(application):
+    """While both run on the server of the uploads."""
+    cluster, servers = application.cluster, application.cluster.servers
+    promises = wait_for_standbys(application)
+    time.sleep(max(row.get("loss_ms", 0) for row in promises if "standby" in row) / 1000 * LOSS_MARGIN)
+    server, = cluster.servers_of("notes/web")
+    cluster.use(cluster.without(server))
+    application.prepare_upgrade()
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        pool.submit(application.deploy)     # which may lose its server
+        wait_for("both releases", lambda: server.run("docker ps --format {{.Names}}").count("notes-web") == 2, 120)
+        server.power_cut()
+        cluster.say("power cut of " + server.name)
+        wait_for("the entries after the takeover", application.check, 180)
+        cluster.say("the notes are back")
+    wait_for("the new release", lambda: application.versions[-1] in application.front_page(), 180)
+    server.power_on()
+    cluster.dismiss_losses()
+    cluster.wait_until_well()
+    cluster.use(servers)
+
+
+@step
+@only(Notes)
+def release_twenty_times(application):
+    """Five are bad in different ways, and one meets a power cut.  Only the migrated one needs a person."""
+    start_first(application)
+    events = {2: "missing library", 5: "errors", 8: "wrong port", 11: "late crash"}
+    for number in range(20):
+        if number in events:
+            take_back_fault(application, events[number])
+        elif number == 14:
+            cut_power_between_releases(application)
+        elif number == 17:
+            pause_migrated_release(application)
+        else:
+            release_under_uploads(application, is_migration=number % 2 == 0)
+        application.check()
+    wait_for_standbys(application)
+    application.use()
 
 
 def use_after_loss(application, had_queue):
