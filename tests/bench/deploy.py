@@ -33,7 +33,7 @@ PROXY = """defaults
  timeout server 50s
 listen web
  bind 127.0.0.1:9002
- server web %s:8080
+ server web %s
 """
 names = ("v%d" % number for number in itertools.count())
 
@@ -68,6 +68,23 @@ def deploy_compose(host, folder, _):
     run(host, folder, "docker compose build && docker compose up -d")
 
 
+def switch_proxy(host, target):
+    with open(host.dir + "/proxy", "w", encoding="utf-8") as f:
+        f.write(PROXY % target)
+    run(host, host.dir, "haproxy -D -f proxy -p proxy.pid $([ ! -e proxy.pid ] || echo -sf $(cat proxy.pid))")
+
+
+@contextlib.contextmanager
+def serve_kamal(host):
+    """Its registry and its network."""
+    with open(host.dir + "/registry", "w", encoding="utf-8") as f:
+        f.write("{version: 0.1, storage: {filesystem: {rootdirectory: %s/images}}, http: {addr: '127.0.0.1:5000'}}"
+                % host.dir)
+    with server(*host.enter("docker-registry", "serve", host.dir + "/registry")):
+        run(host, "/", "docker network create kamal")
+        yield
+
+
 def deploy_kamal(host, folder, name):
     image = "127.0.0.1:5000/web:" + name
     old = run(host, folder, "docker ps -q --filter label=kamal")
@@ -75,9 +92,7 @@ def deploy_kamal(host, folder, name):
               ">/dev/null; docker run -d --label kamal --network kamal {0}".format(image)).strip()
     address = host.api.inspect(new)["NetworkSettings"]["Networks"]["kamal"]["IPAddress"]
     run(host, folder, "until curl -sf -m 1 http://%s:8080/ >/dev/null; do sleep 0.1; done" % address)
-    with open(host.dir + "/proxy", "w", encoding="utf-8") as f:
-        f.write(PROXY % address)
-    run(host, host.dir, "haproxy -D -f proxy -p proxy.pid $([ ! -e proxy.pid ] || echo -sf $(cat proxy.pid))")
+    switch_proxy(host, address + ":8080")
     if old.strip():
         run(host, folder, "docker stop %s; docker rm %s" % (old.strip(), old.strip()))
 
@@ -171,11 +186,7 @@ def rows(rounds):
         host.start()
         host.init()
         yield format_row("bytes sent for a changed layer", "the layer", [(LAYER, measure_sent(host, runner))])
-        with open(host.dir + "/registry", "w", encoding="utf-8") as f:
-            f.write("{version: 0.1, storage: {filesystem: {rootdirectory: %s/images}}, http: {addr: '127.0.0.1:5000'}}"
-                    % host.dir)
-        stack.enter_context(server(*host.enter("docker-registry", "serve", host.dir + "/registry")))
-        run(host, "/", "docker network create kamal")
+        stack.enter_context(serve_kamal(host))
         for tool in TOOLS:
             deploy_unseen(host, tool, next(names))
         yield from compare(host, "idle", rounds)
