@@ -70,6 +70,16 @@ def test_release_that_exits_at_once_is_taken_back_within_15_seconds(gen):
     assert gen.releases("web") == [1] and gen.running("web")[0]["time"] - gen.events("exit")[0]["time"] < 15
 
 
+def test_release_that_still_exits_after_its_database_was_replaced_is_taken_back(gen):
+    def release(number, web):
+        return {"db": given(server(number, volumes=["db:/data"], expose=[80]), START_DELAY_MS=8000),
+                "web": server(number, web, restart="always")}
+    gen.apply(release(1, "server"), ROUTE)
+    began = gen.cluster.now
+    assert "revision 2 was rolled back" in gen.apply(release(2, "crash"), ROUTE, status=1)
+    assert gen.events("exit", "web")[-1]["time"] - began < 90
+
+
 def test_old_release_does_not_start_on_files_that_the_new_one_has_changed(gen):
     gen.apply(with_uploads(1), ROUTE)
     assert "the directory /data of web has changed" in gen.apply(with_uploads(2, "crash"), ROUTE, status=1)

@@ -145,8 +145,10 @@ static void fill_gen(const struct slot *slot, struct addresses *a, struct wire_o
 	follow_fill(slot, gen);
 	if (is_up && slot->c.is_inspected)
 		gen->started = (uint64_t)slot->c.started_ms;
-	if (!is_up && slot->c.is_inspected && slot->c.finished_ms > 0)
+	if (!is_up && slot->c.is_inspected && slot->c.finished_ms > 0) {
 		JACO_SET(gen, obs_gen, exit_code, slot->c.exit_code);
+		gen->ended = (uint64_t)slot->c.finished_ms;
+	}
 }
 
 void publish_status(struct runtimed *rt)

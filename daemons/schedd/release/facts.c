@@ -138,7 +138,7 @@ static void facts_add_container(const struct plan_pass *pass, const struct world
 			      !jaco_str_eq(seen->code, jaco_code_name(JACO_QUORUM_LOST));
 	facts->is_own_fault = seen->failures > 0;
 	facts->is_crashing = seen->is_crashing;
-	facts->down_ms = is_down ? seen->since_ms : 0;
+	facts->down_ms = is_down ? JACO_MAX(seen->since_ms, seen->ended_ms) : 0;
 	if (seen->failures || seen->is_crashing || seen->requests.is_failing || facts->has_relapsed)
 		facts->cause = cause_find(pass, false);
 }

@@ -79,8 +79,8 @@ static const struct world_replica *trial_find_witness(const struct plan_pass *pa
 /* Rule 4.  A change that is known needs no further look; any other follows the last crash. */
 static bool trial_may_return(struct plan_pass *pass, const struct world_replica *witness)
 {
-	int64_t now_ms = pass->world->now_ms,
-		crashed_ms = world_seen(pass->world, witness)->since_ms;
+	const struct world_observed *seen = world_seen(pass->world, witness);
+	int64_t now_ms = pass->world->now_ms, crashed_ms = JACO_MAX(seen->since_ms, seen->ended_ms);
 	int64_t since_ms = JACO_MAX(now_ms - LOOK_AGE_MS, crashed_ms <= now_ms ? crashed_ms : 0);
 	uint64_t revision = pass->service->previous_revision;
 

@@ -4,6 +4,7 @@
 #include "libjaco/base/assert.h"
 #include "libjaco/base/auto.h"
 
+#define RETRY_MS 120000 /* more than the longest pause between two starts */
 #define LACK_MS 2000 /* for a node to look again at what it has lacked */
 
 static struct verdict verdict_by(const struct verdict_facts *facts, int64_t due_ms)
@@ -22,8 +23,11 @@ static bool verdict_is_excused(const struct verdict_facts *facts)
  * be needed gets no more than the patience. */
 static struct verdict verdict_judge_exits(const struct verdict_facts *facts)
 {
-	if (facts->cause.is_known || (verdict_is_excused(facts) && facts->cause.up_ms != INT64_MAX))
+	if (facts->cause.is_known)
 		return (struct verdict){VERDICT_OPEN};
+	if (verdict_is_excused(facts) &&
+	    facts->cause.excuses_ms != INT64_MAX) /* until its next try */
+		return verdict_by(facts, facts->cause.excuses_ms + RETRY_MS);
 	return verdict_by(facts,
 			  facts->placed_ms + (facts->is_timeout_written || verdict_is_excused(facts)
 						      ? facts->patience_ms

@@ -272,6 +272,7 @@ struct world_observed {
 	uint64_t generation;
 	enum jaco_replica_state state;
 	int64_t since_ms;
+	int64_t ended_ms;  /* of its last run; @since_ms stays while it starts again and again */
 	unsigned restarts; /* without 60 s of running in between */
 	const char *code, *message;
 	bool keeps_data; /* on its node, in volumes that nobody named */

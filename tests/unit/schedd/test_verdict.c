@@ -28,6 +28,7 @@ static const struct row {
 	{"exits, and some service is down", {EXITING, AFTER(59), GUESS_DOWN}, VERDICT_OPEN},
 	{"a guess excuses it only for a while", {EXITING, AFTER(60), GUESS_DOWN}, VERDICT_BAD},
 	{"its last exit was during the outage", {EXITING, AFTER(100), BACK_AT(90)}, VERDICT_OPEN},
+	{"its node does not tell of later exits", {EXITING, AFTER(240), BACK_AT(90)}, VERDICT_BAD},
 	{"exits after the outage", {.state = VERDICT_EXITING, DOWN_AT(125), AFTER(125), BACK_AT(90)}, VERDICT_BAD},
 	{"slow start", {.state = VERDICT_STARTING, AFTER(599)}, VERDICT_OPEN},
 	{"never healthy", {.state = VERDICT_STARTING, AFTER(600)}, VERDICT_BAD},
