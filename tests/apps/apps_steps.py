@@ -92,8 +92,7 @@ def no_failed_request(application, occasion):
 
 @contextlib.contextmanager
 def no_failed_upload(application):
-    errors = []
-    with diarist(application, errors.append):
+    with author(application, has_pictures=True) as (errors, _):
         yield
     require(not errors, "%d uploads failed: %s" % (len(errors), errors[:1]))
 
@@ -322,7 +321,7 @@ def take_back_fault(application, name):
         if name in ("missing library", "wrong port"):       # such a container never gets a request
             clients = no_failed_request(application, "the release with a " + name), no_failed_upload(application)
         else:
-            clients = visitor(application), diarist(application)
+            clients = visitor(application), author(application, has_pictures=True)
         for client in clients:
             stack.enter_context(client)
         application.cluster.say("a release with a fault: " + name, release_fault(application, name))
@@ -425,14 +424,19 @@ def reboot_each_server(cluster, applications):
 
 
 @contextlib.contextmanager
-def author(application):
+def author(application, has_pictures=False):
     """Writes notes over and over.  Yields the list of its errors, and that of the times of its successes."""
     errors, times, done, browser = [], [], threading.Event(), application.log_in()
 
+    def post(entry):
+        if has_pictures:
+            application.pictures.add(entry)
+        application.post(browser, entry, has_pictures and {"picture": application.draw(entry)})
+
     def write():
-        while not done.wait(0.2):
+        while not done.wait(1 if has_pictures else 0.2):
             try:
-                application.add_entry(lambda entry: application.post(browser, entry))
+                application.add_entry(post)
                 times.append(time.monotonic())
             except Refused as e:
                 errors.append(str(e))
