@@ -218,6 +218,9 @@ bool migration_pins_replica(const struct plan_pass *pass, const struct world_rep
 /* Is @replica a migration that has failed, and whose data could not be inspected? */
 bool migration_is_half_done(const struct plan_pass *pass, const struct world_replica *replica);
 
+/* Can a container of @service migrate files?  @seen may be NULL. */
+bool migration_has_files(const struct world_service *service, const struct world_observed *seen);
+
 /* Does a rollback replace @replica?  If that fails, the newer release returns. */
 bool migration_is_rollback(const struct world_service *service,
 			   const struct world_replica *replica);

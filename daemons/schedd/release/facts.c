@@ -237,10 +237,10 @@ static void facts_add_replica(const struct plan_pass *pass, const struct world_r
 		       strcmp(replica->old.host, replica->now.host) != 0;
 
 	failure->is_pinned = migration_pins_replica(pass, replica);
-	failure->may_be_at_work = facts_is_starting(pass, replica) && !is_move &&
-				  (service->is_undo || !migration_is_rollback(service, replica)) &&
-				  (failure->is_pinned || service->is_job || service->is_stateful ||
-				   (seen && seen->keeps_data));
+	failure->may_be_at_work =
+		facts_is_starting(pass, replica) && !is_move &&
+		(service->is_undo || !migration_is_rollback(service, replica)) &&
+		(failure->is_pinned || service->is_job || migration_has_files(service, seen));
 	failure->has_wrong_port = service->n_routes > 0 && seen &&
 				  (seen->listens_elsewhere || seen->is_unhealthy) &&
 				  !content_is_new(replica, seen);

@@ -29,8 +29,7 @@ bool migration_is_rollback(const struct world_service *service, const struct wor
 
 /* Even a cache counts: its old release may not start on the files of the new one.  With
  * start-first, the user has said that both can use them. */
-static bool migration_has_files(const struct world_service *service,
-				const struct world_observed *seen)
+bool migration_has_files(const struct world_service *service, const struct world_observed *seen)
 {
 	return (service->is_stateful && (service->is_stop_first || service->is_one_shot)) ||
 	       (seen && seen->keeps_data);

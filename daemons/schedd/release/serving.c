@@ -197,8 +197,8 @@ static int64_t serving_start_ms(const struct plan_pass *pass, const struct world
 			strcmp(seen->listener, jaco_arena_printf(pass->plan->arena, "127.0.0.1:%u",
 								 seen->requests.closed_port)) == 0;
 
-	return is_local && !pass->service->is_stateful ? pass->service->patience_ms
-						       : serving_limit_ms(pass, seen);
+	return is_local && !migration_has_files(pass->service, NULL) ? pass->service->patience_ms
+								     : serving_limit_ms(pass, seen);
 }
 
 static struct evidence_facts serving_gather(const struct plan_pass *pass,
@@ -210,7 +210,7 @@ static struct evidence_facts serving_gather(const struct plan_pass *pass,
 				       .monitor_ms = evidence_monitor_ms(pass->service, seen),
 				       .timeout_ms = serving_start_ms(pass, seen),
 				       .warm_up_ms = pass->service->patience_ms,
-				       .is_stateful = pass->service->is_stateful,
+				       .is_stateful = migration_has_files(pass->service, NULL),
 				       .own = seen->requests,
 				       .baseline = pass->rollout.baseline};
 

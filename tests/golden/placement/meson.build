@@ -44,6 +44,7 @@ foreach t : ['01-spread', '02-scale-down-and-up', '03-why-pending', '04-pack', '
              '103-old-release-fails-too',
              '104-outage-hits-both-releases',
              '105-database-is-down',
+             '105-errors-on-shared-uploads',
              '106-port-is-closed',
              '107-port-was-closed-before',
              '108-release-hangs',

@@ -218,6 +218,8 @@ static void service_option(struct world_service *service, char *word)
 		*value++ = '\0';
 	if (strcmp(word, "stateful") == 0) {
 		service->is_stateful = service->is_stop_first = true;
+	} else if (strcmp(word, "uploads") == 0) {
+		service->is_stateful = true; /* and starts first */
 	} else if (strcmp(word, "fails-over") == 0) {
 		service->has_standby = service->fails_over = service->is_single = true;
 	} else if (strcmp(word, "default-monitor") == 0) {
