@@ -7,11 +7,12 @@
 #include "tests/lib/test.h"
 
 #define PLACED     1000000
-#define AFTER(s)   .now_ms = PLACED + (s)*1000
+#define AT(s)      (PLACED + (s)*1000)
+#define AFTER(s)   .now_ms = AT(s)
 #define NEED_DOWN  .cause = {INT64_MAX, INT64_MAX, true}
 #define GUESS_DOWN .cause = {INT64_MAX, INT64_MAX, false}
-#define BACK_AT(s) .cause = {PLACED + (s)*1000, PLACED + ((s) + 30) * 1000}
-#define DOWN_AT(s) .down_ms = PLACED + (s)*1000
+#define BACK_AT(s) .cause = {AT(s), AT((s) + 30)}
+#define DOWN_AT(s) .down_ms = AT(s)
 #define EXITING    .state = VERDICT_EXITING, DOWN_AT(1)
 #define ON_TRIAL   .stage = VERDICT_TRIAL, .is_crashing = true
 
