@@ -11,7 +11,7 @@
  * broken network, and make the kernel scan the connection table of the whole host each time.
  *
  * But many servers open their port before they have loaded the application.  So while a predecessor
- * serves the route, the first check completes, sends nothing, and waits until the program hangs up. */
+ * serves the route, the first check completes, sends nothing, and waits for the hang-up. */
 #include "daemons/runtimed/slot/probe.h"
 
 #include <errno.h>
