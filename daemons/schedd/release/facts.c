@@ -155,8 +155,9 @@ static struct verdict_facts facts_gather(const struct plan_pass *pass,
 				      .placed_ms = facts_find_start_ms(pass, replica),
 				      .patience_ms = service->patience_ms,
 				      .timeout_ms = service->timeout_ms,
-				      .is_timeout_written =
-					      service->timeout_ms == service->patience_ms};
+				      .is_patient = service->timeout_ms == service->patience_ms ||
+						    !pass->has_rollout ||
+						    !pass->rollout.from_revision};
 
 	facts.started_ms = facts.placed_ms;
 	if (seen)

@@ -28,10 +28,9 @@ static struct verdict verdict_judge_exits(const struct verdict_facts *facts)
 	if (verdict_is_excused(facts) &&
 	    facts->cause.excuses_ms != INT64_MAX) /* until its next try */
 		return verdict_by(facts, facts->cause.excuses_ms + RETRY_MS);
-	return verdict_by(facts,
-			  facts->placed_ms + (facts->is_timeout_written || verdict_is_excused(facts)
-						      ? facts->patience_ms
-						      : VERDICT_EXIT_MS));
+	return verdict_by(facts, facts->placed_ms + (facts->is_patient || verdict_is_excused(facts)
+							     ? facts->patience_ms
+							     : VERDICT_EXIT_MS));
 }
 
 static struct verdict verdict_judge_start(const struct verdict_facts *facts)
@@ -81,7 +80,7 @@ struct verdict verdict_judge(const struct verdict_facts *facts)
 		    (facts->stage == VERDICT_START && facts->state != VERDICT_STARTING &&
 		     facts->state != VERDICT_EXITING)); /* rule 2 */
 	JACO_ASSERT(facts->stage != VERDICT_START || facts->state != VERDICT_EXITING ||
-		    facts->cause.excuses_ms || facts->is_timeout_written ||
+		    facts->cause.excuses_ms || facts->is_patient ||
 		    verdict.finding == VERDICT_BAD ||
 		    verdict.wake_ms <= facts->placed_ms + VERDICT_EXIT_MS); /* rule 4 */
 	return verdict;

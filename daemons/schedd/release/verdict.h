@@ -54,7 +54,7 @@ struct verdict_facts {
 	int64_t now_ms;
 	int64_t placed_ms, started_ms; /* from when its time counts: to start, and to be healthy */
 	int64_t patience_ms, timeout_ms; /* for those two */
-	bool is_timeout_written;
+	bool is_patient;   /* the user wrote the timeout, or there is nothing to return to */
 	bool has_relapsed; /* it was healthy, and has ended or fails its check */
 	bool is_own_fault; /* and not because its engine or its machine restarted */
 	bool is_crashing;  /* again and again */

@@ -24,7 +24,7 @@ static const struct row {
 	/* clang-format off */
 	{"first exits", {EXITING, AFTER(3)}, VERDICT_OPEN},
 	{"exits at once", {EXITING, AFTER(6)}, VERDICT_BAD},
-	{"exits, with a written timeout", {EXITING, AFTER(59), .is_timeout_written = true}, VERDICT_OPEN},
+	{"exits, with a written timeout", {EXITING, AFTER(59), .is_patient = true}, VERDICT_OPEN},
 	{"exits without its database", {EXITING, AFTER(900), NEED_DOWN}, VERDICT_OPEN},
 	{"exits, and some service is down", {EXITING, AFTER(59), GUESS_DOWN}, VERDICT_OPEN},
 	{"a guess excuses it only for a while", {EXITING, AFTER(60), GUESS_DOWN}, VERDICT_BAD},
