@@ -212,6 +212,9 @@ struct migration_finding migration_find(const struct plan_pass *pass, uint64_t r
 /* Has a task that nothing waits for run since @revision, and may it have changed data? */
 bool migration_suspects_task(const struct plan_pass *pass, uint64_t revision);
 
+/* Could the containers of @service have changed data that no look since the last question shows? */
+bool migration_is_unseen(const struct plan_pass *pass, const struct world_service *service);
+
 /* Has the data of @replica changed since its predecessor was current? */
 bool migration_pins_replica(const struct plan_pass *pass, const struct world_replica *replica);
 

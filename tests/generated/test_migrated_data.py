@@ -70,6 +70,23 @@ def test_release_that_exits_at_once_is_taken_back_within_15_seconds(gen):
     assert gen.releases("web") == [1] and gen.running("web")[0]["time"] - gen.events("exit")[0]["time"] < 15
 
 
+@pytest.mark.parametrize("overlay", ["", START_FIRST])
+def test_release_on_another_port_is_taken_back_within_a_minute(gen, overlay):
+    gen.apply(with_uploads(1), ROUTE + overlay)
+    began = gen.cluster.now
+    assert "revision 2 was rolled back" in gen.apply(with_uploads(2, PORT=81, ONLY_LOGS=1), ROUTE + overlay, status=1)
+    assert gen.releases("web") == [1] and gen.events("exit")[-1]["time"] - began < 60
+
+
+def test_restart_on_trial_does_not_hide_what_the_release_did_to_its_files(gen):
+    gen.apply(with_uploads(1), ROUTE)
+    gen.save(with_uploads(2, EXIT_AFTER_MS=40000, ONLY_LOGS=1), ROUTE)
+    gen.run("apply", "--wait")
+    gen.run("restart", "gen/web", "--wait")
+    gen.cluster.settle(TRIAL_S, None)
+    assert get_revision(gen) == 2
+
+
 def test_release_that_still_exits_after_its_database_was_replaced_is_taken_back(gen):
     def release(number, web):
         return {"db": given(server(number, volumes=["db:/data"], expose=[80]), START_DELAY_MS=8000),

@@ -9,6 +9,7 @@
 #include "libjaco/base/str.h"
 #include "libjaco/model/netmatch.h"
 
+#define EPHEMERAL_MIN   32768
 #define STATE_LISTEN    "0A"
 #define DOCKER_RESOLVER "127.0.0.11"
 #define WORD_BYTES      1100
@@ -88,6 +89,48 @@ void procfs_add_listeners(struct procfs_listeners *listeners, const char *text)
 static bool procfs_is_loopback(const char *address)
 {
 	return jaco_str_starts(address, "127.") || jaco_str_starts(address, "[::1]");
+}
+
+/* ":80"; NULL if other hosts cannot reach @address, or the kernel may have chosen its port. */
+static const char *procfs_find_fixed_port(const char *address)
+{
+	const char *end = strrchr(address, ':');
+	uint64_t port;
+
+	return !procfs_is_loopback(address) && jaco_str_to_u64(end + 1, EPHEMERAL_MIN - 1, &port)
+		       ? end
+		       : NULL;
+}
+
+static bool procfs_has_port(const struct procfs_listeners *listeners, const char *end,
+			    bool is_local)
+{
+	for (size_t i = 0; i < listeners->n; i++)
+		if (jaco_str_ends(listeners->v[i], end) &&
+		    procfs_is_loopback(listeners->v[i]) == is_local)
+			return true;
+	return false;
+}
+
+enum procfs_move procfs_compare_listeners(const struct procfs_listeners *before,
+					  const struct procfs_listeners *now)
+{
+	bool lacks_one = false, has_other = false;
+
+	for (size_t i = 0; i < before->n; i++) {
+		const char *end = procfs_find_fixed_port(before->v[i]);
+
+		if (!end || procfs_has_port(now, end, false))
+			continue;
+		lacks_one = true;
+		has_other |= procfs_has_port(now, end, true) && !procfs_has_port(before, end, true);
+	}
+	for (size_t i = 0; i < now->n; i++) {
+		const char *end = procfs_find_fixed_port(now->v[i]);
+
+		has_other |= end && !procfs_has_port(before, end, false);
+	}
+	return !lacks_one ? PROCFS_SAME : has_other ? PROCFS_MOVED : PROCFS_FEWER;
 }
 
 /* "00000000:00000A00": the second number. */

@@ -28,6 +28,16 @@ void procfs_add_listeners(struct procfs_listeners *listeners, const char *text);
 enum jaco_faults_id procfs_explain_port(const struct procfs_listeners *listeners, unsigned port,
 					char *out, size_t size);
 
+enum procfs_move {
+	PROCFS_SAME,  /* other hosts can reach each port that they could before */
+	PROCFS_FEWER, /* one is missing, so far */
+	PROCFS_MOVED, /* and there is a new port, or the missing one is on a loopback address */
+};
+
+/* Ports that the kernel may have chosen do not count. */
+enum procfs_move procfs_compare_listeners(const struct procfs_listeners *before,
+					  const struct procfs_listeners *now);
+
 /* The sum of the sockets that receive from other hosts on one port. */
 struct procfs_port {
 	bool is_open;

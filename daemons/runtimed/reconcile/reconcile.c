@@ -44,6 +44,7 @@
 #include "daemons/runtimed/slot/memory.h"
 #include "daemons/runtimed/slot/oom.h"
 #include "daemons/runtimed/slot/probe.h"
+#include "daemons/runtimed/slot/stray.h"
 #include "daemons/runtimed/slot/run.h"
 #include "daemons/runtimed/standby/pg_cleanup.h"
 #include "daemons/runtimed/standby/pg_helper.h"
@@ -654,6 +655,8 @@ static void reconcile_visit(struct slot *slot, const struct gate_state *gate, in
 	port_watch_check(slot);
 	wake = JACO_MIN(wake, diagnose_check(slot, now));
 	wake = JACO_MIN(wake, follow_check(slot, now));
+	due = stray_check(slot, now);
+	wake = JACO_MIN(wake, due);
 	due = change_check(slot, now);
 	wake = JACO_MIN(wake, due);
 	if (slot->has_health_begun && !slot->probe && slot->r.health.next_ms > now)

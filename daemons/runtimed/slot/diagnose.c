@@ -70,6 +70,11 @@ static bool diagnose_read_listeners(const struct slot *slot, struct procfs_liste
 	return ipv4 && !out->has_more;
 }
 
+bool diagnose_list_listeners(const struct slot *slot, struct procfs_listeners *out)
+{
+	return diagnose_has_process(slot) && diagnose_read_listeners(slot, out);
+}
+
 char *diagnose_read_sockets(const struct slot *slot, bool is_udp)
 {
 	jaco_auto(jaco_ptr) char *ipv4 = diagnose_read(slot, is_udp ? "net/udp" : "net/tcp");
@@ -92,8 +97,7 @@ bool diagnose_is_listening(const struct slot *slot, unsigned port)
 	struct procfs_listeners listeners;
 	char ignored[128];
 
-	return diagnose_has_process(slot) && diagnose_read_listeners(slot, &listeners) &&
-	       listeners.n > 0 && !listeners.has_more &&
+	return diagnose_list_listeners(slot, &listeners) && listeners.n > 0 &&
 	       !procfs_explain_port(&listeners, port, ignored, sizeof(ignored));
 }
 
@@ -101,7 +105,7 @@ enum jaco_faults_id diagnose_port(const struct slot *slot, unsigned port, char *
 {
 	struct procfs_listeners listeners;
 
-	return diagnose_has_process(slot) && diagnose_read_listeners(slot, &listeners)
+	return diagnose_list_listeners(slot, &listeners)
 		       ? procfs_explain_port(&listeners, port, out, size)
 		       : JACO_FAULTS_NONE;
 }

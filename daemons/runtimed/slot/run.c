@@ -15,6 +15,7 @@
 #include "daemons/runtimed/slot/port_watch.h"
 #include "daemons/runtimed/slot/pressure.h"
 #include "daemons/runtimed/slot/probe.h"
+#include "daemons/runtimed/slot/stray.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
 
@@ -63,6 +64,7 @@ static void slot_cancel_all(struct slot *slot)
 	probe_cancel(slot);
 	hooks_cancel(slot);
 	diagnose_end(slot);
+	stray_end(slot);
 	port_watch_end(slot);
 	engine_cancel(slot->call);
 	engine_cancel(slot->inspect);

@@ -12,6 +12,7 @@
 #include "libjaco/io/life.h"
 
 struct diagnose;
+struct procfs_listeners;
 struct once;
 struct port_watch;
 struct probe;
@@ -188,6 +189,11 @@ struct slot {
 	struct jaco_timer probe_timer;
 	struct diagnose *diagnose; /* diagnose.h; NULL: its requests do not fail */
 	struct port_watch *port_watch; /* port_watch.h; NULL: it has no ports */
+	struct {
+		struct procfs_listeners *former; /* NULL: there is nothing to compare */
+		int64_t next_ms;
+		bool has_looked, is_found;
+	} stray;            /* stray.h */
 	uint64_t logged_ns; /* wall: log lines up to here were sent to otlp_endpoint; 0: disabled */
 	struct slot_hooks hooks;
 	struct slot_expected expected;

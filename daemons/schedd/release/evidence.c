@@ -165,10 +165,10 @@ static bool evidence_is_to_blame(const struct evidence_facts *f, struct evidence
 }
 
 /* A program that is still starting refuses connections, lets them wait, or returns 502 to 504; some
- * serve static files meanwhile.  A stateful one may be migrating its data, whatever it returns. */
+ * serve static files meanwhile.  One that is migrating its data may return anything. */
 static bool evidence_may_be_starting(const struct evidence_facts *f)
 {
-	return f->is_stateful || !evidence_keeps_failing(&f->own) || f->own.status == 0 ||
+	return f->may_be_migrating || !evidence_keeps_failing(&f->own) || f->own.status == 0 ||
 	       (f->own.status >= 502 && f->own.status <= 504);
 }
 
@@ -193,7 +193,7 @@ static void evidence_find(struct evidence *v, enum evidence_fault fault, bool is
  * to 504 reaches a client, though, whom an old replica would have served. */
 static int64_t evidence_start_ms(const struct evidence_facts *f)
 {
-	return !f->is_stateful && f->own.status && evidence_can_compare(f)
+	return !f->may_be_migrating && f->own.status && evidence_can_compare(f)
 		       ? JACO_MIN(f->warm_up_ms, f->timeout_ms)
 		       : f->timeout_ms;
 }

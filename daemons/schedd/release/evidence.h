@@ -21,7 +21,7 @@ struct evidence_facts {
 	int64_t since_ms; /* when the replica became healthy */
 	int64_t monitor_ms, timeout_ms, warm_up_ms;
 	int64_t dependencies_ms; /* since when all that it needs is up; INT64_MAX: it is not */
-	bool is_stateful;
+	bool may_be_migrating;   /* it has files, and data has changed or could not be inspected */
 	bool is_backend;    /* @own is about the services in front of it */
 	bool is_of_proxy;   /* and those cannot reach their upstream, whatever the request */
 	bool is_first;      /* no old container has left yet */

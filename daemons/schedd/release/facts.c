@@ -229,6 +229,15 @@ static void facts_add_old(const struct plan_pass *pass, const struct world_repli
 
 /* With the image that it had, a program that listens is not converting data.  A check that fails
  * after a change of the port probably still has the old one. */
+static bool facts_has_wrong_port(const struct plan_pass *pass, const struct world_replica *replica,
+				 const struct world_observed *seen)
+{
+	if (content_is_new(replica, seen))
+		return seen->is_stray && !migration_is_unseen(pass, pass->service);
+	return seen->is_stray ||
+	       (pass->service->n_routes > 0 && (seen->listens_elsewhere || seen->is_unhealthy));
+}
+
 static void facts_add_replica(const struct plan_pass *pass, const struct world_replica *replica,
 			      struct verdict_failure *failure)
 {
@@ -242,9 +251,7 @@ static void facts_add_replica(const struct plan_pass *pass, const struct world_r
 		facts_is_starting(pass, replica) && !is_move &&
 		(service->is_undo || !migration_is_rollback(service, replica)) &&
 		(failure->is_pinned || service->is_job || migration_has_files(service, seen));
-	failure->has_wrong_port = service->n_routes > 0 && seen &&
-				  (seen->listens_elsewhere || seen->is_unhealthy) &&
-				  !content_is_new(replica, seen);
+	failure->has_wrong_port = seen && facts_has_wrong_port(pass, replica, seen);
 	failure->is_old_up = replica->phase == WORLD_STARTING || replica->phase == WORLD_PREPARING;
 	failure->is_running = seen && serving_compare(pass, replica) == VERDICT_BAD;
 	if (failure->is_running)

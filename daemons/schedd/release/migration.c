@@ -140,6 +140,18 @@ static enum sight migration_see_schemas(const struct plan_pass *pass, uint64_t r
 	return sight;
 }
 
+/* A container that a restart or a takeover has started cannot tell what the one before it did. */
+static bool migration_is_latecomer(const struct world *world, const struct world_service *service,
+				   const struct world_replica *replica)
+{
+	const struct world_rollout *rollout =
+		world_rollout(world, service->deployment, service->name);
+
+	return rollout && rollout->trial.release == service->release && rollout->trial.began_ms &&
+	       replica->now.placed_ms > rollout->trial.began_ms && !service->is_one_shot &&
+	       migration_get_stored(world, service).ran >= service->release;
+}
+
 /* The containers of the current spec that have run. */
 static enum sight migration_see_files(const struct world *world,
 				      const struct world_service *service, int64_t asked_ms)
@@ -151,7 +163,9 @@ static enum sight migration_see_files(const struct world *world,
 
 	for (size_t i = 0; i < n && !service->has_schema; i++) {
 		const struct world_observed *seen = world_seen(world, &replicas[i]);
-		enum sight one = seen ? migration_see_look(&seen->look, asked_ms) : SIGHT_BLIND;
+		enum sight one = seen && !migration_is_latecomer(world, service, &replicas[i])
+					 ? migration_see_look(&seen->look, asked_ms)
+					 : SIGHT_BLIND;
 
 		if (!migration_has_files(service, seen) ||
 		    strcmp(replicas[i].now.spec_hash, service->spec_hash) != 0 ||
@@ -377,8 +391,7 @@ bool migration_awaits_look(struct plan_pass *pass, int64_t since_ms)
 
 /* --- answers --- */
 
-/* A container that runs may have changed its files since the last answer that was clear. */
-static bool migration_is_unseen(const struct plan_pass *pass, const struct world_service *service)
+bool migration_is_unseen(const struct plan_pass *pass, const struct world_service *service)
 {
 	enum sight sight =
 		migration_see(pass, service, service->release, migration_get_asked(pass, false));

@@ -87,12 +87,16 @@ int64_t serving_limit_ms(const struct plan_pass *pass, const struct world_observ
 	const struct world_service *service = pass->service;
 	bool is_timeout_written = service->timeout_ms == service->patience_ms;
 	bool has_started = !seen->has_no_check || seen->listener;
+	bool is_wrong = seen->is_stray && !service->is_job &&
+			(seen->listens_elsewhere || seen->requests.closed_port);
 
-	for (size_t i = 0; i < service->n_routes && !service->is_undo && !is_timeout_written; i++)
-		if (seen->listens_elsewhere || (seen->is_unhealthy && service->is_stateful) ||
-		    (has_started && seen->requests.closed_port == service->routes[i].port))
-			return JACO_MIN(service->timeout_ms, WRONG_PORT_MS);
-	return service->timeout_ms;
+	for (size_t i = 0; i < service->n_routes; i++)
+		is_wrong |= seen->listens_elsewhere ||
+			    (seen->is_unhealthy && service->is_stateful) ||
+			    (has_started && seen->requests.closed_port == service->routes[i].port);
+	return is_wrong && !service->is_undo && !is_timeout_written
+		       ? JACO_MIN(service->timeout_ms, WRONG_PORT_MS)
+		       : service->timeout_ms;
 }
 
 static void serving_add_dependent(struct world_requests its, int64_t since_ms,
@@ -210,7 +214,6 @@ static struct evidence_facts serving_gather(const struct plan_pass *pass,
 				       .monitor_ms = evidence_monitor_ms(pass->service, seen),
 				       .timeout_ms = serving_start_ms(pass, seen),
 				       .warm_up_ms = pass->service->patience_ms,
-				       .is_stateful = migration_has_files(pass->service, NULL),
 				       .own = seen->requests,
 				       .baseline = pass->rollout.baseline};
 
@@ -242,8 +245,11 @@ static struct evidence_facts serving_gather(const struct plan_pass *pass,
 			return facts; /* the sums take long for many replicas */
 		facts.old = serving_sum_old(pass, facts.own.closed_port);
 	}
-	if (facts.own.failed || facts.own.hung_ms)
+	if (facts.own.failed || facts.own.hung_ms) {
 		facts.dependencies_ms = cause_find(pass, facts.is_of_proxy).up_ms;
+		facts.may_be_migrating = migration_has_files(pass->service, NULL) &&
+					 migration_find(pass, pass->rollout.from_revision).is_found;
+	}
 	return facts;
 }
 

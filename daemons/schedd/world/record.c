@@ -391,6 +391,7 @@ struct world_observed record_observed(const struct wire_obs_replica *replica,
 		.lacks_container = !gen->container_id,
 		.listens_elsewhere =
 			gen->fault && jaco_faults_find(gen->fault->code) == JACO_FAULTS_WRONG_PORT,
+		.is_stray = gen->stray,
 		.is_unhealthy = gen->unhealthy,
 		.has_no_check = gen->unchecked,
 		.look = record_look(gen->look),

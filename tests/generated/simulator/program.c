@@ -6,6 +6,8 @@
  * time, so each entry of a disk also has the time of its newest write. */
 #include <string.h>
 
+#include "daemons/runtimed/decide/procfs.h"
+#include "daemons/runtimed/slot/diagnose.h"
 #include "daemons/runtimed/slot/probe.h"
 #include "daemons/runtimed/slot/slot.h"
 #include "libjaco/base/str.h"
@@ -43,6 +45,15 @@ bool program_is_ready(const json_t *container)
 bool program_listens(const json_t *container, uint32_t port)
 {
 	return program_is_ready(container) && program_setting(container, "PORT") == port;
+}
+
+bool diagnose_list_listeners(const struct slot *slot, struct procfs_listeners *out)
+{
+	const json_t *container = json_object_get(node_of(slot->rt)->containers, slot->c.id);
+
+	*out = (struct procfs_listeners){.n = program_is_ready(container)};
+	return out->n == 0 || jaco_str_format(out->v[0], sizeof(out->v[0]), "0.0.0.0:%u",
+					      (unsigned)program_setting(container, "PORT"));
 }
 
 /* Its answer never changes, so a server that has passed is not probed again. */

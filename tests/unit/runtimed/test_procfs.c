@@ -31,6 +31,21 @@ JT_CASE(only_the_programs_listening_sockets_are_listed)
 	JT_STR(listeners.v[2], "[::1]:3001");
 }
 
+JT_CASE(a_program_has_moved_only_if_it_listens_elsewhere_instead)
+{
+	static const struct procfs_listeners before = {{"[::]:22", "[::]:3000", "[::]:40001"}, 3};
+	static const struct {
+		struct procfs_listeners now;
+		enum procfs_move move;
+	} rows[] = {{{{"0.0.0.0:3000", "[::]:22", "[::]:9000"}, 3}, PROCFS_SAME},
+		    {{{"[::]:22", "[::]:40002", "127.0.0.1:9000"}, 3}, PROCFS_FEWER},
+		    {{{"[::]:22", "[::]:3001"}, 2}, PROCFS_MOVED},
+		    {{{"127.0.0.1:3000"}, 1}, PROCFS_MOVED}};
+
+	for (size_t i = 0; i < JACO_ARRAY_SIZE(rows); i++)
+		JT_EQ(procfs_compare_listeners(&before, &rows[i].now), rows[i].move);
+}
+
 JT_CASE(a_file_system_that_turned_read_only_is_noticed)
 {
 	struct procfs_mount mount;
@@ -60,4 +75,5 @@ JT_CASE(a_closed_port_is_explained_by_the_other_sockets)
 
 JT_MAIN(JT_RUN(a_closed_port_is_explained_by_the_other_sockets),
 	JT_RUN(only_the_programs_listening_sockets_are_listed),
+	JT_RUN(a_program_has_moved_only_if_it_listens_elsewhere_instead),
 	JT_RUN(a_file_system_that_turned_read_only_is_noticed))
