@@ -341,37 +341,76 @@ static int build_check_push(const struct jaco_yaml_node *build, const struct jac
 		       : 0;
 }
 
-static int build_image(struct cli *cli, const char *engine, const char *platform,
-		       const struct jaco_resolved *resolved, const struct jaco_service *service,
-		       const char **out_name, struct jaco_err *err)
+/* Writes the id of the image to @id. */
+static int build_run(struct cli *cli, const char *engine, const char *platform,
+		     const struct jaco_yaml_node *build, const struct jaco_service *service,
+		     char id[static SHIP_ID_BYTES], struct jaco_err *err)
 {
-	const struct jaco_yaml_node *build = build_section(resolved, service);
-	struct ship_image image = {.engine = engine, .what = service->name};
 	char path[] = "/tmp/jaco-build-XXXXXX";
 	bool is_per_platform = platform && !service->platform && jaco_yaml_get(build, "platforms");
 	struct argv argv = {.n = 0};
 	int fd, rc;
 
-	if (build_check_keys(build, service->name, err) < 0 ||
-	    recovery_file_check_context(cli, build_context(build), err) < 0 ||
-	    (cli_opt(cli, "push") && build_check_push(build, service, err) < 0))
-		return -(int)err->code;
 	build_begin_argv(cli, &argv, engine, is_per_platform);
 	if (build_add_secrets(cli, &argv, jaco_yaml_get(build, "secrets"), err) < 0)
-		return jaco_err_wrap(err, "service %s", service->name);
+		return jaco_err_pass(err);
 	fd = mkostemp(path, O_CLOEXEC);
 	if (fd < 0)
 		return jaco_err_errno(err, "%s", path);
 	close(fd);
 	argv_add_option(&argv, "--iidfile", path);
 	build_fill_argv(cli, &argv, build, service, platform);
-	rc = build_run_command(&argv, path, image.id, err);
+	rc = build_run_command(&argv, path, id, err);
 	(void)unlink(path);
 	if (rc == 0 && is_per_platform)
 		rc = build_check_platform(engine, service, platform, err);
 	if (rc == 0)
-		build_use_engine_id(engine, service->image, image.id);
-	if (rc < 0)
+		build_use_engine_id(engine, service->image, id);
+	return rc;
+}
+
+struct builder {
+	const char *engine;
+	struct wire_dict made; /* the id of each image, by its platform and build: */
+};
+
+/* A web server, its worker and its migration usually have the same build:. */
+static int build_or_tag(struct cli *cli, struct builder *builder, const char *platform,
+			const struct jaco_yaml_node *build, const struct jaco_service *service,
+			char id[static SHIP_ID_BYTES], struct jaco_err *err)
+{
+	jaco_auto(jaco_buf) struct jaco_buf key = JACO_BUF_SECRET(0);
+	const char *wanted = service->platform ? service->platform : platform, *made;
+
+	jaco_buf_printf(&key, "%s\n", wanted ? wanted : "");
+	jaco_yaml_render(&key, build);
+	made = wire_dict_get(&builder->made, key.data);
+	if (made) {
+		(void)jaco_str_copy(id, SHIP_ID_BYTES, made);
+		return program_run(
+			(const char *const[]){builder->engine, "tag", id, service->image, NULL},
+			err);
+	}
+	if (build_run(cli, builder->engine, platform, build, service, id, err) < 0)
+		return jaco_err_pass(err);
+	wire_dict_add(&builder->made, jaco_arena_strdup(&cli->arena, key.data),
+		      jaco_arena_strdup(&cli->arena, id), &cli->arena);
+	return 0;
+}
+
+static int build_image(struct cli *cli, struct builder *builder, const char *platform,
+		       const struct jaco_resolved *resolved, const struct jaco_service *service,
+		       const char **out_name, struct jaco_err *err)
+{
+	const struct jaco_yaml_node *build = build_section(resolved, service);
+	const char *engine = builder->engine;
+	struct ship_image image = {.engine = engine, .what = service->name};
+
+	if (build_check_keys(build, service->name, err) < 0 ||
+	    recovery_file_check_context(cli, build_context(build), err) < 0 ||
+	    (cli_opt(cli, "push") && build_check_push(build, service, err) < 0))
+		return -(int)err->code;
+	if (build_or_tag(cli, builder, platform, build, service, image.id, err) < 0)
 		return jaco_err_wrap(err, "service %s", service->name);
 	if (cli_opt(cli, "push") && build_push(engine, service, err) < 0)
 		return -(int)err->code;
@@ -384,7 +423,7 @@ static int build_image(struct cli *cli, const char *engine, const char *platform
 }
 
 /* Build one image for each of build.platforms. */
-static int build_per_platform(struct cli *cli, const char *engine,
+static int build_per_platform(struct cli *cli, struct builder *builder,
 			      const struct jaco_yaml_node *platforms,
 			      const struct jaco_resolved *resolved,
 			      const struct jaco_service *service, struct jaco_built *out,
@@ -396,7 +435,7 @@ static int build_per_platform(struct cli *cli, const char *engine,
 		const struct jaco_yaml_node *value = platforms->entries[i].value;
 		const char *platform = value->kind == JACO_YAML_SCALAR ? value->text : "";
 
-		if (build_image(cli, engine, platform, resolved, service, &out->image, err) < 0) {
+		if (build_image(cli, builder, platform, resolved, service, &out->image, err) < 0) {
 			if (!strstr(platform, build_local_arch(cli)))
 				jaco_err_detail(err, "hint",
 						"other architectures need docker buildx (package "
@@ -439,7 +478,7 @@ int build_images(struct cli *cli, const struct jaco_resolved *resolved, struct j
 		 struct jaco_err *err)
 {
 	const struct jaco_manifest *manifest = resolved->manifest;
-	const char *engine = NULL;
+	struct builder builder = {.engine = NULL};
 	struct platform platform = {NULL, NULL};
 
 	built_init(cli, manifest, out);
@@ -454,19 +493,19 @@ int build_images(struct cli *cli, const struct jaco_resolved *resolved, struct j
 		if (!service->build.is_set || !build_section(resolved, service) ||
 		    JACO_FIND(out->items, out->n, .service, service->name))
 			continue;
-		if (!engine) {
-			engine = ship_engine(err);
+		if (!builder.engine) {
+			builder.engine = ship_engine(err);
 			platform = build_find_platform(cli);
 		}
-		if (!engine)
+		if (!builder.engine)
 			return -(int)err->code;
 		if (platforms && platforms->kind == JACO_YAML_SEQ && platforms->n > 0 &&
 		    !service->platform) {
-			rc = build_per_platform(cli, engine, platforms, resolved, service, &made,
+			rc = build_per_platform(cli, &builder, platforms, resolved, service, &made,
 						err);
 		} else {
 			made.platform = platform.only;
-			rc = build_image(cli, engine, platform.build, resolved, service,
+			rc = build_image(cli, &builder, platform.build, resolved, service,
 					 &made.image, err);
 		}
 		if (rc < 0)
