@@ -1,28 +1,29 @@
 # SPDX-License-Identifier: Apache-2.0
 """What visitors see of a release of the reference application, with JACO, docker compose and Kamal's steps.
 
-Each release has new code and a migration that does nothing.  JACO has start-first for web.  Kamal's steps are those of
-deploy.py, with the migration as a hook before the start and the worker after web.  A visitor asks for the front page
-every 50 ms, and repeats a request that fails."""
+Each release has new code and a migration that does nothing.  JACO has start-first for web, and like Kamal a check of
+the front page.  Kamal's steps are those of deploy.py, with the migration as a hook before the start and the worker
+after web.  A visitor asks for the front page every 50 ms, and repeats a request that fails."""
 import contextlib
+import json
 import pathlib
 import shutil
 import subprocess
 import sys
 import time
 
-import deploy
-from deploy import run
-from lab import Host
 from measure import format_row
 
 APPS = pathlib.Path(__file__).parents[1] / "apps"
-sys.path.append(str(APPS))
+sys.path += [str(APPS.parent / name) for name in ("apps", "e2e", "integration")]
 import apps_images  # noqa: E402
+import deploy  # noqa: E402
+from deploy import run  # noqa: E402
+from lab import Host  # noqa: E402
 
 DOMAIN = "notes.my-company.net"
 FILES = {"jaco": {"jaco.yaml": "{deployment: notes, acme: off, routes: [{domain: %s, service: web, port: 8000}],"
-                               "services: [{name: web, rollout: {order: start-first}}]}" % DOMAIN},
+                               "services: [{name: web, health: {http: /}, rollout: {order: start-first}}]}" % DOMAIN},
          "compose": {"compose.override.yaml": "services: {web: {ports: ['9001:8000']}}"}, "kamal": {}}
 PORTS = {"jaco": 80, "compose": 9001, "kamal": 9002}
 RUN = "docker run --network kamal --env-file .env "
@@ -75,20 +76,31 @@ def release(host: Host, tool: str, number: int) -> tuple[float, float]:
     return first - begin, slowest
 
 
+def load_image(host: Host, name: str) -> None:
+    """The classic store reads an OCI layout only with a manifest.json beside it."""
+    def blob(descriptor: dict[str, str]) -> str:
+        return "blobs/" + descriptor["digest"].replace(":", "/")
+    layout = pathlib.Path(apps_images.build(name))
+    manifest = json.loads((layout / blob(json.loads((layout / "index.json").read_text())["manifests"][0])).read_text())
+    pathlib.Path(host.dir, "manifest.json").write_text(json.dumps(
+        [{"Config": blob(manifest["config"]), "RepoTags": [name], "Layers": list(map(blob, manifest["layers"]))}]))
+    run(host, layout, f"tar ch blobs -C {host.dir} manifest.json | docker load -q")
+
+
 def install(host: Host) -> None:
     for name in "example/django:4.2", "postgres:17", "redis:8":
-        loaded = run(host, apps_images.build(name), "tar c . | docker load -q").split()[-1]
-        run(host, "/", f"docker tag {loaded} {name}")
+        load_image(host, name)
     for tool, files in FILES.items():
         folder = pathlib.Path(shutil.copytree(APPS / "projects/notes", host.dir + "/" + tool))
         for name, text in files.items():
             (folder / name).write_text(text)
+        run(host, folder, "sed -i 's/^RUN /RUN --network=none /' Dockerfile")  # the engine has no default bridge
     run(host, host.dir + "/kamal", f"{RUN} -d --name db postgres:17; {RUN} -d --name redis redis:8")
     for tool in TOOLS:
         release(host, tool, 1)
 
 
-def rows(rounds: int) -> list[str]:
+def rows(_: str, rounds: int) -> list[str]:
     with contextlib.closing(Host()) as host:
         host.start()
         host.init()
