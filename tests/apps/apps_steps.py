@@ -24,7 +24,7 @@ FAULTS = {      # of the reference application: the file, its good text and the 
     "errors": ("notes/urls.py", "Note.objects.values_list()", "Note.objects.value_list()"),
     "wrong port": ("Dockerfile", "0.0.0.0:8000", "0.0.0.0:8080"),
     "late crash": ("notes/wsgi.py", "application = get", "import os, threading\n"
-                   "threading.Timer(15, os.kill, (1, 3)).start()\napplication = get"),
+                   "threading.Timer(15, os._exit, (3,)).start()\napplication = get"),     # which ends gunicorn
 }
 LOSS_MARGIN = 2     # the promised loss is an estimate
 PASSED, FAILED, NOT_RUN = "passed", "FAILED", "not run"
