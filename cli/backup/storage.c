@@ -25,7 +25,7 @@
 #include "libjaco/io/fs.h"
 #include "libjaco/io/proc.h"
 #include "libjaco/io/sock.h"
-#include "libjaco/model/manifest/client/dotenv.h"
+#include "libjaco/model/manifest/variables/dotenv.h"
 #include "libjaco/rules/liveness.h"
 #include "libjaco/status/conditions/conditions.h"
 

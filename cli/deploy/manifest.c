@@ -26,7 +26,7 @@
 #include "libjaco/daemon/keys.h"
 #include "libjaco/io/fs.h"
 #include "libjaco/model/manifest/compose/differences.h"
-#include "libjaco/model/manifest/client/interpolate.h"
+#include "libjaco/model/manifest/variables/interpolate.h"
 #include "libjaco/model/manifest/yaml/read.h"
 #include "libjaco/model/manifest/yaml/yaml.h"
 #include "libjaco/wire/finding.h"

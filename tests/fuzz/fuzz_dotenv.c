@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * fuzz_dotenv.c - any bytes as an env file, with quotes and raw. */
-#include "libjaco/model/manifest/client/dotenv.h"
+#include "libjaco/model/manifest/variables/dotenv.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * fuzz_interpolate.c - any text as a template, strict and lenient. */
-#include "libjaco/model/manifest/client/interpolate.h"
+#include "libjaco/model/manifest/variables/interpolate.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

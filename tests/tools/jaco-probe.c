@@ -11,8 +11,8 @@
 #include "libjaco/base/str.h"
 #include "libjaco/model/imageref.h"
 #include "libjaco/model/manifest/client/client.h"
-#include "libjaco/model/manifest/client/dotenv.h"
-#include "libjaco/model/manifest/client/interpolate.h"
+#include "libjaco/model/manifest/variables/dotenv.h"
+#include "libjaco/model/manifest/variables/interpolate.h"
 #include "libjaco/model/manifest/client/merge.h"
 #include "libjaco/wire/fits.h"
 

@@ -10,7 +10,7 @@
 #include "libjaco/base/buf.h"
 #include "libjaco/base/limits.h"
 #include "libjaco/base/str.h"
-#include "libjaco/model/manifest/client/dotenv.h"
+#include "libjaco/model/manifest/variables/dotenv.h"
 
 #define MISSING_MAX 500
 

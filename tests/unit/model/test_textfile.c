@@ -2,7 +2,7 @@
 #include "libjaco/model/manifest/yaml/textfile.h"
 
 #include "libjaco/base/str.h"
-#include "libjaco/model/manifest/client/dotenv.h"
+#include "libjaco/model/manifest/variables/dotenv.h"
 #include "libjaco/model/manifest/yaml/yaml.h"
 #include "tests/lib/test.h"
 

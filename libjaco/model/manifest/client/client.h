@@ -5,7 +5,7 @@
  * Internal to the manifest readers. */
 #pragma once
 
-#include "libjaco/model/manifest/client/vars.h"
+#include "libjaco/model/manifest/variables/vars.h"
 #include "libjaco/model/manifest/manifest.h"
 #include "libjaco/model/manifest/yaml/yaml.h"
 

@@ -6,7 +6,7 @@
 
 #include "libjaco/base/str.h"
 #include "libjaco/model/manifest/client/client.h"
-#include "libjaco/model/manifest/client/interpolate.h"
+#include "libjaco/model/manifest/variables/interpolate.h"
 #include "libjaco/model/manifest/load/load.h"
 
 bool jaco_client_rename(struct jaco_client *client, struct jaco_yaml_node *jaco)

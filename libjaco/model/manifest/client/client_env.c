@@ -10,7 +10,7 @@
 #include <string.h>
 
 #include "libjaco/model/manifest/client/client.h"
-#include "libjaco/model/manifest/client/dotenv.h"
+#include "libjaco/model/manifest/variables/dotenv.h"
 
 /* What the lines of the .env see that nobody names: @outer, and the shell behind it, as docker
  * compose has it.  Borrows from both. */

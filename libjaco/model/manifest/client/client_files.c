@@ -5,7 +5,7 @@
 
 #include "libjaco/base/str.h"
 #include "libjaco/model/manifest/client/client.h"
-#include "libjaco/model/manifest/client/dotenv.h"
+#include "libjaco/model/manifest/variables/dotenv.h"
 
 /* Of all files together; what is sent in the end is smaller by far.  One file named a thousand
  * times is read a thousand times, since what it means depends on who names it. */

@@ -6,7 +6,7 @@
 
 #include "libjaco/base/str.h"
 #include "libjaco/model/manifest/client/client.h"
-#include "libjaco/model/manifest/client/interpolate.h"
+#include "libjaco/model/manifest/variables/interpolate.h"
 #include "libjaco/model/manifest/client/merge.h"
 #include "libjaco/model/manifest/yaml/read.h"
 

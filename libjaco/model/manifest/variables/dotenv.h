@@ -8,7 +8,7 @@
 #pragma once
 
 #include "libjaco/base/err.h"
-#include "libjaco/model/manifest/client/vars.h"
+#include "libjaco/model/manifest/variables/vars.h"
 #include "libjaco/model/manifest/manifest.h"
 
 /* Read @text into @vars; ${V} sees earlier keys and @vars->outer.  A key without "=" takes its

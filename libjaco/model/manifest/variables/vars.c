@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * vars.c - variables for interpolation. */
-#include "libjaco/model/manifest/client/vars.h"
+#include "libjaco/model/manifest/variables/vars.h"
 
 #include <string.h>
 

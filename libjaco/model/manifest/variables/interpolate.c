@@ -4,7 +4,7 @@
  *
  * The grammar is compose's: https://github.com/compose-spec/compose-spec, 12-interpolation.  A
  * modifier's word is itself interpolated, so the words nest; the depth is bounded. */
-#include "libjaco/model/manifest/client/interpolate.h"
+#include "libjaco/model/manifest/variables/interpolate.h"
 
 #include <string.h>
 

@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * dotenv.c - .env files. */
-#include "libjaco/model/manifest/client/dotenv.h"
+#include "libjaco/model/manifest/variables/dotenv.h"
 
 #include <string.h>
 
 #include "libjaco/base/buf.h"
 #include "libjaco/base/str.h"
-#include "libjaco/model/manifest/client/interpolate.h"
+#include "libjaco/model/manifest/variables/interpolate.h"
 #include "libjaco/model/manifest/yaml/textfile.h"
 
 struct cursor {

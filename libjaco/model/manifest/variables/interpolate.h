@@ -6,7 +6,7 @@
 #pragma once
 
 #include "libjaco/base/buf.h"
-#include "libjaco/model/manifest/client/vars.h"
+#include "libjaco/model/manifest/variables/vars.h"
 #include "libjaco/model/manifest/finding.h"
 #include "libjaco/model/manifest/yaml/yaml.h"
 
