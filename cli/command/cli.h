@@ -99,6 +99,7 @@ struct cli {
 	struct bundle *bundles;         /* mounted files that were read, image/bundle.h */
 	int bundle_mode;                /* of the current reading: enum bundle_mode */
 	const struct wire_cluster_info *cluster; /* cli_cluster() */
+	const struct wire_variables *variables;  /* deploy/variables.c */
 	bool has_read_deployed;
 	const struct jaco_manifest *deployed; /* mounted.c */
 	struct jaco_findings deployed_warnings;

@@ -193,6 +193,7 @@ static int dial_open_tunnel(struct dial *dial, const char *const *hosts, size_t 
 
 	if (!host)
 		return -(int)err->code;
+	dial->host = host;
 	while (hosts[acceptor.at] != host)
 		acceptor.at++;
 	(void)jaco_str_format(dial->dir, sizeof(dial->dir), "%s/jaco-dial-XXXXXX",

@@ -13,6 +13,7 @@
 struct dial {
 	char dir[96];
 	char path[108]; /* the local socket */
+	const char *host; /* that answered first; NULL: this machine */
 	pid_t acceptor; /* accepts connections; 0: not running */
 };
 

@@ -9,8 +9,10 @@
 #include "cli/command/deployment_view.h"
 #include "cli/deploy/plan.h"
 #include "cli/deploy/prepare.h"
+#include "cli/deploy/provenance.h"
 #include "cli/deploy/readable.h"
 #include "cli/deploy/release.h"
+#include "cli/deploy/variables.h"
 #include "cli/deploy/warnings.h"
 #include "cli/image/recovery_file.h"
 #include "cli/commands.h"
@@ -55,6 +57,8 @@ static int deploy_confirm(struct cli *cli, struct wire_apply req,
 		plan_print(cli, &got);
 	if (warnings_print_databases(cli, &got) > 0 && !warning)
 		warning = "Clients with the new values fail until that is done.";
+	if (may_ask && variables_warn_undone(cli, &got) > 0 && !warning)
+		warning = "This undoes the change of another person.";
 	if (!warning || !may_ask)
 		return 0;
 	rc = cli_confirm(cli, jaco_arena_printf(&cli->arena, "%s Apply now?", warning), "yes", err);
@@ -113,6 +117,8 @@ static void deploy_set_files(struct cli *cli, const struct jaco_resolved *resolv
 	req->pushed = pushed_checkout(cli) != NULL;
 	req->jaco = (struct wire_bin){resolved->jaco.data, resolved->jaco.n};
 	req->compose = (struct wire_bin){resolved->compose.data, resolved->compose.n};
+	req->variables = variables_gather(cli, resolved,
+					  getenv("JACO_NO_FILES") && !cli_opt(cli, "env-file"));
 	req->sources.v = NULL;
 	req->sources.n = 0;
 	mounted_list_sources(cli, resolved, req);
@@ -194,7 +200,10 @@ static int apply(struct cli *cli, struct deploy_request *request, struct traffic
 	recovery_file_warn_beside(cli, request->files.path);
 	if (resolved.env)
 		out_say(cli, "%s", resolved.env);
+	variables_print_sources(cli, &resolved, cli_opt(cli, "env-file") != NULL);
 	deploy_set_files(cli, &resolved, &req);
+	req.provenance =
+		dry_run ? provenance_find_login(cli) : provenance_find(cli, &request->files);
 	if (deploy_announce_pull(cli, &req, resolved.manifest, err) < 0 ||
 	    mounted_check_deployed(cli, resolved.manifest, !dry_run, err) < 0 ||
 	    mounted_check_copy(cli, &resolved, err) < 0 ||
@@ -239,6 +248,8 @@ static int apply(struct cli *cli, struct deploy_request *request, struct traffic
 	(void)warnings_print_cluster(cli, out, &findings);
 	if (dry_run)
 		(void)warnings_print_databases(cli, out);
+	if (dry_run || !ask_is_possible(cli))
+		(void)variables_warn_undone(cli, out);
 	warnings_merge(out, &findings);
 	return rc;
 }
@@ -259,6 +270,7 @@ int deploy_plan(struct cli *cli, struct deploy_request request, struct jaco_err 
 	out_say(cli, "%s: %s; plan %.12s", got.deployment, plan_describe(&got),
 		got.plan ? got.plan : "-");
 	plan_print_overrides(cli, &got, files.manifest);
+	variables_print_kept(cli, &got);
 	if (files.manifest->is_protected)
 		(void)advise_storage(cli, files.manifest);
 	return got.changed && request.has_exit_code ? EXIT_CHANGES : 0;
@@ -289,6 +301,7 @@ int deploy_submit(struct cli *cli, struct deploy_request request, struct jaco_er
 	out_say(cli, "%s: revision %llu %s", got.deployment, (unsigned long long)got.revision,
 		plan_describe_result(&got));
 	plan_print_overrides(cli, &got, files.manifest);
+	variables_print_kept(cli, &got);
 	if (plan_changes_protection(&got))
 		advise_backup(cli, files.manifest);
 	if (got.changed && files.manifest->has_backup)

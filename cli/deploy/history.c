@@ -4,11 +4,26 @@
 #include "cli/commands.h"
 #include "cli/follow/traffic.h"
 #include "cli/terminal/out.h"
+#include "libjaco/rules/provenance.h"
 
 static const struct out_column history_columns[] = {
 	{"REVISION", "number"}, {"AGE", "time"},      {"AUTHOR", "author"},
 	{"MESSAGE", "message"}, {"ROLLOUT", "skips"}, {NULL, NULL},
 };
+
+/* "1a2b3c4 Fix the cart", or "MAIL_KEY set (1a2b3c4)" */
+static const char *history_describe(struct cli *cli, const struct wire_revision *revision)
+{
+	const struct wire_provenance *provenance = revision->provenance;
+	const char *commit = jaco_provenance_name_commit(provenance, &cli->arena);
+	const char *note = jaco_provenance_find_note(provenance, revision->message);
+
+	if (commit && provenance->subject)
+		commit = jaco_arena_printf(&cli->arena, "%s %s", commit, provenance->subject);
+	if (commit && note)
+		return jaco_arena_printf(&cli->arena, "%s (%s)", note, commit);
+	return commit ? commit : note;
+}
 
 int deploy_history(struct cli *cli, struct jaco_err *err)
 {
@@ -20,6 +35,10 @@ int deploy_history(struct cli *cli, struct jaco_err *err)
 	for (size_t i = got.revisions.n; i-- > 0 && cli->format == CLI_TABLE;) {
 		struct wire_revision *revision = &got.revisions.v[i];
 
+		revision->message = history_describe(cli, revision);
+		if (revision->provenance)
+			revision->author =
+				jaco_provenance_name_person(revision->provenance, &cli->arena);
 		/* the next revision has the reason why this one failed */
 		revision->skips = i ? got.revisions.v[i - 1].skips : NULL;
 		if (!revision->skips && revision->traffic)

@@ -19,6 +19,7 @@
 #include "cli/connect/target.h"
 #include "cli/deploy/mounted.h"
 #include "cli/deploy/pushed.h"
+#include "cli/deploy/variables.h"
 #include "cli/image/recovery_file.h"
 #include "cli/terminal/out.h"
 #include "libjaco/base/path.h"
@@ -376,6 +377,8 @@ int manifest_resolve(struct cli *cli, const struct manifest_request *request,
 		.read_ctx = cli,
 		.mounted = mounted_at,
 		.deployed = mounted_deployed,
+		.stored = request->is_for_cluster || request->is_building ? variables_list_stored
+									  : NULL,
 		.count_servers = mounted_count_servers,
 		.is_shared = mounted_is_shared,
 		.is_derived_later = request->is_for_cluster ? manifest_cluster_derives : NULL,

@@ -18,6 +18,7 @@ struct manifest_request {
 	enum bundle_mode bundles;
 	bool is_building;                /* only to see what there is to build, or was */
 	const struct jaco_builts *built; /* after that: each service and its image */
+	bool is_reused;                  /* those are the images of the current revision */
 	bool is_for_cluster;             /* the result goes to deploy.apply */
 	bool is_imported;                /* docker compose has run the files on this machine */
 	struct jaco_pairs kept_paths;    /* see jaco_manifest_options */

@@ -48,6 +48,7 @@ static bool prepare_reuse_images(struct cli *cli, struct manifest_request *files
 	    !build_reuse_last(cli, manifest, &record, built))
 		return false;
 	files->built = built;
+	files->is_reused = true;
 	return true;
 }
 

@@ -46,7 +46,9 @@ const char *pushed_find_file(void *ctx, const char *path)
 		*path == '/' ? path : jaco_arena_printf(&cli->arena, "%s/%s", cwd, path));
 	if (!jaco_str_starts(full, checkout) || full[strlen(checkout)] != '/')
 		return path;
-	other = pushed_path(cli, "env");
+	other = pushed_path(cli, "env.push");
+	if (!jaco_fs_exists(other)) /* the hook is of an earlier version */
+		other = pushed_path(cli, "env");
 	if ((jaco_str_eq(full, jaco_arena_printf(&cli->arena, "%s/.env", cwd)) ||
 	     jaco_str_eq(full + strlen(checkout), "/.env")) &&
 	    jaco_fs_exists(other))

@@ -5,6 +5,7 @@
 
 #include "cli/commands.h"
 #include "cli/deploy/mounted.h"
+#include "cli/deploy/provenance.h"
 #include "cli/deploy/release.h"
 #include "cli/deploy/upgrade.h"
 #include "cli/follow/revision.h"
@@ -98,6 +99,7 @@ int deploy_rollback(struct cli *cli, struct jaco_err *err)
 	if (to && !jaco_str_to_u64(to, INT64_MAX, &req.to))
 		return jaco_err_set(err, JACO_VALIDATION_FAILED, "--to %s is not a revision", to);
 	rollback_look(cli, &req);
+	req.provenance = provenance_find_login(cli);
 	while (release_request(cli, &wire_raftd_deploy_rollback, &req, req.deployment, &got,
 			       ms >= 0 ? &traffic : NULL, err) < 0) {
 		if (req.discard || !upgrade_is_question(err) ||

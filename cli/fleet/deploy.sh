@@ -39,6 +39,20 @@ check_earlier_name() {
 			"For a copy with empty volumes, run: jaco server git $earlier-copy"
 }
 
+# The cluster keeps the env file, which is here as env.push only during a push.  Earlier versions kept it as env, which
+# moves to the cluster once all members can store it.  $@: sudo, if that is needed.
+fetch_env() {
+	set -- "$@" env JACO_REPOSITORY="$repository" jaco env
+	rm -f env.push
+	if [ -e env ]; then
+		cp -p env env.push
+		! "$@" set "$name" --env-file env --no-wait >/dev/null 2>&1 || rm env
+	elif jaco help | grep -q 'env export'; then
+		(umask 077; "$@" export "$name" >env.push) || die "Cannot read the variables of $name from the cluster."
+		[ -s env.push ] || rm env.push
+	fi
+}
+
 commit=
 while read -r old new ref; do
 	case $commit$ref:$new in # a second or a deleted branch matches only the last pattern
@@ -83,23 +97,27 @@ project=$(find_project)
 own=$(deployment_of "checkout/$project/jaco.yaml")
 [ ! -e index ] || [ -e files/named ] || [ "$own" = "$name" ] || check_earlier_name "$own"
 echo "$project" >"$version/project"
-env_hash=$([ ! -e env ] || git hash-object env)
-[ ! -e env ] || for file in .env "$project/.env"; do
+[ "$(id -u)" = 0 ] || set -- sudo -n
+trap 'rm -f "$repository/env.push"' EXIT
+fetch_env "$@"
+env_hash=$([ ! -e env.push ] || git hash-object env.push)
+[ ! -e env.push ] || for file in .env "$project/.env"; do
 	git update-index --add --replace --cacheinfo "100644,$env_hash,${file#./}"
 done
 
+pushed=$(git cat-file commit "$commit" | sed -n '1,/^$/!{p;q;}' | head -c 200)
+
 # shellcheck disable=SC2046
 unset $(git rev-parse --local-env-vars)
-[ "$(id -u)" = 0 ] || set -- sudo -n
 # git does not notice when Ctrl-C closes the connection, and a hanging build would block all later pushes.
 # So stop when sshd exits: it is the parent of the session leader, which may be a shell that runs git.
 read -r _ _ _ _ _ session _ <"/proc/$PPID/stat"
 read -r _ _ _ connection _ <"/proc/$session/stat"
 (while [ -e "/proc/$connection" ]; do sleep 1; done; kill 0) >/dev/null 2>&1 9>&- &
-trap 'kill $!' EXIT
+trap 'rm -f "$repository/env.push"; kill $!' EXIT
 cd "checkout/$project"
-"$@" env JACO_REPOSITORY="$repository" jaco apply --build --wait ${agreement:+--yes} --name "$name" \
-	--set JACO_COMMIT="$commit" -m "$message"
+"$@" env JACO_REPOSITORY="$repository" JACO_PUSHED="$commit $pushed" jaco apply --build --wait ${agreement:+--yes} \
+	--name "$name" --set JACO_COMMIT="$commit" -m "$message"
 : >"$repository/files/named"
 echo "$env_hash" >"$repository/files/env-hash"
 "$@" "$repository/hooks/mounts" finish || echo "The commit is deployed, but old files could not be cleaned up."

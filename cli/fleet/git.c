@@ -3,21 +3,30 @@
  * git.c - jaco server git: creates a Git repository on a server, which deploys each push. */
 #include "cli/fleet/git.h"
 
-#include <fcntl.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "cli/command/deployment_view.h"
+#include "cli/command/program.h"
 #include "cli/commands.h"
 #include "cli/connect/ssh.h"
 #include "cli/fleet/fleet.h"
 #include "cli/terminal/out.h"
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/keys.h"
+#include "libjaco/io/fs.h"
 #include "libjaco/io/sock.h"
+#include "libjaco/model/manifest/variables/dotenv.h"
 #include "libjaco/model/name.h"
 
 #define REPOSITORIES "/var/lib/jaco/git/"
+
+/* Of --env-file. */
+struct git_env {
+	struct jaco_buf text; /* without data: there is none */
+	bool is_stored;       /* in the cluster; else in the repository, until the cluster can */
+	bool has_replaced;    /* values of jaco env set */
+};
 
 /* The server that has the repository, else the first one.  NULL if a server that may have it is
  * unreachable: a second repository would be created and get the variables meant for the first. */
@@ -94,15 +103,17 @@ static void git_write_hooks(struct jaco_buf *script)
 
 /* git(1) runs as the login user, and accepts only repositories that this user owns.  The files of
  * containers keep their owners. */
-static void git_write_script(struct jaco_buf *script, const char *name, bool has_env)
+static void git_write_script(struct jaco_buf *script, const char *name, const struct git_env *env)
 {
 	jaco_buf_printf(script,
 			"set -e; umask 077\n"
 			"install -d -m 755 " REPOSITORIES "; cd " REPOSITORIES "\n"
 			"[ -e %s/HEAD ] || git init -q --bare -b main %s; cd %s\n",
 			name, name, name);
-	if (has_env)
-		jaco_buf_add_str(script, "cat >env.new; sync env.new; mv env.new env\n");
+	if (env->text.data)
+		jaco_buf_add_str(script, env->is_stored
+						 ? "rm -f env\n"
+						 : "cat >env.new; sync env.new; mv env.new env\n");
 	jaco_buf_add_str(script, "find . \\( -path './tree/*' -o -path './files/*' \\) -prune -o "
 				 "-exec chown -h \"${SUDO_USER:-root}\" {} +\n");
 	git_write_hooks(script);
@@ -130,19 +141,62 @@ static void git_print_remote(const char *host, const char *name)
 }
 
 /* Prints what to do about the stored env file: nothing, "wait", or the hook's input.  $message is
- * that of the current revision, which a push sets to its commit. */
+ * the commit that runs. */
 static const char env_script[] =
 	"git() { command git -c safe.directory='*' --git-dir=. \"$@\"; }\n"
 	"[ -e files/named ] || exit 0\n"
-	"[ \"$(git hash-object env)\" != \"$(cat files/env-hash 2>/dev/null)\" ] || exit 0\n"
+	"[ \"$force$(git hash-object --stdin)\" != \"$(cat files/env-hash 2>/dev/null)\" ] || exit "
+	"0\n"
 	"for branch in refs/heads/main refs/heads/master; do\n"
 	"c=$(git rev-parse -q --verify $branch) || continue\n"
 	"[ ${#message} -lt 4 ] || case $c in \"$message\"*) printf %s \"$c $c $branch\"; exit ;; "
 	"esac\n"
 	"done; printf wait";
 
+/* The file is the later word on its variables, so their values from jaco env set go. */
+static void git_store_env(struct cli *cli, const char *name, struct git_env *env)
+{
+	jaco_auto(jaco_vars) struct jaco_vars vars = JACO_VARS_INIT(&cli->arena);
+	struct wire_env_set req = {.deployment = name, .pushed = {env->text.data, env->text.n}};
+	struct wire_variables before;
+
+	if (cli_call(cli, &wire_raftd_env_get, &(struct wire_deployment_ref){.deployment = name},
+		     &before, NULL) < 0)
+		return;
+	(void)jaco_dotenv_parse(".env", env->text.data, env->text.n, &vars, &JACO_ERR_INIT);
+	for (size_t i = 0; i < before.list.n; i++)
+		if (before.list.v[i].origin == JACO_ORIGIN_SET &&
+		    jaco_vars_get(&vars, before.list.v[i].name))
+			wire_strs_add(&req.unset, before.list.v[i].name, &cli->arena);
+	env->is_stored = cli_call(cli, &wire_raftd_env_set, &req, NULL, NULL) >= 0;
+	env->has_replaced = env->is_stored && req.unset.n > 0;
+}
+
+/* Run @script with the text of @env as its input. */
+static int git_run(const char *host, const struct jaco_buf *script, const struct git_env *env,
+		   struct jaco_buf *output, struct jaco_err *err)
+{
+	jaco_auto(jaco_fd) int fd = program_make_input(&env->text, err);
+
+	return fd < 0 ? fd : ssh_run(host, jaco_buf_str(script), fd, output, err);
+}
+
+/* The commit that runs, unless a push would undo a rollback or a stop; else "". */
+static const char *git_find_running(const struct wire_deployment *deployment)
+{
+	const struct wire_provenance *provenance = deployment->provenance;
+
+	if (deployment->stopped || !deployment->message)
+		return "";
+	return provenance && provenance->commit && !deployment->by_user && !deployment->restores &&
+			       !deployment->rejected && !deployment->undoes
+		       ? provenance->commit
+		       : deployment->message;
+}
+
 /* A new env file takes effect at once, unless that would undo a rollback, a stop or an apply. */
-static int git_deploy_env(struct cli *cli, const char *host, const char *name, struct jaco_err *err)
+static int git_deploy_env(struct cli *cli, const char *host, const char *name,
+			  const struct git_env *env, struct jaco_err *err)
 {
 	static const char *const prefixes[] = {"/deployment/", NULL};
 	jaco_auto(jaco_buf) struct jaco_buf script = JACO_BUF_INIT, output = JACO_BUF_INIT;
@@ -154,11 +208,11 @@ static int git_deploy_env(struct cli *cli, const char *host, const char *name, s
 	deployment = jaco_keys_find_deployment(&view, name);
 	if (!deployment || deployment->deleting)
 		return 0;
-	jaco_buf_printf(&script, "set -e; cd " REPOSITORIES "%s; message=", name);
-	ssh_add_quoted(&script,
-		       deployment->message && !deployment->stopped ? deployment->message : "");
+	jaco_buf_printf(&script, "set -e; cd " REPOSITORIES "%s; force=%s; message=", name,
+			env->has_replaced ? "1" : "");
+	ssh_add_quoted(&script, git_find_running(deployment));
 	jaco_buf_printf(&script, "\n%s", env_script);
-	if (ssh_run(host, jaco_buf_str(&script), -1, &output, err) < 0)
+	if (git_run(host, &script, env, &output, err) < 0)
 		return jaco_err_pass(err);
 	if (output.n == 0)
 		return 0;
@@ -185,16 +239,23 @@ static int git_deploy_env(struct cli *cli, const char *host, const char *name, s
 	return 1;
 }
 
+static void git_env_cleanup(struct git_env *env)
+{
+	jaco_buf_fini(&env->text);
+}
+
 int server_git(struct cli *cli, struct jaco_err *err)
 {
 	jaco_auto(jaco_buf) struct jaco_buf script = JACO_BUF_INIT, output = JACO_BUF_INIT;
-	const char *name = cli_arg(cli, 0), *env = cli_opt(cli, "env-file"), *host;
-	jaco_auto(jaco_fd) int fd = env ? open(env, O_RDONLY | O_CLOEXEC) : -1;
+	const char *name = cli_arg(cli, 0), *path = cli_opt(cli, "env-file"), *host;
+	__attribute__((cleanup(git_env_cleanup))) struct git_env env = {JACO_BUF_SECRET(0)};
 	struct fanout_host members[CONTEXT_SERVERS_MAX] = {{.host = NULL}};
 	int n;
 
-	if (env && fd < 0)
-		return jaco_err_errno(err, "%s", env);
+	if (path && jaco_fs_read(path, JACO_YAML_BYTES_MAX, &env.text, err) < 0)
+		return jaco_err_pass(err);
+	if (path && env.text.n == 0)
+		jaco_buf_add_char(&env.text, '\n');
 	if (jaco_name_check_deployment(name, err) < 0)
 		return -(int)err->code;
 	n = fleet_members(cli, members, err);
@@ -203,12 +264,15 @@ int server_git(struct cli *cli, struct jaco_err *err)
 	host = git_server(members, n, name, err);
 	if (!host)
 		return -(int)err->code;
-	git_write_script(&script, name, env != NULL);
-	if (git_prepare_server(cli, host, err) < 0 ||
-	    ssh_run(host, jaco_buf_str(&script), fd, &output, err) < 0)
+	if (git_prepare_server(cli, host, err) < 0)
+		return jaco_err_wrap(err, "%s", host);
+	if (path)
+		git_store_env(cli, name, &env);
+	git_write_script(&script, name, &env);
+	if (git_run(host, &script, &env, &output, err) < 0)
 		return jaco_err_wrap(err, "%s", host);
 	git_print_remote(host, name);
-	n = env ? git_deploy_env(cli, host, name, err) : 0;
+	n = path ? git_deploy_env(cli, host, name, &env, err) : 0;
 	if (n != 0)
 		return JACO_MIN(n, 0);
 	out_say(cli, "Then deploy with: git push jaco main");

@@ -103,9 +103,9 @@ copy_committed() {
 # The pushed commit has none of the stored env file, but containers that mount it get it.
 copy_env() {
 	local file
-	[ -e env ] || return 0
+	[ -e env.push ] || return 0
 	for file in ./.env "$(cat "files/$new/project")/.env"; do
-		! is_below "$file" "$1" || { mkdir -p "files/$new/root/${file%/*}"; cp -p --remove-destination env "files/$new/root/$file"; }
+		! is_below "$file" "$1" || { mkdir -p "files/$new/root/${file%/*}"; cp -p --remove-destination env.push "files/$new/root/$file"; }
 	done
 }
 

@@ -13,6 +13,7 @@
 #include "cli/terminal/out.h"
 #include "cli/terminal/screen.h"
 #include "libjaco/base/str.h"
+#include "libjaco/rules/provenance.h"
 #include "libjaco/status/report/report.h"
 
 #define EXIT_WRONG  10 /* as a difference with diff --exit-code */
@@ -175,6 +176,10 @@ static void status_print(struct status *status, bool is_watching)
 			status_shorten_reason(status, &report->deployments.v[i]);
 	table_add_section(&out, cli, &wire_deployment_row_desc, report->deployments.v,
 			  report->deployments.n, get_deployment_columns);
+	if (status->query.deployment && report->deployments.n && report->deployments.v->provenance)
+		status_add_message(&out, status, "released: ",
+				   jaco_provenance_describe(report->deployments.v->provenance,
+							    &status->arena));
 	if (status->query.deployment)
 		status_add_details(&out, cli, report);
 	table_add_section(&out, cli, &wire_standby_row_desc, report->standbys.v, report->standbys.n,

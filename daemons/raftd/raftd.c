@@ -168,7 +168,7 @@ int raftd_open(struct raftd *raftd, struct jaco_daemon *daemon, struct jaco_err 
 	records_init(&raftd->node.records, raftd->node.host, (uint64_t)jaco_time_wall_ms());
 	watch_init(&raftd->node.hub, &daemon->loop, &raftd->node.store.machine,
 		   &raftd->node.records);
-	raftd->node.hub.veil = scope_veil;
+	raftd->node.hub.veil = api_veil;
 	remote_init(raftd);
 	caught_up_init(raftd);
 	audit_init(raftd);

@@ -46,6 +46,8 @@
 #define JACO_DOCUMENT_MAX   (512 * 1024) /* jaco.yaml, and the resolved compose document */
 #define JACO_DOCUMENTS_MAX  (JACO_VALUE_MAX - 2048) /* both, beside author and message */
 #define JACO_TXN_OPS_MAX    4096         /* one scheduler pass over a large deployment */
+#define JACO_VARIABLE_MAX   (32 * 1024)  /* the value of jaco env set */
+#define JACO_VARIABLES_MAX  (192 * 1024) /* all variables of a revision, and their uses */
 #define JACO_TXN_BYTES_MAX  (2 * 1024 * 1024)
 #define JACO_TXN_VALUES_MAX (JACO_TXN_BYTES_MAX - 512 * 1024) /* of an apply; the rest is keys */
 #define JACO_WATCH_HISTORY  8192         /* changes kept for a watcher that reconnects */

@@ -44,6 +44,7 @@ int jaco_enum_find(const struct jaco_enum *set, const char *word);
 	X(content, CONTENT)                                                                        \
 	X(need_kind, NEED)                                                                         \
 	X(standby_kind, STANDBY)                                                                   \
+	X(variable_origin, ORIGIN)                                                                 \
 	X(audit_type, AUDIT)
 
 /* W(SET, CONSTANT, word) */
@@ -92,6 +93,10 @@ int jaco_enum_find(const struct jaco_enum *set, const char *word);
 	W(WATCH, RESYNC, "resync")
 #define JACO_WORDS_difference(W)                                                                   \
 	W(DIFF, ADDED, "added") W(DIFF, CHANGED, "changed")     W(DIFF, REMOVED, "removed")
+#define JACO_WORDS_variable_origin(W)                                                              \
+	W(ORIGIN, FILE, "file")                                                                    \
+	W(ORIGIN, SHELL, "shell")                                                                  \
+	W(ORIGIN, OPTION, "option") W(ORIGIN, BUILTIN, "builtin") W(ORIGIN, SET, "set")
 #define JACO_WORDS_severity(W) \
 	W(SEVERITY, ERROR, "error") W(SEVERITY, WARNING, "warning") W(SEVERITY, NOTE, "note")
 #define JACO_WORDS_overlap(W)                                                                      \

@@ -42,6 +42,7 @@ services:
   front:
     image: %(image)s
     command: [start-front]
+    environment: {LEVEL: "${LEVEL:-none}"}
     stop_signal: SIGQUIT
     expose: ["8080"]
     depends_on: [web]

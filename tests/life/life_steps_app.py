@@ -139,7 +139,7 @@ def rollback(act):
     is_done = act.attempt("jaco rollback shop" + WAIT, may_fail=company.was_rolled_back_in_trouble)
     assert is_done or act.is_disturbed or "no_previous_revision" in act.output, act.output
     company.was_rolled_back_in_trouble |= act.is_disturbed  # no rollback returns to a release that had an alarm
-    if is_done:
+    if is_done and "jaco env" not in act.output:  # a revision that only changed variables has no other release
         act.expect("a change from %s" % before, lambda: not company.serving() & before)
         expect_own_site(act)
 
@@ -150,6 +150,17 @@ def set_secret(act):
     life_shop.write_files(act.company.home, {value: value})
     if act.attempt("jaco secret set shop/key " + value + WAIT):
         act.expect("the new secret", lambda: {secret for _, secret in act.company.serving()} == {value})
+
+
+@step(applies=is_running)
+def set_variable(act):
+    def expect_level(level):
+        act.expect("LEVEL=" + level, lambda: act.company.do("exec shop/front -- printenv LEVEL").strip() == level)
+    value = "level%d" % next(act.company.release_numbers)
+    if act.attempt("jaco env set shop LEVEL=" + value + WAIT):
+        expect_level(value)
+        if act.attempt("jaco env unset shop LEVEL" + WAIT):
+            expect_level("none")
 
 
 @step(applies=is_running, has_choice=True)

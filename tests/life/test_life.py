@@ -20,7 +20,7 @@ FIXED = {
     "former_members_rejoin_and_restart_their_containers": "lose_majority:1",
     "moved_volume_is_restored_and_survives_a_rollback": "move_uploads!0 restore_uploads rollback",
     "removed_network_and_mistyped_configuration_do_no_harm": "remove_network mistype_configuration",
-    "restart_and_scale_fail_no_request": "restart:4 scale:2 scale:4",
+    "restart_and_scale_fail_no_request": "restart:4 scale:2 scale:4 set_variable",
     "nginx_that_resolves_once_survives_a_migration_and_a_release": "release_plain_nginx migrate_while_stopped",
     "upgrade_goes_unnoticed_and_standbys_are_promoted_after_a_stop":
         "upgrade stop start promote_db promote_uploads",

@@ -353,7 +353,8 @@ static void set_environment(struct ask *ask, const struct jaco_yaml_node *root)
 static void op_envres(struct ask *ask)
 {
 	jaco_auto(jaco_vars) struct jaco_vars vars = JACO_VARS_INIT(ask->arena);
-	struct jaco_manifest_options options = {.read = read_asked, .read_ctx = ask};
+	struct jaco_manifest_options options = {
+		.jaco_path = "jaco.yaml", .read = read_asked, .read_ctx = ask};
 	struct jaco_client client = {.options = &options,
 				     .arena = ask->arena,
 				     .findings = &ask->findings,

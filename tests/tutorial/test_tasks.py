@@ -151,6 +151,8 @@ def test_an_image_is_built(admin, example):
 def test_a_secret_is_changed(admin, example):
     admin.follow(example)
     assert admin.do("jaco exec shop/web -- sh -c 'cat /run/secrets/api_key; echo'") == "second-key"
+    assert "env set" in admin.do("jaco env list shop")
+    admin.do("jaco env unset shop PLAN")
 
 
 @task("RELEASE A NEW VERSION WITHOUT DOWNTIME")

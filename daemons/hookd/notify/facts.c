@@ -8,6 +8,7 @@
 
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/keys.h"
+#include "libjaco/rules/provenance.h"
 #include "libjaco/status/conditions/conditions.h"
 #include "libjaco/status/conditions/kinship.h"
 #include "libjaco/status/report/report_operation.h"
@@ -62,6 +63,21 @@ static void facts_add_undone(struct facts *facts, const struct wire_deployment *
 			  .is_once = true});
 }
 
+/* " (MAIL_KEY set): 1a2b3c4 \"Fix the cart\", by ann" */
+static const char *facts_describe_release(const struct wire_deployment *deployment,
+					  struct jaco_arena *arena)
+{
+	const char *text = jaco_provenance_describe(deployment->provenance, arena);
+	const char *note = jaco_provenance_find_note(deployment->provenance, deployment->message);
+
+	if (!text)
+		return "";
+	if (note)
+		return jaco_arena_printf(arena, " (%.*s): %s", (int)strcspn(note, "\n"), note,
+					 text);
+	return jaco_arena_printf(arena, "%s%s", deployment->provenance->commit ? ": " : ", ", text);
+}
+
 /* Report a completed rollout, once per release. */
 static void facts_add_rollout_done(struct facts *facts, const struct wire_deployment *deployment)
 {
@@ -79,8 +95,9 @@ static void facts_add_rollout_done(struct facts *facts, const struct wire_deploy
 			  .about = jaco_arena_printf(facts->arena, "rollout of %s %llu",
 						     deployment->name, revision),
 			  .event = "rollout",
-			  .text = jaco_arena_printf(facts->arena, "%s: revision %llu is running",
-						    deployment->name, revision),
+			  .text = jaco_arena_printf(
+				  facts->arena, "%s: revision %llu is running%s", deployment->name,
+				  revision, facts_describe_release(deployment, facts->arena)),
 			  .since_ms = (int64_t)rollout->updated,
 			  .is_once = true});
 }

@@ -210,6 +210,7 @@ void redact_deployment(void *record, struct jaco_arena *arena)
 	struct wire_deployment *deployment = record;
 
 	hide_words(&deployment->message);
+	deployment->provenance = NULL;
 	for (size_t i = 0; i < deployment->services.n; i++)
 		redact_service(&deployment->services.v[i]);
 	for (size_t i = 0; i < deployment->retired.n; i++)

@@ -3,7 +3,7 @@
  * admission.c - takes an apply through five phases, in the order of this file:
  *
  * 1. Read the files, and the revision in force.
- * 2. Complete the files with what the cluster remembers: secrets, images, and where data is.
+ * 2. Complete them with what the cluster remembers: secrets, variables, images, and where data is.
  * 3. Check them against the other deployments, the members and the caller's rights.
  * 4. Decide the images, memberships and numbers of replicas, and which services go to their data.
  * 5. Make the plan, and then the records.
@@ -28,6 +28,7 @@
 #include "daemons/raftd/admission/hostnames.h"
 #include "daemons/raftd/admission/images.h"
 #include "daemons/raftd/admission/inherit.h"
+#include "daemons/raftd/admission/masked.h"
 #include "daemons/raftd/admission/plan_answer.h"
 #include "daemons/raftd/admission/preview.h"
 #include "daemons/raftd/admission/protection.h"
@@ -36,6 +37,7 @@
 #include "daemons/raftd/admission/secret.h"
 #include "daemons/raftd/admission/together.h"
 #include "daemons/raftd/admission/upgrade.h"
+#include "daemons/raftd/admission/variables.h"
 #include "libjaco/base/str.h"
 #include "libjaco/model/engine_api.h"
 #include "libjaco/model/manifest/advice.h"
@@ -135,6 +137,7 @@ static void admission_read_old(struct apply *apply)
 	apply->old_text = *revision;
 	apply->old_files = documents_parse_revision(revision, apply->arena);
 	(void)secret_open(apply->facts->seal_key, name, &apply->old_files, &unreadable);
+	(void)masked_reveal(apply->facts->seal_key, revision, &apply->old_files, NULL, &unreadable);
 	if (documents_resolve(&apply->old_files, &findings, &apply->old_manifest, &unreadable) >= 0)
 		jaco_pins_hash(revision, apply->old_manifest, apply->arena);
 }
@@ -147,7 +150,8 @@ static int admission_read_secrets(struct apply *apply, struct jaco_err *err)
 	const uint8_t *key = apply->facts->seal_key;
 	struct documents *files = &apply->files;
 
-	if (secret_open(key, sealed_for ? sealed_for : files->deployment, files, err) < 0)
+	if (secret_open(key, sealed_for ? sealed_for : files->deployment, files, err) < 0 ||
+	    variables_fill(apply, err) < 0)
 		return jaco_err_pass(err);
 	if (set)
 		return secret_replace(key, set->name, set->value, files, err);
@@ -184,6 +188,7 @@ static int admission_read(struct apply *apply, struct jaco_err *err)
 	apply->cluster.is_pooled = apply->cause->is_pooled;
 	if (is_covered)
 		admission_read_old(apply);
+	apply->provenance = inherit_provenance(apply);
 	expand_files(apply->facts, apply->old_manifest, &apply->files);
 	if (is_covered && admission_read_secrets(apply, err) < 0)
 		return jaco_err_pass(err);
@@ -330,22 +335,25 @@ static int admission_write_compose(struct apply *apply, struct jaco_err *err)
 	int is_sealed =
 		apply->may_seal ? secret_seal(apply->facts->seal_key, &apply->files, err) : 0;
 	const struct wire_bin *stored = &apply->stored;
+	size_t n;
 
-	if (is_sealed < 0 || documents_write(&apply->files, &apply->stored, err) < 0)
+	if (is_sealed < 0 || variables_mask(apply, err) < 0 ||
+	    documents_write(&apply->files, &apply->stored, err) < 0)
 		return jaco_err_pass(err);
-	if (!is_sealed)
+	if (!is_sealed && apply->masked.n == 0)
 		return 0;
 	/* an older member writes out the aliases when it decrypts, and cannot read the result */
 	if (!apply->cause->restored &&
 	    memmem(stored->data, stored->n, FIRST_ANCHOR, strlen(FIRST_ANCHOR)) &&
 	    feature_gate_require(apply->facts, JACO_FEATURE_SHARED_ENV, err) < 0)
 		return jaco_err_pass(err);
-	if (stored->n + apply->files.jaco.n <= JACO_DOCUMENTS_MAX)
+	n = stored->n + apply->files.jaco.n + apply->masked.n;
+	if (n <= JACO_DOCUMENTS_MAX)
 		return 0;
 	return jaco_err_set(err, JACO_LIMIT_EXCEEDED,
 			    "jaco.yaml and the compose document with encrypted secrets have %zu "
 			    "bytes, at most %d fit. Mount large files instead",
-			    stored->n + apply->files.jaco.n, JACO_DOCUMENTS_MAX);
+			    n, JACO_DOCUMENTS_MAX);
 }
 
 static int admission_check_pull(const struct apply *apply, struct jaco_err *err)
@@ -401,7 +409,8 @@ static int admission_share_networks(struct apply *apply, struct jaco_err *err)
 {
 	const struct deploy_cause *cause = apply->cause;
 	bool only_switches_data = apply->req->volumes.n > 0 && is_same_release(apply);
-	bool is_stored = cause->restored || cause->secret || cause->moved || only_switches_data;
+	bool is_stored = cause->restored || cause->secret || cause->env || cause->moved ||
+			 only_switches_data;
 
 	apply->sharing = (struct sharing){.facts = apply->facts,
 					  .call = apply->call,
@@ -527,6 +536,12 @@ static int admission_plan(struct apply *apply, struct wire_applied *plan, struct
 		plan->derived = expand_render(&apply->files);
 	plan_answer_fill(apply, plan);
 	plan->changed = apply->diff.n > 0 || plan->changes.n > 0;
+	variables_describe(apply, plan);
+	if (cause->env && plan->left.n > 0)
+		return jaco_err_set(
+			err, JACO_CONFLICT,
+			"with that value, a service would start without its data. Change "
+			"it in .env instead, and run jaco apply, which asks what to do");
 	JACO_SET(plan, applied, same, admission_is_same(apply));
 	if (cause->rolled_back)
 		revision_find_crossed(apply, cause->rolled_back);

@@ -3,8 +3,9 @@
  * admission.h - decides an apply: from the files, the facts about the cluster and the cause, it
  * makes the plan and the records to write, or a refusal.
  *
- * Applies, rollbacks, new secrets, followed tags and the switch of an upgrade all come here.  This
- * folder is pure: it reads no store, clock or connection.  tests/golden/admission has examples. */
+ * Applies, rollbacks, new secrets and variables, followed tags and the switch of an upgrade all
+ * come here.  This folder is pure: it reads no store, clock or connection.  tests/golden/admission
+ * has examples. */
 #pragma once
 
 #include "daemons/raftd/admission/documents.h"
@@ -20,6 +21,7 @@ struct deploy_cause {
 	bool is_by_user;                      /* deploy.apply, with the files of its caller */
 	bool is_pooled;                       /* as the stored revision that is applied again */
 	const struct wire_secret_set *secret; /* secret.set: the new value */
+	const struct wire_env_set *env;       /* env.set: the new values */
 	const struct wire_follow *moved;      /* follow_tag: the tag that has a new image */
 	struct wire_rolled_back *rolled_back; /* rollback: details for the reply */
 	bool may_discard;                     /* rollback: rollback.discard */

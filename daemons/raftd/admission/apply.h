@@ -4,6 +4,7 @@
 #pragma once
 
 #include "daemons/raftd/admission/admission.h"
+#include "daemons/raftd/admission/env.h"
 #include "daemons/raftd/admission/sharing.h"
 #include "daemons/raftd/data/volume.h"
 #include "daemons/raftd/request/deployment.h"
@@ -34,11 +35,19 @@ struct apply {
 	struct documents old_files;               /* with open secrets */
 	const struct jaco_manifest *old_manifest; /* NULL: none, or no longer readable */
 	struct jaco_copies copies;                /* where its data is */
+	struct wire_variables old_variables;
 
 	/* What is to be. */
 	struct jaco_findings findings;
 	const struct jaco_manifest *manifest;
 	struct wire_strs kept_secrets;
+	struct wire_provenance *provenance;
+	struct env env;                  /* its deployment is NULL while a member is too old */
+	struct wire_variables variables; /* variables.h */
+	struct wire_masked masks;        /* of the scalars that have a value that was set */
+	struct wire_bin masked;          /* their texts, sealed */
+	struct wire_dict kept_variables, undone;
+	struct wire_strs refilled; /* services that a rollback gives other values than they had */
 	struct wire_dict adopted; /* volumes that were anonymous, each with <service>:<path> */
 	struct wire_dict covered; /* anonymous volumes that keep their name, cover.h */
 	struct apply_upgrade upgrade;
@@ -72,6 +81,7 @@ static inline struct wire_revision apply_get_release(const struct apply *apply)
 {
 	return (struct wire_revision){.jaco = apply->files.jaco,
 				      .compose = apply->stored,
+				      .masked = apply->masked,
 				      .images = apply->next.images,
 				      .pooled = is_pooled(apply->manifest)};
 }

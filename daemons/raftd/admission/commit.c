@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "daemons/raftd/admission/commit.h"
 
+#include <string.h>
+
 #include "daemons/raftd/admission/claim.h"
 #include "daemons/raftd/admission/claim_certificate.h"
 #include "daemons/raftd/admission/expand.h"
@@ -11,7 +13,9 @@
 #include "daemons/raftd/admission/secret.h"
 #include "daemons/raftd/admission/together.h"
 #include "daemons/raftd/admission/upgrade.h"
+#include "daemons/raftd/admission/variables.h"
 #include "daemons/raftd/data/directory.h"
+#include "libjaco/rules/provenance.h"
 #include "libjaco/rules/removed_names.h"
 #include "libjaco/wire/records.h"
 
@@ -32,6 +36,9 @@ static void put_revision(struct draft *txn, const struct apply *apply,
 					 .skips = apply->next.skips,
 					 .jaco = apply->files.jaco,
 					 .compose = apply->stored,
+					 .masked = apply->masked,
+					 .variables = variables_seal(apply, false),
+					 .provenance = apply->provenance,
 					 .volumes = apply->files.volumes,
 					 .specs = apply->next.specs,
 					 .images = apply->next.images,
@@ -64,7 +71,7 @@ static const char *gated_services(const struct apply *apply)
 static void put_audit(struct draft *txn, const struct apply *apply, uint64_t number)
 {
 	struct wire_strs shared = sharing_names(apply->manifest, txn->arena);
-	const char *pairs[11], *networks = NULL;
+	const char *pairs[15], *networks = NULL;
 	const char *gated = gated_services(apply);
 	size_t n = 0;
 
@@ -75,6 +82,14 @@ static void put_audit(struct draft *txn, const struct apply *apply, uint64_t num
 	if (apply->req->message) {
 		pairs[n++] = "message";
 		pairs[n++] = apply->req->message;
+	}
+	if (apply->provenance->commit) {
+		pairs[n++] = "commit";
+		pairs[n++] = jaco_provenance_name_commit(apply->provenance, txn->arena);
+	}
+	if (apply->provenance->login) {
+		pairs[n++] = "claimed_login";
+		pairs[n++] = apply->provenance->login;
 	}
 	if (gated) {
 		pairs[n++] = "privileged_services";
@@ -118,11 +133,22 @@ static void commit_copy_placement(const struct apply *apply, struct wire_deploym
 
 static void commit_set_hashes(struct apply *apply, struct wire_deployment *deployment)
 {
-	struct rerun_release release = {apply->old_manifest, apply->manifest, &apply->diff,
-					&apply->old, apply->cause->restored};
+	struct rerun_release release = {apply->old_manifest,    apply->manifest,
+					&apply->diff,           &apply->old,
+					apply->cause->restored, &apply->refilled};
 
 	secret_hide_hashes(apply->facts->seal_key, apply->manifest, &apply->old,
-			   apply->cause->restored, deployment, apply->arena, &apply->next.specs);
+			   apply->refilled.n ? NULL : apply->cause->restored, apply->masked.n > 0,
+			   deployment, apply->arena, &apply->next.specs);
+	/* the others return to the hash that they had */
+	for (size_t i = 0; apply->refilled.n && i < deployment->services.n; i++) {
+		struct wire_service *service = &deployment->services.v[i];
+
+		if (!wire_strs_has(&apply->refilled, service->name) &&
+		    !wire_dict_get(&apply->cause->restored->specs, service->name))
+			service->spec_hash =
+				jaco_manifest_service(apply->manifest, service->name)->spec_hash;
+	}
 	rerun_set_hashes(&release, deployment, &apply->next.specs, apply->arena);
 }
 
@@ -137,6 +163,8 @@ static struct wire_deployment *commit_make_deployment(struct apply *apply, struc
 	deployment->revision = 1;
 	deployment->undoes = apply->cause->undoes;
 	deployment->message = apply->req->message;
+	deployment->provenance = apply->provenance;
+	deployment->stopped = apply->cause->env && apply->old.stopped;
 	deployment->created = deployment->updated = deployment->asked;
 	if (apply->had_old)
 		inherit_revision(apply, deployment, txn);
@@ -174,6 +202,8 @@ int commit_revision(struct apply *apply, struct wire_applied *answer, struct dra
 	draft_replace(txn, deploy_key(apply->arena, deployment->name), apply->old_revision,
 		      &wire_deployment_desc, deployment);
 	put_revision(txn, apply, deployment);
+	if (apply->env.deployment)
+		env_put(txn, apply->facts, &apply->env);
 	if (commit_put_data(apply, deployment, txn, err) < 0)
 		return jaco_err_pass(err);
 	renamed_put(txn, apply);
@@ -185,15 +215,37 @@ int commit_revision(struct apply *apply, struct wire_applied *answer, struct dra
 	return 0;
 }
 
+/* The same files may have come from other variables, or from a command that did not send them. */
+static void commit_keep_variables(const struct apply *apply, struct draft *txn)
+{
+	const char *key = deploy_revision_key(apply->arena, apply->old.name, apply->old.revision);
+	struct wire_revision revision = apply->old_text;
+	struct wire_bin old = revision.variables;
+
+	if (!apply->env.deployment)
+		return;
+	env_put(txn, apply->facts, &apply->env);
+	revision.variables = variables_seal(apply, true);
+	if (revision.variables.n && (old.n != revision.variables.n ||
+				     memcmp(old.data, revision.variables.data, old.n) != 0))
+		draft_replace(txn, key, api_facts_get_version(apply->facts, key),
+			      &wire_revision_desc, &revision);
+}
+
 void commit_resume(struct apply *apply, struct wire_applied *answer, struct draft *txn)
 {
 	const char *key = deploy_key(apply->arena, apply->old.name);
 	struct wire_deployment *fresh = jaco_records_deployment(apply->manifest, apply->arena);
 	size_t n = 0;
 
+	commit_keep_variables(apply, txn);
+	draft_compare(txn, key, apply->old_revision);
+	if (apply->cause->env) {
+		env_audit(txn, apply->facts, apply->cause->env, apply->call->identity);
+		return;
+	}
 	for (size_t i = 0; i < apply->old.services.n; i++)
 		n += deploy_resume(txn, apply->facts, &apply->old, apply->old.services.v[i].name);
-	draft_compare(txn, key, apply->old_revision);
 	/* Nodes take that for a request: an image that was missing may be there by now. */
 	note_apply(apply, &apply->old);
 	/* a later version may read more in the same text */

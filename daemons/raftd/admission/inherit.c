@@ -8,6 +8,8 @@
 #include "daemons/raftd/request/deployment.h"
 #include "libjaco/base/str.h"
 #include "libjaco/model/imageref.h"
+#include "libjaco/rules/operation.h"
+#include "libjaco/rules/provenance.h"
 #include "libjaco/wire/pins.h"
 
 #define RETIRED_MAX 64 /* of its list in the record */
@@ -140,4 +142,23 @@ void inherit_revision(struct apply *apply, struct wire_deployment *deployment, s
 		deployment->restores = restored->number;
 	if (apply->cause->moved || (!apply->cause->restored && is_same_release(apply)))
 		deployment->continues = old->continues ? old->continues : old->revision;
+}
+
+struct wire_provenance *inherit_provenance(const struct apply *apply)
+{
+	const struct deploy_cause *cause = apply->cause;
+	const struct wire_provenance *claim = apply->req->provenance, *code = claim;
+	const struct wire_revision *staged =
+		cause->upgrade
+			? deploy_find_revision(apply->facts, apply->old.name, JACO_REVISION_STAGED)
+			: NULL;
+
+	if (staged)
+		return jaco_provenance_make(staged->author, staged->provenance, staged->provenance,
+					    apply->arena);
+	if (cause->restored)
+		code = cause->restored->provenance;
+	else if (!cause->is_by_user || (claim ? claim->same_code : apply->req->volumes.n > 0))
+		code = apply->old_text.provenance;
+	return jaco_provenance_make(apply->call->identity, claim, code, apply->arena);
 }

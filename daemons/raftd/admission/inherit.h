@@ -10,3 +10,6 @@ void inherit_overrides(const struct apply *apply, struct wire_deployment *deploy
 
 /* What the revision takes over from the one before. */
 void inherit_revision(struct apply *apply, struct wire_deployment *deployment, struct draft *txn);
+
+/* Who causes the new revision, and its commit: that of the request, or of the files that it has. */
+struct wire_provenance *inherit_provenance(const struct apply *apply);

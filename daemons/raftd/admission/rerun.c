@@ -57,7 +57,7 @@ static const char *rerun_choose_hash(const struct rerun_release *release,
 
 	if (!old || !before || !after || after->job)
 		return service->spec_hash;
-	if (release->restored) {
+	if (release->restored && !wire_strs_has(release->refilled, service->name)) {
 		const char *then = wire_dict_get(&release->restored->specs, service->name);
 
 		if (jaco_str_eq(before->spec_hash, after->spec_hash) && !after->is_one_shot &&

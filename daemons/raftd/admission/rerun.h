@@ -12,7 +12,9 @@ struct rerun_release {
 	const struct jaco_manifest *before, *after; /* @before may be NULL */
 	const struct jaco_diff *diff;
 	const struct wire_deployment *old;
-	const struct wire_revision *restored; /* by a rollback; or NULL */
+	const struct wire_revision *restored;
+	const struct wire_strs *refilled;
+	/* its services that get other values than they had */ /* by a rollback; or NULL */
 };
 
 /* Set the hashes of @deployment, and list in @specs those that nodes cannot compute. */

@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "daemons/raftd/admission/masked.h"
 #include "daemons/raftd/request/deployment.h"
 #include "libjaco/base/digest.h"
 #include "libjaco/base/str.h"
@@ -245,6 +246,7 @@ const struct jaco_manifest *secret_read_revision(const uint8_t key[static JACO_S
 	struct jaco_findings findings;
 
 	if (secret_open(key, revision->deployment, &files, err) < 0 ||
+	    masked_reveal(key, revision, &files, NULL, err) < 0 ||
 	    documents_resolve(&files, &findings, &manifest, err) < 0)
 		return NULL;
 	jaco_pins_hash(revision, manifest, arena);
@@ -306,8 +308,9 @@ static bool secret_keeps_hash(const struct wire_deployment *old,
 
 void secret_hide_hashes(const uint8_t key[static JACO_SEAL_KEY_BYTES],
 			const struct jaco_manifest *manifest, const struct wire_deployment *old,
-			const struct wire_revision *restored, struct wire_deployment *deployment,
-			struct jaco_arena *arena, struct wire_dict *out_specs)
+			const struct wire_revision *restored, bool is_masked,
+			struct wire_deployment *deployment, struct jaco_arena *arena,
+			struct wire_dict *out_specs)
 {
 	struct wire_pair *specs =
 		jaco_arena_alloc_n(arena, deployment->services.n + 1, sizeof(*specs));
@@ -318,7 +321,7 @@ void secret_hide_hashes(const uint8_t key[static JACO_SEAL_KEY_BYTES],
 		uint8_t digest[JACO_SEAL_KEY_BYTES];
 		char *hidden;
 
-		if (!secret_is_used(jaco_manifest_service(manifest, service->name)))
+		if (!is_masked && !secret_is_used(jaco_manifest_service(manifest, service->name)))
 			continue;
 		if (!secret_keeps_hash(old, restored, service)) {
 			jaco_seal_derive(key, service->spec_hash, digest);

@@ -25,7 +25,7 @@ int secret_seal(const uint8_t key[static JACO_SEAL_KEY_BYTES], struct documents 
 int secret_open(const uint8_t key[static JACO_SEAL_KEY_BYTES], const char *deployment,
 		struct documents *files, struct jaco_err *err);
 
-/* The manifest of a stored revision, with open secrets; NULL on error. */
+/* The manifest of a stored revision, with open secrets and variables; NULL on error. */
 const struct jaco_manifest *secret_read_revision(const uint8_t key[static JACO_SEAL_KEY_BYTES],
 						 const struct wire_revision *revision,
 						 struct jaco_arena *arena, struct jaco_err *err);
@@ -45,11 +45,13 @@ int secret_keep(const uint8_t key[static JACO_SEAL_KEY_BYTES], const struct docu
  * used to guess passwords.  @out_specs lists the hashes, since nodes cannot compute them.  An
  * unkeyed hash that @old or @restored already has stays: changing it would replace containers.
  *
- * @restored  the revision that a rollback applies again, or NULL */
+ * @restored  the revision that a rollback applies again, or NULL
+ * @is_masked the files have values that were set, so all services get one */
 void secret_hide_hashes(const uint8_t key[static JACO_SEAL_KEY_BYTES],
 			const struct jaco_manifest *manifest, const struct wire_deployment *old,
-			const struct wire_revision *restored, struct wire_deployment *deployment,
-			struct jaco_arena *arena, struct wire_dict *out_specs);
+			const struct wire_revision *restored, bool is_masked,
+			struct wire_deployment *deployment, struct jaco_arena *arena,
+			struct wire_dict *out_specs);
 
 /* Seal the plaintext secrets in the older revisions of @now, as many as fit into @txn.  Call this
  * after all other changes to @txn.  The next apply continues with the rest. */

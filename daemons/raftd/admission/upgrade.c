@@ -5,6 +5,7 @@
 
 #include "daemons/raftd/access/exec.h"
 #include "daemons/raftd/admission/feature_gate.h"
+#include "daemons/raftd/admission/variables.h"
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"
 #include "libjaco/daemon/keys.h"
@@ -455,6 +456,9 @@ static struct wire_revision upgrade_staged(const struct apply *apply)
 				      .number = JACO_REVISION_STAGED,
 				      .jaco = apply->files.jaco,
 				      .compose = apply->stored,
+				      .masked = apply->masked,
+				      .variables = variables_seal(apply, false),
+				      .provenance = apply->provenance,
 				      .volumes = apply->files.volumes,
 				      .images = apply->next.images,
 				      .networks = sharing_names(apply->manifest, apply->arena),

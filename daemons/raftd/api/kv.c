@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "daemons/raftd/access/scope.h"
+#include "daemons/raftd/admission/masked.h"
 #include "daemons/raftd/data/volume.h"
 #include "daemons/raftd/kv/access.h"
 #include "daemons/raftd/request/api.h"
@@ -196,6 +197,15 @@ static bool is_observed(const char *key)
 	return jaco_str_starts(key, "/obs/");
 }
 
+void api_veil(const struct jaco_call *call, struct wire_entry *entry, struct jaco_arena *arena)
+{
+	const struct raftd *raftd = call->server->hook_ctx;
+
+	if (entry->value.data && jaco_str_starts(entry->key, "/revision/"))
+		masked_deliver(raftd->seal_key, call->role == ROLE_RUNTIMED, entry, arena);
+	scope_veil(call, entry, arena);
+}
+
 /* A remote command line may have an older version, which would export or move the wrong volume. */
 static void list_volumes(const struct jaco_call *call, struct wire_entry *entry)
 {
@@ -239,7 +249,7 @@ static int answer_get(struct raftd *raftd, struct jaco_call *call, const void *r
 	if (rc > 0) {
 		JACO_SET(&entry, entry, value, ((struct wire_bin){value.data, value.n}));
 		list_volumes(call, &entry);
-		scope_veil(call, &entry, call->arena);
+		api_veil(call, &entry, call->arena);
 		got.entry = &entry;
 	}
 	jaco_call_reply(call, raftd_kv_get, &got);
@@ -303,7 +313,7 @@ static int answer_range(struct raftd *raftd, struct jaco_call *call, const void 
 		rc = next_entry(raftd, req->prefix, after, call->arena, entry, err);
 		if (rc <= 0)
 			break;
-		scope_veil(call, entry, call->arena);
+		api_veil(call, entry, call->arena);
 		bytes += strlen(entry->key) + entry->value.n + 64;
 		if (ranged.entries.n >= limit ||
 		    (bytes > REPLY_BYTES_MAX && ranged.entries.n > 0)) {

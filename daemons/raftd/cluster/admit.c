@@ -11,6 +11,7 @@
  * answer. */
 #include <string.h>
 
+#include "daemons/raftd/admission/env.h"
 #include "daemons/raftd/cluster/join.h"
 #include "daemons/raftd/cluster/join_token.h"
 #include "daemons/raftd/member/ca.h"
@@ -208,6 +209,28 @@ static int admit_check_zone(struct raftd *raftd, struct jaco_arena *arena,
 			    msg->host, msg->version, zone.name);
 }
 
+static int admit_check_variables(struct raftd *raftd, struct jaco_arena *arena,
+				 const struct wire_raft_join *msg, struct jaco_err *err)
+{
+	bool is_used = false;
+	int rc;
+
+	if (jaco_feature_is_supported(JACO_FEATURE_VARIABLES, msg->knows))
+		return 0;
+	RAFTD_FOREACH(raftd, jaco_keys_revision(arena, ""), wire_revision, revision, arena, rc, err)
+		is_used |= revision.masked.n > 0;
+	if (rc < 0)
+		return rc;
+	RAFTD_FOREACH(raftd, env_key("", arena), wire_sealed, record, arena, rc, err)
+		is_used = true;
+	if (rc < 0 || !is_used)
+		return rc;
+	return jaco_err_set(err, JACO_VALIDATION_FAILED,
+			    "%s runs jaco %s, which cannot decrypt the variables of this cluster. "
+			    "Install the version of the other nodes",
+			    msg->host, msg->version);
+}
+
 static int check_version(struct raftd *raftd, struct jaco_arena *arena,
 			 const struct wire_raft_join *msg, struct jaco_err *err)
 {
@@ -218,7 +241,8 @@ static int check_version(struct raftd *raftd, struct jaco_arena *arena,
 			err, JACO_VALIDATION_FAILED,
 			"%s runs jaco %s, which is too old for this cluster. Install %s or newer",
 			msg->host, msg->version, JOIN_VERSION_OLDEST);
-	if (admit_check_zone(raftd, arena, msg, err) < 0)
+	if (admit_check_zone(raftd, arena, msg, err) < 0 ||
+	    admit_check_variables(raftd, arena, msg, err) < 0)
 		return jaco_err_pass(err);
 	if (jaco_feature_is_supported(JACO_FEATURE_DASHBOARD, msg->knows))
 		return 0;

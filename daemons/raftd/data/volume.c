@@ -89,7 +89,7 @@ bool volume_is_same_release(const struct wire_revision *a, const struct wire_rev
 			   struct jaco_arena *arena)
 {
 	return a->pooled == b->pooled && jaco_pins_have_same_updates(a, b) &&
-	       volume_is_same_text(a->jaco, b->jaco) &&
+	       volume_is_same_text(a->jaco, b->jaco) && volume_is_same_text(a->masked, b->masked) &&
 	       volume_is_same_text(volume_strip_list(a->compose, arena),
 				   volume_strip_list(b->compose, arena));
 }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "daemons/raftd/deploy/deploy.h"
 
+#include "daemons/raftd/admission/env.h"
 #include "daemons/raftd/data/storage.h"
 #include "daemons/raftd/deploy/inquiry.h"
 #include "daemons/raftd/request/api.h"
@@ -16,7 +17,9 @@ static const struct api_facts *deploy_read_facts(struct raftd *raftd, const stru
 	const char *copied = request->options->secrets_of;
 
 	/* any other deployment may have what the files ask for */
-	if (!facts || census_check(&raftd->node.store.census, NULL, err) < 0)
+	if (!facts || census_check(&raftd->node.store.census, NULL, err) < 0 ||
+	    api_facts_add_sealed(facts, &raftd->node.store,
+				 env_key(request->files.deployment, call->arena), err) < 0)
 		return NULL;
 	if (copied && !jaco_str_eq(copied, request->files.deployment) &&
 	    api_facts_add_revisions(facts, &raftd->node.store, copied, err) < 0)

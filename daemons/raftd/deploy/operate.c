@@ -5,8 +5,10 @@
 #include <string.h>
 
 #include "daemons/raftd/admission/claim.h"
+#include "daemons/raftd/admission/env.h"
 #include "daemons/raftd/admission/feature_gate.h"
 #include "daemons/raftd/admission/foresee.h"
+#include "daemons/raftd/admission/masked.h"
 #include "daemons/raftd/admission/rerun.h"
 #include "daemons/raftd/admission/revision.h"
 #include "daemons/raftd/admission/together.h"
@@ -36,6 +38,21 @@ static void forget(struct draft *txn, const char *deployment)
 				    jaco_arena_printf(txn->arena, "%s%s/", below[i], deployment));
 }
 
+/* They stay as long as the data, whose passwords they may be.  A repository keeps its .env. */
+static void operate_forget_values(struct raftd *raftd, struct draft *txn, struct api_facts *facts,
+				  const char *deployment)
+{
+	struct env env;
+
+	if (api_facts_add_sealed(facts, &raftd->node.store, env_key(deployment, txn->arena),
+				 &JACO_ERR_INIT) < 0 ||
+	    env_read(facts, deployment, &env, &JACO_ERR_INIT) < 0 || env.record.list.n == 0)
+		return;
+	env.record.list.n = 0;
+	env.is_changed = true;
+	env_put(txn, facts, &env);
+}
+
 static bool is_expired(const struct wire_deployment *deployment)
 {
 	int64_t now_ms = jaco_time_wall_ms();
@@ -51,7 +68,7 @@ int raftd_on_deploy_delete(struct raftd *raftd, struct jaco_call *call,
 			   const struct wire_delete *req, struct jaco_err *err)
 {
 	struct draft txn = api_begin(raftd, call);
-	const struct api_facts *facts = api_facts_salvage(raftd, req->deployment, call->arena, err);
+	struct api_facts *facts = api_facts_salvage(raftd, req->deployment, call->arena, err);
 	const char *key = deploy_key(call->arena, req->deployment);
 	const struct jaco_view_entry *entry = facts ? jaco_view_entry(facts->view, key) : NULL;
 	struct wire_deployment deployment;
@@ -82,6 +99,8 @@ int raftd_on_deploy_delete(struct raftd *raftd, struct jaco_call *call,
 	if (!deployment.expires && !deployment.deleting)
 		directory_keep_deleted(&txn, facts, &deployment,
 				       deploy_read_manifest(facts, &deployment, &JACO_ERR_INIT));
+	if (req->volumes || deployment.expires)
+		operate_forget_values(raftd, &txn, facts, req->deployment);
 	deployment.deleting = true;
 	deployment.updated = (uint64_t)jaco_time_wall_ms();
 	if (runs)
@@ -308,6 +327,7 @@ int raftd_on_deploy_history(struct raftd *raftd, struct jaco_call *call,
 		uint64_t last = revision_find_last(facts, req->deployment, revision.number);
 
 		revision.jaco = revision.compose = (struct wire_bin){.data = "", .n = 0};
+		revision = masked_strip(revision);
 		revision.last = last > revision.number ? last : 0;
 		if (revision.number != JACO_REVISION_STAGED && !revision.release &&
 		    history.revisions.n < HISTORY_MAX)

@@ -95,6 +95,7 @@ int raftd_on_deploy_rollback(struct raftd *raftd, struct jaco_call *call,
 	cause.is_pooled = restored.pooled;
 	apply.jaco = restored.jaco;
 	apply.compose = restored.compose;
+	apply.provenance = req->provenance;
 	apply.seen.v = req->seen.v;
 	apply.seen.n = req->seen.n;
 	apply.message = jaco_arena_printf(call->arena, "rollback to revision %llu",
@@ -119,6 +120,7 @@ int raftd_on_secret_set(struct raftd *raftd, struct jaco_call *call,
 	cause.is_pooled = text.pooled;
 	apply.jaco = text.jaco;
 	apply.compose = text.compose;
+	apply.provenance = req->provenance;
 	apply.message = jaco_arena_printf(call->arena, "secret %s changed", req->name);
 	return deploy_run(raftd, call, &apply, &cause, err);
 }

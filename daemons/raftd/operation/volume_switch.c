@@ -113,8 +113,8 @@ static void switch_update_services(struct switching *sw)
 	sw->deployment.has_pieces = true;
 	if (has_specs) {
 		sw->revision.specs = (struct wire_dict){.n = 0};
-		secret_hide_hashes(sw->facts->seal_key, sw->manifest, &sw->deployment, NULL, fresh,
-				   arena, &sw->revision.specs);
+		secret_hide_hashes(sw->facts->seal_key, sw->manifest, &sw->deployment, NULL,
+				   sw->revision.masked.n > 0, fresh, arena, &sw->revision.specs);
 	}
 	for (size_t i = 0; i < sw->deployment.services.n; i++) {
 		struct wire_service *service = &sw->deployment.services.v[i];
@@ -155,6 +155,9 @@ static void switch_write(struct switching *sw, bool is_common)
 				     .previous = is_common ? now->previous : now->revision,
 				     .jaco = sw->revision.jaco,
 				     .compose = sw->revision.compose,
+				     .masked = sw->revision.masked,
+				     .variables = sw->revision.variables,
+				     .provenance = sw->revision.provenance,
 				     .volumes = sw->revision.volumes,
 				     .specs = sw->revision.specs,
 				     .images = sw->revision.images,
@@ -237,8 +240,8 @@ static int switch_cover_services(struct switching *sw, struct jaco_err *err)
 	struct wire_deployment *fresh = jaco_records_deployment(sw->manifest, sw->txn->arena);
 	struct wire_dict specs = {.n = 0};
 
-	secret_hide_hashes(sw->facts->seal_key, sw->manifest, &sw->deployment, NULL, fresh,
-			   sw->txn->arena, &specs);
+	secret_hide_hashes(sw->facts->seal_key, sw->manifest, &sw->deployment, NULL,
+			   sw->revision.masked.n > 0, fresh, sw->txn->arena, &specs);
 	for (size_t i = 0; i < fresh->services.n; i++) {
 		struct wire_service *now = &fresh->services.v[i];
 		const struct wire_service *before = deploy_service(&sw->deployment, now->name);

@@ -47,6 +47,9 @@ int api_get_sealed(struct raftd *raftd, const char *key, const struct jaco_desc 
 		   struct jaco_arena *arena, void *out, uint64_t *out_revision,
 		   struct jaco_err *err);
 
+/* Make the value of @entry what the caller may read. */
+void api_veil(const struct jaco_call *call, struct wire_entry *entry, struct jaco_arena *arena);
+
 /* Role, term or leader changed. */
 void api_tell_leadership(struct raftd *raftd);
 

@@ -85,6 +85,18 @@ int api_facts_add_revisions(struct api_facts *facts, struct store *store,
 	return rc;
 }
 
+int api_facts_add_sealed(struct api_facts *facts, struct store *store, const char *key,
+			 struct jaco_err *err)
+{
+	struct wire_sealed *record = jaco_arena_alloc(facts->arena, sizeof(*record));
+	uint64_t version;
+	int rc = store_get(store, key, &wire_sealed_desc, facts->arena, record, &version, err);
+
+	if (rc > 0)
+		api_facts_put(facts, key, version, &wire_sealed_desc, record);
+	return JACO_MIN(rc, 0);
+}
+
 /* The units of raftd and proxyd have the same limit, and `jaco supervise` passes on its own. */
 static uint64_t api_facts_count_descriptors(void)
 {

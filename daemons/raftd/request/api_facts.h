@@ -71,3 +71,7 @@ struct store;
 /* Add the revisions of another @deployment.  Errors: one of them cannot be read. */
 int api_facts_add_revisions(struct api_facts *facts, struct store *store, const char *deployment,
 			    struct jaco_err *err);
+
+/* Add the record at @key below /secret/, if there is one. */
+int api_facts_add_sealed(struct api_facts *facts, struct store *store, const char *key,
+			 struct jaco_err *err);

@@ -14,6 +14,7 @@
 
 #include "libjaco/base/buf.h"
 #include "libjaco/model/cidr.h"
+#include "libjaco/model/enums.h"
 #include "libjaco/model/feature.h"
 #include "libjaco/model/manifest/finding.h"
 #include "libjaco/model/manifest/service.h"
@@ -283,6 +284,22 @@ struct jaco_packed {
 	bool has_untracked;   /* of a seed: it has files, and Git tracks none of them */
 };
 
+/* A variable of the files, or one that the cluster has. */
+struct jaco_variable {
+	const char *name, *value;
+	const char *written; /* its text, if that has other variables; else NULL */
+	const char *file;    /* relative to jaco.yaml; NULL: it is from none */
+	enum jaco_variable_origin origin;
+	bool is_passed;  /* by env_file to containers; else it is for interpolation */
+	bool is_project; /* that env_file is the .env of the project */
+	bool is_kept;    /* the file is missing, and the cluster has provided the value */
+};
+
+struct jaco_variables {
+	struct jaco_variable *items;
+	size_t n;
+};
+
 struct jaco_manifest_options {
 	const char *jaco_path;            /* required */
 	const char *const *compose_paths; /* several -f files; n 0: looked for beside jaco_path */
@@ -332,6 +349,8 @@ struct jaco_manifest_options {
 	bool (*is_tracked)(void *ctx, const char *path);
 	/* The deployed revision, or NULL.  The callback may be NULL too. */
 	const struct jaco_manifest *(*deployed)(void *ctx, const char *deployment);
+	/* Those that were set, and those that stand in for missing files.  May be NULL. */
+	struct jaco_variables (*stored)(void *ctx, const char *deployment);
 	/* For protect: the number of servers, 0 if unknown, and whether a node has @path on a
 	 * network file system, or as a single file.  Each may be NULL. */
 	size_t (*count_servers)(void *ctx);
@@ -370,6 +389,10 @@ struct jaco_resolved {
 	struct jaco_strings unchosen; /* if no profile is chosen: the services that need one */
 	struct jaco_source *sources;
 	size_t n_sources;
+	struct jaco_variables variables;  /* that the files use, without those that were set */
+	struct jaco_strings open;         /* services whose env_file is the .env of the project */
+	struct jaco_pairs built, applied; /* names in builds; in mounts, domains and the like */
+	bool lacks_env;                   /* the project has no .env here */
 };
 
 /* Where people wrote what stands at @line and @column of the resolved compose document; file NULL

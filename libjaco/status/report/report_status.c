@@ -121,6 +121,7 @@ static struct wire_deployment_row *status_list_deployments(const struct jaco_con
 		rows[*out_n] = (struct wire_deployment_row){.name = record->name,
 							    .revision = record->revision,
 							    .updated = record->updated,
+							    .provenance = record->provenance,
 							    .expires = record->expires};
 		status_fill_deployment(list, record, &rows[(*out_n)++]);
 	}

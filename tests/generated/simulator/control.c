@@ -457,6 +457,7 @@ static void control_open_raftd(void)
 	node->store.machine.on_change = control_on_change;
 	records_init(&node->records, HOST, 1);
 	watch_init(&node->hub, &raftd_daemon.loop, &node->store.machine, &node->records);
+	node->hub.veil = api_veil;
 	TAILQ_INIT(&raftd.link.peers);
 	TAILQ_INIT(&raftd.leader_readers);
 	TAILQ_INIT(&raftd.waits);

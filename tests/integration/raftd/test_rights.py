@@ -43,6 +43,7 @@ REQUESTS = {
     "deploy_report": {"deployment": "mine", "revision": 1, "traffic": {"requests": 1, "failures": 0}},
     "exec_open": dict(AT, replica="mine-web-0", command=["id"]),
     "exec_send": dict(AT, replica="mine-web-0", number=0),
+    "env_set": {"deployment": "mine", "set": {"KEY": "x"}},
     "image_get": {"node": "n1", "image": "x"},
     "image_pull": {"node": "n1", "image": "x"},
     "image_put": {"session": "s", "image": "jaco.local/mine/web:" + TAG, "id": DIGEST},
@@ -110,7 +111,7 @@ FILES = Values([COMPOSE, mounting("'d:/d'", "{d: {external: true, name: jaco_min
 NAMES = {
     **{message + ".deployment": DEPLOYMENTS for message in (
         "backup_open deploy_report deployment_ref load_query logs_query operation_ref operation_submit part_ref "
-        "rollback scale secret_set status_query volume_former volume_query volume_remove").split()},
+        "env_set rollback scale secret_set status_query volume_former volume_query volume_remove").split()},
     "delete.deployment": DEPLOYMENTS._replace(own=["pr-1"]),
     "volume_open.deployment": Values(["mine"], ["pr-1", *DEPLOYMENTS.foreign]),
     "apply.secrets_of": DEPLOYMENTS,

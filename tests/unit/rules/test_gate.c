@@ -43,7 +43,7 @@ static const struct {
 	{JACO_FEATURE_DERIVE, 47},        {JACO_FEATURE_LOSSES, 48},
 	{JACO_FEATURE_UNDECLARED, 49},    {JACO_FEATURE_LIVE_BACKUPS, 50},
 	{JACO_FEATURE_PREPARE, 51},       {JACO_FEATURE_SHARES, 52},
-	{JACO_FEATURE_LOOKS, 52},
+	{JACO_FEATURE_LOOKS, 52},         {JACO_FEATURE_VARIABLES, 53},
 };
 
 static void put_node(struct jaco_view *view, const char *host, uint32_t level)

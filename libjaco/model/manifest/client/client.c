@@ -18,31 +18,20 @@ const char *const jaco_manifest_compose_names[] = {
 
 /* -- variables ---------------------------------------------------------------------------- */
 
-/* --set over --host-env over --env-file over environment: of jaco.yaml, or the .env that nobody
- * names, over what docker compose sets by itself, over the caller's environment. */
-struct layers {
-	struct jaco_vars set, host, files, defaults;
-};
-
-static void layers_cleanup(struct layers *layers)
-{
-	jaco_vars_fini(&layers->set);
-	jaco_vars_fini(&layers->host);
-	jaco_vars_fini(&layers->files);
-	jaco_vars_fini(&layers->defaults);
-}
-
-static void load_env_file(struct jaco_client *client, struct layers *layers, const char *path,
-			  struct jaco_pos pos, const char *key)
+static void load_env_file(struct jaco_client *client, struct jaco_client_layers *layers,
+			  const char *path, struct jaco_pos pos, const char *key)
 {
 	struct jaco_err err = JACO_ERR_INIT;
+	int rc = jaco_client_read_env(client, path, false, &layers->files, &err);
 
-	if (jaco_client_read_env(client, path, false, &layers->files, &err) < 0)
+	/* only a file that jaco.yaml names belongs to the project, which a fresh clone may lack */
+	if (rc < 0 && !(rc == -JACO_UNAVAILABLE && pos.file &&
+			jaco_client_recall(client, NULL, &layers->files)))
 		jaco_findings_error(client->findings, JACO_VALIDATION_FAILED, pos, key, NULL,
 				    "%.400s", err.text);
 }
 
-static void set_defaults(struct jaco_client *client, struct layers *layers,
+static void set_defaults(struct jaco_client *client, struct jaco_client_layers *layers,
 			 const struct jaco_yaml_node *jaco)
 {
 	const char *cwd = client->options->cwd;
@@ -61,7 +50,7 @@ static void set_defaults(struct jaco_client *client, struct layers *layers,
 }
 
 /* After the domains have their final names: a preview must not inherit a live one. */
-static void set_domains(struct jaco_client *client, struct layers *layers,
+static void set_domains(struct jaco_client *client, struct jaco_client_layers *layers,
 			const struct jaco_yaml_node *jaco)
 {
 	struct jaco_pairs domains = jaco_client_list_domains(client->arena, jaco);
@@ -70,14 +59,15 @@ static void set_domains(struct jaco_client *client, struct layers *layers,
 		jaco_vars_set(&layers->defaults, domains.items[i].key, domains.items[i].value);
 }
 
-static void fill_layers(struct jaco_client *client, struct layers *layers,
+static void fill_layers(struct jaco_client *client, struct jaco_client_layers *layers,
 			const struct jaco_yaml_node *jaco)
 {
 	const struct jaco_manifest_options *options = client->options;
 	const struct jaco_yaml_node *environment = jaco_yaml_get(jaco, "environment");
 
-	*layers = (struct layers){JACO_VARS_INIT(client->arena), JACO_VARS_INIT(client->arena),
-				  JACO_VARS_INIT(client->arena), JACO_VARS_INIT(client->arena)};
+	layers->set = layers->host = layers->files = layers->defaults =
+		JACO_VARS_INIT(client->arena);
+	jaco_client_open_variables(client, jaco);
 	layers->host.outer = &layers->set;
 	layers->files.outer = &layers->host;
 	layers->files.last = &client->shell; /* for the lines of these files only */
@@ -107,7 +97,7 @@ static void fill_layers(struct jaco_client *client, struct layers *layers,
 }
 
 /* Domains may use the variables, and the variables of the compose file tell name and domain. */
-static void prepare_jaco(struct jaco_client *client, struct layers *layers,
+static void prepare_jaco(struct jaco_client *client, struct jaco_client_layers *layers,
 			 struct jaco_yaml_node *jaco, struct jaco_resolved *out)
 {
 	bool is_map = jaco && jaco->kind == JACO_YAML_MAP;
@@ -340,6 +330,11 @@ static void make_strict(struct jaco_findings *findings)
 
 static void client_cleanup(struct jaco_client *client)
 {
+	jaco_vars_fini(&client->layers.set);
+	jaco_vars_fini(&client->layers.host);
+	jaco_vars_fini(&client->layers.files);
+	jaco_vars_fini(&client->layers.defaults);
+	jaco_client_close_variables(client);
 	jaco_vars_fini(&client->warned);
 	jaco_vars_beside_fini(&client->used); /* with the entries of shell */
 	jaco_vars_beside_fini(&client->beside);
@@ -355,7 +350,6 @@ int jaco_manifest_resolve(const struct jaco_manifest_options *options,
 		.findings = findings,
 		.warned = JACO_VARS_INIT(findings->arena),
 		.shell = JACO_VARS_INIT(findings->arena)};
-	__attribute__((cleanup(layers_cleanup))) struct layers layers = {0};
 	struct jaco_resolved resolved = {0};
 	struct jaco_yaml_node *jaco = NULL;
 	struct jaco_yaml_node *root;
@@ -373,11 +367,12 @@ int jaco_manifest_resolve(const struct jaco_manifest_options *options,
 	jaco = jaco_yaml_parse(resolved.jaco.name, resolved.jaco.data, resolved.jaco.n,
 			       findings->arena, findings);
 	client.jaco = jaco;
-	prepare_jaco(&client, &layers, jaco, &resolved);
-	set_domains(&client, &layers, jaco);
+	prepare_jaco(&client, &client.layers, jaco, &resolved);
+	set_domains(&client, &client.layers, jaco);
 	client.deployment = jaco_load_deployment(jaco);
 	root = client.root = load_documents(&client);
 	if (root && root->kind == JACO_YAML_MAP) {
+		jaco_client_note_fixed(&client, root);
 		use_built(&client, root);
 		jaco_client_fold(&client, root);
 		jaco_client_warn_live_domains(&client, root);
@@ -413,6 +408,7 @@ int jaco_manifest_resolve(const struct jaco_manifest_options *options,
 	if (rc < 0)
 		return rc;
 	jaco_client_render(client.arena, root, &resolved);
+	jaco_client_list_variables(&client, &resolved);
 	resolved.profiles = client.profiles_of;
 	if (client.profiles.n == 0)
 		resolved.unchosen = client.inactive;

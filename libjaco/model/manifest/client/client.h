@@ -32,11 +32,32 @@ struct jaco_client_source {
 		imported; /* its path is NULL unless it stays what it was imported as */
 };
 
+/* --set over jaco env set over --host-env over --env-file over environment: of jaco.yaml, or the
+ * .env that nobody names, over what docker compose sets itself, over the caller's environment. */
+struct jaco_client_layers {
+	struct jaco_vars set, host, files, defaults;
+	struct jaco_vars
+		first; /* notes each name that is asked for, and has the cluster's values */
+};
+
+/* client_variables.c */
+struct jaco_client_variables {
+	struct jaco_variables stored;
+	struct jaco_vars set;                   /* those of them that were set */
+	struct jaco_vars asked, built, applied; /* names */
+	struct jaco_vars seen;                  /* files and names of @passed */
+	struct jaco_variables passed;
+	struct jaco_strings open;
+	bool lacks_env;
+};
+
 struct jaco_client {
 	const struct jaco_manifest_options *options;
 	struct jaco_arena *arena;
 	struct jaco_findings *findings;
 	const struct jaco_vars *vars;
+	struct jaco_client_layers layers;
+	struct jaco_client_variables variables;
 	const struct jaco_yaml_node *jaco; /* jaco.yaml; NULL: not readable */
 	struct jaco_yaml_node *root;       /* the merged compose document, once it is read */
 	const char *deployment;       /* "" while unknown */
@@ -67,6 +88,9 @@ struct jaco_client {
 
 /* Make @jaco that of the preview that the options name (client_preview.c). */
 void jaco_client_preview(struct jaco_client *client, struct jaco_yaml_node *jaco);
+
+/* The name that the deployment of @jaco gets, also as a preview; "": it has no valid one. */
+const char *jaco_client_name(const struct jaco_client *client, const struct jaco_yaml_node *jaco);
 
 /* Apply --name, and replace the variables in domains (client_copy.c).  True if @jaco has changed;
  * then jaco_client_render_jaco() must write it to the document that is sent. */
@@ -158,6 +182,34 @@ void jaco_client_fold_mounts(struct jaco_client *client, struct jaco_yaml_node *
  * the directories among them that services write to. */
 void jaco_client_fold_pasted(struct jaco_client *client, struct jaco_yaml_node *root,
 			     const struct jaco_strings *written);
+
+/* --- client_variables.c --- */
+
+/* Get the cluster's variables for @jaco, and make them the first of the layers. */
+void jaco_client_open_variables(struct jaco_client *client, const struct jaco_yaml_node *jaco);
+void jaco_client_close_variables(struct jaco_client *client);
+
+/* Put the variables in force into @vars, for the missing env_file @path, or with NULL for the
+ * missing .env of the interpolation.  False if there are none. */
+bool jaco_client_recall(struct jaco_client *client, const char *path, struct jaco_vars *vars);
+
+/* The service @service has the env_file @path, whether or not it exists. */
+void jaco_client_note_env_file(struct jaco_client *client, const char *service, const char *path);
+
+/* The value that a container gets for @pair, which its env files @vars have. */
+struct jaco_yaml_node *jaco_client_pass(struct jaco_client *client, const struct jaco_vars *vars,
+					const struct jaco_pair *pair, struct jaco_pos pos);
+
+/* The value of the name without a value @entry, which stays null if @value is NULL. */
+struct jaco_yaml_node *jaco_client_fill_bare(struct jaco_client *client,
+					     const struct jaco_yaml_entry *entry,
+					     const char *value);
+
+/* Before @root is folded: note the variables that a new value cannot simply replace. */
+void jaco_client_note_fixed(struct jaco_client *client, struct jaco_yaml_node *root);
+
+/* Last: list the variables in @out. */
+void jaco_client_list_variables(struct jaco_client *client, struct jaco_resolved *out);
 
 /* --- client_sources.c --- */
 

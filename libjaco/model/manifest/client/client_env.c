@@ -68,11 +68,12 @@ void jaco_client_find_env(struct jaco_client *client, const struct jaco_yaml_nod
 	if (is_named(client, jaco))
 		return;
 	rc = choose_env(client, &err);
-	if (rc == -(int)JACO_UNAVAILABLE)
-		return;
 	beside->shell = jaco_client_lines(client, vars->outer);
 	beside->vars = (struct jaco_vars){.arena = client->arena, .outer = &beside->shell};
-	vars->beside = beside;
+	if (rc != -JACO_UNAVAILABLE || jaco_client_recall(client, NULL, &beside->vars))
+		vars->beside = beside;
+	if (rc == -JACO_UNAVAILABLE)
+		return;
 	client->beside_file.name = client->beside_path;
 	if (rc >= 0)
 		rc = jaco_dotenv_parse(client->beside_path, client->beside_file.data,
@@ -142,13 +143,14 @@ const char *jaco_client_tell_env(struct jaco_client *client)
 				    "%.400s", client->beside_fault);
 	if (client->beside_file.data && (is_used || client->warned.entries.n > 0))
 		check_lines(client);
-	if (file->names.n)
+	if (file->names.n && !client->variables.lacks_env)
 		text = jaco_arena_printf(client->arena, "%s set by %.200s",
 					 list_asked(client, file), client->beside_path);
 	if (over->names.n)
-		text = jaco_arena_printf(client->arena, "%s%s%s set by this shell, over %.200s",
-					 text ? text : "", text ? "; " : "",
-					 list_asked(client, over), client->beside_path);
+		text = jaco_arena_printf(
+			client->arena, "%s%s%s set by this shell, over %.200s", text ? text : "",
+			text ? "; " : "", list_asked(client, over),
+			client->variables.lacks_env ? "the values in force" : client->beside_path);
 	if (client->used.file.names.n)
 		text = jaco_arena_printf(client->arena, "%s%s%s set by this shell",
 					 text ? text : "", text ? "; " : "",

@@ -71,6 +71,9 @@ static void load_one(struct jaco_client *client, const struct jaco_yaml_node *no
 		return;
 	}
 	rc = jaco_client_read_env(client, file.path, file.is_raw, vars, &err);
+	jaco_client_note_env_file(client, service, file.path);
+	if (rc == -JACO_UNAVAILABLE && jaco_client_recall(client, file.path, vars))
+		return;
 	if (rc < 0 && (rc != -(int)JACO_UNAVAILABLE || file.is_required))
 		jaco_findings_error(client->findings, JACO_VALIDATION_FAILED, file.pos, key,
 				    rc == -(int)JACO_UNAVAILABLE
@@ -90,17 +93,22 @@ static struct jaco_yaml_node *combine(struct jaco_client *client,
 	struct jaco_pairs from_files = jaco_vars_list(vars, client->arena);
 
 	for (size_t i = 0; i < from_files.n; i++)
-		jaco_yaml_append_text(client->arena, map, from_files.items[i].key, pos,
-				      from_files.items[i].value);
+		jaco_yaml_append(client->arena, map, from_files.items[i].key, pos,
+				 jaco_client_pass(client, vars, &from_files.items[i], pos));
 	for (size_t i = 0; explicit_map && i < explicit_map->n; i++) {
 		const struct jaco_yaml_entry *entry = &explicit_map->entries[i];
-		const char *known =
-			jaco_yaml_is_null(entry->value) ? jaco_vars_get(vars, entry->key) : NULL;
+		struct jaco_yaml_node *value = entry->value;
 
 		/* null: unset, also when the image sets it */
-		jaco_yaml_append(client->arena, over, entry->key, entry->pos,
-				 known ? jaco_yaml_new_text(client->arena, known, entry->pos)
-				       : entry->value);
+		if (jaco_yaml_is_null(value))
+			value = jaco_client_fill_bare(client, entry,
+						      jaco_vars_get(vars, entry->key));
+		if (value->is_bare && !jaco_vars_get(client->vars, entry->key) &&
+		    !jaco_yaml_is_null(value) && jaco_strmap_find(&vars->entries, entry->key))
+			value = jaco_client_pass(client, vars,
+						 &(struct jaco_pair){entry->key, value->text},
+						 entry->pos);
+		jaco_yaml_append(client->arena, over, entry->key, entry->pos, value);
 	}
 	return jaco_merge_pairs(client->arena, map, over);
 }
@@ -176,6 +184,8 @@ static void fold_blob(struct jaco_client *client, struct jaco_yaml_node *blob, c
 		}
 		document = (struct jaco_document){.data = value, .n = strlen(value)};
 		jaco_client_set_content(client, blob, &document);
+		jaco_yaml_get(blob, "content")->written =
+			jaco_arena_printf(client->arena, "${%s}", environment->text);
 		(void)jaco_yaml_remove(blob, "environment");
 	}
 }

@@ -294,7 +294,7 @@ void jaco_client_bind(struct jaco_client *client, struct jaco_yaml_node *parent,
 			jaco_yaml_is_null(entry->value) ? jaco_vars_get(vars, entry->key) : NULL;
 
 		if (value)
-			entry->value = jaco_yaml_new_text(client->arena, value, entry->pos);
+			entry->value = jaco_client_fill_bare(client, entry, value);
 	}
 	jaco_yaml_set(client->arena, parent, key, written->pos, map);
 }

@@ -77,16 +77,28 @@ static struct jaco_yaml_node *preview_rename_routes(struct jaco_arena *arena,
 	return kept;
 }
 
-/* "shop-feature-login" for the branch feature/login; NULL after an error. */
-static const char *preview_choose_name(struct jaco_client *client, const char *of)
+/* "shop-feature-login" for the branch feature/login. */
+const char *jaco_client_name(const struct jaco_client *client, const struct jaco_yaml_node *jaco)
 {
-	const char *given = client->options->preview;
+	const char *of = jaco_load_deployment(jaco), *given = client->options->preview;
 	const char *start = jaco_arena_printf(client->arena, "%s-", of);
 	char name[JACO_DEPLOYMENT_MAX + 1];
 
+	if (!given || !*of)
+		return of;
 	jaco_name_derive_deployment(jaco_arena_printf(client->arena, "%s%s", start, given), name);
-	if (jaco_str_starts(name, start))
-		return jaco_arena_strdup(client->arena, name);
+	return jaco_str_starts(name, start) ? jaco_arena_strdup(client->arena, name) : "";
+}
+
+/* NULL after an error. */
+static const char *preview_choose_name(struct jaco_client *client,
+				       const struct jaco_yaml_node *jaco)
+{
+	const char *of = jaco_load_deployment(jaco), *given = client->options->preview;
+	const char *name = jaco_client_name(client, jaco);
+
+	if (*name)
+		return name;
 	jaco_findings_error(client->findings, JACO_VALIDATION_FAILED, (struct jaco_pos){0}, "",
 			    "use a short name with letters or digits",
 			    "cannot derive a name for the preview of %.40s from --preview "
@@ -111,7 +123,7 @@ void jaco_client_preview(struct jaco_client *client, struct jaco_yaml_node *jaco
 				    "jaco.yaml has no domain for previews");
 		return;
 	}
-	name = preview_choose_name(client, of);
+	name = preview_choose_name(client, jaco);
 	if (!name)
 		return;
 	if (!first)

@@ -134,6 +134,9 @@ struct jaco_yaml_node *jaco_merge_pairs_map(struct jaco_arena *arena, struct jac
 		if (item->empty && !*item->text)
 			continue; /* "- $MORE" without any */
 		value->is_plain = !item->text[n];
+		if (item->written && item->text[n] &&
+		    strncmp(item->written, item->text, n + 1) == 0)
+			value->written = item->written + n + 1;
 		if (index_find(&index, key, &at)) {
 			map->entries[at].value = value;
 			continue;

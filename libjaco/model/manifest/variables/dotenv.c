@@ -18,6 +18,7 @@ struct cursor {
 	struct jaco_vars *vars;
 	struct jaco_vars *warned;       /* names */
 	struct jaco_findings *findings; /* NULL: nobody wants to know */
+	const char *written;            /* the current value, if it has variables */
 	size_t total; /* bytes of values, bounded: a value may repeat an earlier one */
 };
 
@@ -104,6 +105,8 @@ static int expand(struct cursor *cursor, struct jaco_buf *raw, struct jaco_err *
 				       cursor, &inner);
 
 	if (rc == 0) {
+		if (strchr(jaco_buf_str(raw), '$'))
+			cursor->written = jaco_arena_strdup(cursor->vars->arena, jaco_buf_str(raw));
 		jaco_buf_fini(raw);
 		*raw = out;
 		return 0;
@@ -117,7 +120,9 @@ static int set(struct cursor *cursor, const char *key, const char *value, struct
 {
 	if (!jaco_str_is_utf8(value, strlen(value)))
 		return fail(cursor, "the value is not UTF-8; save the file as UTF-8", err);
-	jaco_vars_set(cursor->vars, key, value);
+	jaco_vars_set_line(cursor->vars, key, value,
+			   (struct jaco_vars_line){cursor->name, cursor->written});
+	cursor->written = NULL;
 	return 0;
 }
 
@@ -234,7 +239,8 @@ static int read_line(struct cursor *cursor, struct jaco_err *err)
 		const char *known = jaco_vars_get(cursor->vars, key);
 
 		if (known)
-			jaco_vars_set(cursor->vars, key, known);
+			jaco_vars_set_line(cursor->vars, key, known,
+					   (struct jaco_vars_line){cursor->name});
 		skip_line(cursor);
 		return 0;
 	}
@@ -247,8 +253,7 @@ static int read_line(struct cursor *cursor, struct jaco_err *err)
 		skip_blanks(cursor);
 		if (cursor->at > start && cursor->at < cursor->end && *cursor->at == '#') {
 			skip_line(cursor);
-			jaco_vars_set(cursor->vars, key, "");
-			return 0;
+			return set(cursor, key, "", err);
 		}
 	}
 	if (cursor->at < cursor->end && (*cursor->at == '"' || *cursor->at == '\''))
@@ -343,4 +348,24 @@ int jaco_dotenv_parse_raw(const char *name, const char *text, size_t n, struct j
 			cursor.at++;
 	}
 	return rc;
+}
+
+/* Shells and all versions of docker compose agree on single quotes, but not on escapes in them. */
+void jaco_dotenv_add_line(struct jaco_buf *out, const char *name, const char *value)
+{
+	size_t n = 0;
+
+	while (value[n] && (jaco_ascii_is_alnum(value[n]) || strchr("_.,:/@%+=-", value[n])))
+		n++;
+	if (!value[n] || !strpbrk(value, "'\\\r")) {
+		jaco_buf_printf(out, value[n] ? "%s='%s'\n" : "%s=%s\n", name, value);
+		return;
+	}
+	jaco_buf_printf(out, "%s=\"", name);
+	for (; *value; value++) {
+		if (strchr("\\\"$\n\r", *value))
+			jaco_buf_add_char(out, '\\');
+		jaco_buf_add_char(out, *value == '\n' ? 'n' : *value == '\r' ? 'r' : *value);
+	}
+	jaco_buf_add_str(out, "\"\n");
 }

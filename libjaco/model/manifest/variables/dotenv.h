@@ -7,6 +7,7 @@
  * CR before LF and a leading byte order mark are tolerated. */
 #pragma once
 
+#include "libjaco/base/buf.h"
 #include "libjaco/base/err.h"
 #include "libjaco/model/manifest/variables/vars.h"
 #include "libjaco/model/manifest/manifest.h"
@@ -27,3 +28,6 @@ int jaco_dotenv_read(const struct jaco_document *file, struct jaco_vars *vars,
 /* format: raw - KEY=VALUE as it stands, no quotes, no variables. */
 int jaco_dotenv_parse_raw(const char *name, const char *text, size_t n, struct jaco_vars *vars,
 			  struct jaco_err *err);
+
+/* Append a line from which docker compose, and these readers, get exactly @value. */
+void jaco_dotenv_add_line(struct jaco_buf *out, const char *name, const char *value);

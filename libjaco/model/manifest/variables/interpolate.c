@@ -284,6 +284,7 @@ static void replace(struct walk *walk, struct jaco_yaml_node *node)
 	walk->total += out.n;
 	/* a bound of 0 would mean none */
 	walk->is_too_long = walk->total >= JACO_INTERPOLATE_BYTES_MAX;
+	node->written = node->text;
 	node->text = jaco_arena_strdup(walk->findings->arena, jaco_buf_str(&out));
 	node->is_interpolated = true;
 	if (pass.empty)
@@ -323,7 +324,20 @@ void jaco_interpolate_tree(struct jaco_yaml_node *root, const struct jaco_vars *
 	visit(&walk, root);
 }
 
-static const char *double_dollars(struct jaco_arena *arena, const char *text)
+void jaco_interpolate_list_names(const char *text, struct jaco_vars *names)
+{
+	for (const char *at = text; (at = strchr(at, '$'));) {
+		size_t n;
+
+		at += at[1] == '{' ? 2 : 1;
+		n = name_length(at);
+		if (n > 0)
+			jaco_vars_set(names, jaco_arena_strndup(names->arena, at, n), "");
+		at += *at == '$' && at[-1] == '$';
+	}
+}
+
+const char *jaco_interpolate_escape(struct jaco_arena *arena, const char *text)
 {
 	jaco_auto(jaco_buf) struct jaco_buf out = JACO_BUF_INIT;
 
@@ -340,7 +354,7 @@ static const char *double_dollars(struct jaco_arena *arena, const char *text)
 void jaco_interpolate_protect(struct jaco_yaml_node *root, struct jaco_arena *arena)
 {
 	if (root->kind == JACO_YAML_SCALAR)
-		root->text = double_dollars(arena, root->text);
+		root->text = jaco_interpolate_escape(arena, root->text);
 	for (size_t i = 0; i < root->n; i++)
 		if (!is_file_of_mount(root, &root->entries[i]))
 			jaco_interpolate_protect(root->entries[i].value, arena);

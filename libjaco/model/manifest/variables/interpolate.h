@@ -33,3 +33,9 @@ void jaco_interpolate_tree(struct jaco_yaml_node *root, const struct jaco_vars *
 
 /* The inverse, for who prints a document that is read again: $$ for every $ of those scalars. */
 void jaco_interpolate_protect(struct jaco_yaml_node *root, struct jaco_arena *arena);
+
+/* The same for one text. */
+const char *jaco_interpolate_escape(struct jaco_arena *arena, const char *text);
+
+/* Add the variables that @text mentions to @names, with empty values. */
+void jaco_interpolate_list_names(const char *text, struct jaco_vars *names);

@@ -15,6 +15,14 @@ void jaco_vars_set(struct jaco_vars *vars, const char *name, const char *value)
 			jaco_arena_strdup(vars->arena, value));
 }
 
+void jaco_vars_set_line(struct jaco_vars *vars, const char *name, const char *value,
+			struct jaco_vars_line line)
+{
+	jaco_vars_set(vars, name, value);
+	jaco_strmap_put(&vars->lines, jaco_arena_strdup(vars->arena, name),
+			jaco_arena_memdup(vars->arena, &line, sizeof(line)));
+}
+
 bool jaco_vars_set_pair(struct jaco_vars *vars, const char *pair)
 {
 	const char *equals = strchr(pair, '=');
@@ -54,6 +62,8 @@ static const char *vars_find(const struct jaco_vars *vars, const char *name)
 {
 	const char *value = vars->outer ? vars_find(vars->outer, name) : NULL;
 
+	if (!value && vars->find)
+		return vars->find(vars->ctx, name);
 	if (!value && vars->beside)
 		value = ask(vars->beside, name);
 	return value ? value : jaco_strmap_find(&vars->entries, name);
@@ -93,4 +103,5 @@ struct jaco_pairs jaco_vars_list(const struct jaco_vars *vars, struct jaco_arena
 void jaco_vars_fini(struct jaco_vars *vars)
 {
 	jaco_strmap_fini(&vars->entries);
+	jaco_strmap_fini(&vars->lines);
 }

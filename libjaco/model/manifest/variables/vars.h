@@ -12,12 +12,22 @@
 #include "libjaco/base/strmap.h"
 #include "libjaco/model/manifest/service.h"
 
+/* Where an env file sets a variable. */
+struct jaco_vars_line {
+	const char *file;
+	const char *written; /* its text, if that has other variables; else NULL */
+	bool is_kept;        /* the file is missing, and the cluster has provided the value */
+};
+
 struct jaco_vars {
 	struct jaco_arena *arena;
 	struct jaco_strmap entries; /* name -> value */
 	const struct jaco_vars *outer; /* asked first: what the caller set wins over a file */
 	struct jaco_vars_beside *beside; /* asked next, before its own entries; may be NULL */
 	const struct jaco_vars *last;    /* when no set of the chain has it; may be NULL */
+	struct jaco_strmap lines;        /* name -> struct jaco_vars_line */
+	const char *(*find)(void *ctx, const char *name); /* instead of entries; may be NULL */
+	void *ctx;
 };
 
 #define JACO_VARS_ASKED_SHOWN 3
@@ -41,6 +51,10 @@ struct jaco_vars_beside {
 
 /* Later wins.  Texts are copied. */
 void jaco_vars_set(struct jaco_vars *vars, const char *name, const char *value);
+
+/* The same for a line of a file.  The texts of @line are borrowed. */
+void jaco_vars_set_line(struct jaco_vars *vars, const char *name, const char *value,
+			struct jaco_vars_line line);
 
 /* "K=V"; a text without "=" is ignored and answers false. */
 bool jaco_vars_set_pair(struct jaco_vars *vars, const char *pair);

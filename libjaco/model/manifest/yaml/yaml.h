@@ -41,6 +41,9 @@ struct jaco_yaml_node {
 	const char *text;  /* scalar, NUL-terminated; never NULL for a scalar */
 	const char *empty; /* the first variable in it that had no text to give, or NULL */
 	bool is_headless;  /* it begins with that one */
+	bool is_bare;      /* it is null while the variable of @written is unset */
+	const char *written;  /* the text before its variables were replaced; NULL: it had none */
+	const char *env_file; /* that has this value, relative to jaco.yaml; NULL: none */
 	struct jaco_yaml_entry *entries;
 	size_t n;
 	size_t cap;

@@ -1,0 +1,310 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * env_set.c - jaco env set and unset: change variables in the cluster, and release the result. */
+#include <string.h>
+#include <unistd.h>
+
+#include "cli/command/ask.h"
+#include "cli/commands.h"
+#include "cli/deploy/manifest.h"
+#include "cli/deploy/plan.h"
+#include "cli/deploy/provenance.h"
+#include "cli/deploy/pushed.h"
+#include "cli/deploy/release.h"
+#include "cli/deploy/warnings.h"
+#include "cli/follow/revision.h"
+#include "cli/follow/traffic.h"
+#include "cli/follow/wait.h"
+#include "cli/terminal/out.h"
+#include "libjaco/base/str.h"
+#include "libjaco/model/manifest/variables/dotenv.h"
+#include "libjaco/model/name.h"
+#include "libjaco/rules/variables.h"
+
+#define NAMES_MAX 500 /* of env_set.set */
+
+/* --- the values --- */
+
+static int env_add(struct cli *cli, struct wire_env_set *req, const char *name, const char *value,
+		   struct jaco_err *err)
+{
+	if (jaco_variables_check(name, value, err) < 0)
+		return jaco_err_pass(err);
+	if (wire_dict_get(&req->set, name))
+		return jaco_err_set(err, JACO_VALIDATION_FAILED, "%s is named twice", name);
+	if (req->set.n == NAMES_MAX)
+		return jaco_err_set(err, JACO_LIMIT_EXCEEDED, "at most %d variables can be set",
+				    NAMES_MAX);
+	wire_dict_add(&req->set, name, value, &cli->arena);
+	return 0;
+}
+
+/* PASSWORD=pa$word would lose its end, so a variable that the file does not set is an error. */
+static int env_read_file(struct cli *cli, const char *path, struct wire_env_set *req,
+			 struct jaco_err *err)
+{
+	jaco_auto(jaco_buf) struct jaco_buf text = JACO_BUF_SECRET(JACO_DOCUMENT_MAX);
+	jaco_auto(jaco_vars) struct jaco_vars vars = JACO_VARS_INIT(&cli->arena);
+	jaco_auto(jaco_vars) struct jaco_vars warned = JACO_VARS_INIT(&cli->arena);
+	struct jaco_findings findings = JACO_FINDINGS_INIT(&cli->arena);
+	struct jaco_pairs pairs;
+
+	if (ask_value(path, &text, err) < 0)
+		return jaco_err_pass(err);
+	if (text.overflow)
+		return jaco_err_set(err, JACO_LIMIT_EXCEEDED, "%s is too large", path);
+	if (pushed_checkout(cli)) { /* the hook hands over the file of an earlier version */
+		req->pushed = (struct wire_bin){jaco_arena_memdup(&cli->arena, text.data, text.n),
+						text.n};
+		return 0;
+	}
+	if (jaco_dotenv_read(&(struct jaco_document){path, text.data, text.n}, &vars, &warned,
+			     &findings, err) < 0)
+		return jaco_err_pass(err);
+	if (findings.n > 0)
+		return jaco_err_set(err, JACO_VALIDATION_FAILED,
+				    "%s:%u: the file does not set the variable after a $. For a "
+				    "literal $, write $$, or quote the value with '",
+				    path, findings.items[0].pos.line);
+	pairs = jaco_vars_list(&vars, &cli->arena);
+	for (size_t i = 0; i < pairs.n; i++)
+		if (env_add(cli, req, pairs.items[i].key, pairs.items[i].value, err) < 0)
+			return jaco_err_pass(err);
+	return 0;
+}
+
+/* The newline of echo is dropped, but not that of a text with several lines, such as a key. */
+static int env_read_value(struct cli *cli, const char *name, struct wire_env_set *req,
+			  struct jaco_err *err)
+{
+	jaco_auto(jaco_buf) struct jaco_buf text = JACO_BUF_SECRET(JACO_DOCUMENT_MAX);
+	size_t n;
+
+	if (jaco_variables_check(name, NULL, err) < 0 || ask_value(NULL, &text, err) < 0)
+		return jaco_err_pass(err);
+	if (text.overflow || strlen(jaco_buf_str(&text)) != text.n)
+		return jaco_err_set(err, JACO_VALIDATION_FAILED,
+				    "the value of %s is too large, or no text", name);
+	n = strcspn(text.data, "\r\n");
+	if (!jaco_str_eq(text.data + n, "\n") && !jaco_str_eq(text.data + n, "\r\n"))
+		n = text.n;
+	return env_add(cli, req, name, jaco_arena_strndup(&cli->arena, text.data, n), err);
+}
+
+static int env_read_values(struct cli *cli, struct wire_env_set *req, struct jaco_err *err)
+{
+	const char *path = cli_opt(cli, "env-file");
+
+	if (cli->n_args == 2 && !path && !strchr(cli->args[1], '='))
+		return env_read_value(cli, cli->args[1], req, err);
+	if (cli->n_args == 1 && !path && isatty(STDIN_FILENO))
+		return jaco_err_set(err, JACO_VALIDATION_FAILED,
+				    "add NAME=VALUE, or --env-file FILE");
+	if ((path || cli->n_args == 1) && env_read_file(cli, path ? path : "-", req, err) < 0)
+		return jaco_err_pass(err);
+	for (size_t i = 1; i < cli->n_args; i++) {
+		const char *word = cli->args[i];
+		size_t n = strcspn(word, "=");
+
+		if (!word[n]) /* it may be a value */
+			return jaco_err_set(err, JACO_VALIDATION_FAILED,
+					    "argument %zu is not NAME=VALUE", i + 1);
+		if (env_add(cli, req, jaco_arena_strndup(&cli->arena, word, n), word + n + 1, err) <
+		    0)
+			return jaco_err_pass(err);
+	}
+	return 0;
+}
+
+/* --- what follows from them --- */
+
+static int env_fetch(struct cli *cli, const char *deployment, struct wire_variables *out,
+		     struct jaco_err *err)
+{
+	return cli_call(cli, &wire_raftd_env_get,
+			&(struct wire_deployment_ref){.deployment = deployment}, out, err);
+}
+
+/* Those that were set come first. */
+static const struct wire_variable *env_find(const struct wire_variables *all, const char *name)
+{
+	return JACO_FIND(all->list.v, all->list.n, .name, name);
+}
+
+static bool env_is_set(const struct wire_variables *all, const char *name)
+{
+	return env_find(all, name) && env_find(all, name)->origin == JACO_ORIGIN_SET;
+}
+
+static void env_explain_one(struct cli *cli, const struct wire_variables *before,
+			    const struct wire_variables *now, const char *name, bool is_set)
+{
+	const struct wire_variable *one = env_find(now, name), *old = env_find(before, name);
+
+	if (wire_strs_has(&now->built, name))
+		out_say(cli, "%s is used in a build. To build with it, run: jaco apply --build",
+			name);
+	else if (wire_strs_has(&now->applied, name))
+		out_say(cli,
+			"%s is used where the project's files are needed, such as in a mount or a "
+			"domain. To change it there, run: jaco apply",
+			name);
+	else if (is_set && one && one->users.n == 0 && now->complete)
+		out_say(cli, "nothing uses %s. To pass it to a service, add it under environment:",
+			name);
+	if (!is_set && one)
+		out_say(cli, "%s has the value from %s again", name,
+			one->file ? one->file : "the last apply");
+	else if (!is_set && old && old->users.n > 0)
+		out_say(cli, "%s has no value now", name);
+}
+
+static void env_explain(struct cli *cli, const struct wire_env_set *req,
+			const struct wire_variables *before)
+{
+	struct wire_variables now;
+
+	if (env_fetch(cli, req->deployment, &now, NULL) < 0)
+		return;
+	for (size_t i = 0; i < req->set.n; i++)
+		env_explain_one(cli, before, &now, req->set.v[i].key, true);
+	for (size_t i = 0; i < req->unset.n; i++)
+		env_explain_one(cli, before, &now, req->unset.v[i], false);
+	if (!now.complete)
+		out_say(cli,
+			"an older version or a script has applied %s, so not all uses of its "
+			"variables are known. Run jaco apply once in the project",
+			req->deployment);
+}
+
+/* An automatic rollback takes the values back too. */
+static void env_explain_failure(struct cli *cli, const struct wire_env_set *req,
+				struct jaco_err *err)
+{
+	struct wire_variables now;
+	bool is_back = false;
+
+	if (env_fetch(cli, req->deployment, &now, NULL) < 0)
+		return;
+	for (size_t i = 0; i < req->set.n; i++)
+		is_back |=
+			!env_is_set(&now, req->set.v[i].key) ||
+			!jaco_str_eq(env_find(&now, req->set.v[i].key)->value, req->set.v[i].value);
+	for (size_t i = 0; i < req->unset.n; i++)
+		is_back |= env_is_set(&now, req->unset.v[i]);
+	if (is_back)
+		jaco_err_wrap(err, "the variables keep their earlier values");
+}
+
+/* --- the release --- */
+
+/* A database does not take a new password from its variables.  Scripts continue. */
+static int env_confirm(struct cli *cli, struct wire_env_set req, struct jaco_err *err)
+{
+	struct wire_applied got;
+	int rc;
+
+	req.dry_run = true;
+	if (cli_call(cli, &wire_raftd_env_set, &req, &got, err) < 0)
+		return jaco_err_pass(err);
+	if (warnings_print_databases(cli, &got) == 0 || !ask_is_possible(cli))
+		return 0;
+	rc = cli_confirm(cli, "Clients with the new values fail until that is done. Continue?",
+			 "yes", err);
+	return rc == 0 ? jaco_err_set(err, JACO_VALIDATION_FAILED, "nothing was changed")
+		       : JACO_MIN(rc, 0);
+}
+
+/* Returns whether there is a rollout to wait for. */
+static bool env_print_result(struct cli *cli, const struct wire_env_set *req,
+			     const struct wire_applied *got, const struct wire_variables *before)
+{
+	struct wire_deployment record;
+	bool exists = got->revision && revision_current(cli, got->deployment, true, &record);
+
+	plan_print(cli, got);
+	if (!exists) {
+		out_say(cli, "there is no deployment %s yet; its first apply gets the variables",
+			got->deployment);
+		return false;
+	}
+	env_explain(cli, req, before);
+	if (got->same)
+		out_say(cli, "%s: saved; no container changes", got->deployment);
+	else
+		out_say(cli, "%s: revision %llu applied%s", got->deployment,
+			(unsigned long long)got->revision,
+			record.stopped ? "; it takes effect with jaco start" : "");
+	return !got->same && !record.stopped;
+}
+
+static int env_release(struct cli *cli, struct wire_env_set *req,
+		       const struct wire_variables *before, int64_t wait_ms, struct jaco_err *err)
+{
+	struct traffic traffic = {.is_wanted = wait_ms >= 0};
+	struct wire_applied got;
+	int rc;
+
+	req->provenance = provenance_find_login(cli);
+	if (env_confirm(cli, *req, err) < 0)
+		return jaco_err_pass(err);
+	if (traffic.is_wanted)
+		traffic_begin(cli, &traffic, req->deployment);
+	rc = cli_call(cli, &wire_raftd_env_set, req, &got, err);
+	if (rc < 0 || !env_print_result(cli, req, &got, before)) {
+		traffic_fini(&traffic);
+		if (rc >= 0)
+			(void)out_message(cli, &wire_applied_desc, &got);
+		return JACO_MIN(rc, 0);
+	}
+	rc = release_finish(cli, &got, NULL, wait_ms, &traffic, err);
+	if (rc < 0)
+		env_explain_failure(cli, req, err);
+	return rc;
+}
+
+int env_set(struct cli *cli, struct jaco_err *err)
+{
+	struct wire_env_set req = {.deployment = cli_arg(cli, 0)};
+	struct wire_variables before;
+	int64_t wait_ms;
+
+	if (strchr(req.deployment, '=')) /* do not show it */
+		return jaco_err_set(
+			err, JACO_VALIDATION_FAILED,
+			"name the deployment first: jaco env set DEPLOYMENT NAME=VALUE");
+	if (wait_asked(cli, &wait_ms, err) < 0 ||
+	    jaco_name_check_deployment(req.deployment, err) < 0 ||
+	    env_read_values(cli, &req, err) < 0 || env_fetch(cli, req.deployment, &before, err) < 0)
+		return jaco_err_pass(err);
+	return env_release(cli, &req, &before, wait_ms, err);
+}
+
+int env_unset(struct cli *cli, struct jaco_err *err)
+{
+	struct wire_env_set req = {.deployment = cli_arg(cli, 0)};
+	struct wire_variables before;
+	int64_t wait_ms;
+
+	if (wait_asked(cli, &wait_ms, err) < 0 || env_fetch(cli, req.deployment, &before, err) < 0)
+		return jaco_err_pass(err);
+	for (size_t i = 1; i < cli->n_args; i++) {
+		const char *name =
+			jaco_arena_strndup(&cli->arena, cli->args[i], strcspn(cli->args[i], "="));
+		const struct wire_variable *one = env_find(&before, name);
+
+		if (jaco_variables_check(name, NULL, err) < 0)
+			return jaco_err_pass(err);
+		if (!env_is_set(&before, name))
+			out_say(cli, "%s was not set with jaco env set%s%s", name,
+				one && one->file ? "; it is from " : "",
+				one && one->file ? one->file : "");
+		else
+			wire_strs_add(&req.unset, name, &cli->arena);
+	}
+	if (req.unset.n == 0 && before.list.n == 0 &&
+	    !revision_current(cli, req.deployment, true, NULL))
+		return jaco_err_set(err, JACO_DEPLOYMENT_NOT_FOUND, "there is no deployment %s",
+				    req.deployment);
+	return req.unset.n ? env_release(cli, &req, &before, wait_ms, err) : 0;
+}

@@ -1,0 +1,43 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * env.h - keeps the values of `jaco env set`, and the .env for git push, in one sealed record.
+ *
+ * The record belongs to no revision, so a rollback leaves it alone. */
+#pragma once
+
+#include "daemons/raftd/request/api_facts.h"
+#include "daemons/raftd/store/draft.h"
+
+struct env {
+	const char *deployment;
+	struct wire_variables record; /* only list and pushed */
+	uint64_t version;
+	bool is_changed;
+};
+
+const char *env_key(const char *deployment, struct jaco_arena *arena);
+
+/* @facts must have the record, if it exists.  Errors: INTERNAL. */
+int env_read(const struct api_facts *facts, const char *deployment, struct env *out,
+	     struct jaco_err *err);
+
+/* Give @name the entry @variable, or none for NULL. */
+void env_replace(struct env *env, const char *name, const struct wire_variable *variable,
+		 struct jaco_arena *arena);
+
+/* Make the changes of @req for @person.  Errors: VALIDATION_FAILED, LIMIT_EXCEEDED. */
+int env_change(struct env *env, const struct api_facts *facts, const struct wire_env_set *req,
+	       const char *person, struct jaco_err *err);
+
+/* The names that @req sets or unsets. */
+struct wire_strs env_list_names(const struct wire_env_set *req, struct jaco_arena *arena);
+
+/* "MAIL_KEY set, DEBUG unset" */
+const char *env_describe(const struct wire_env_set *req, struct jaco_arena *arena);
+
+/* Write the record if it has changed.  Either way, @txn fails if another caller changes it. */
+void env_put(struct draft *txn, const struct api_facts *facts, const struct env *env);
+
+/* Add the audit entry for a @req of @identity that makes no revision. */
+void env_audit(struct draft *txn, const struct api_facts *facts, const struct wire_env_set *req,
+	       const char *identity);

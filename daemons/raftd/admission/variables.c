@@ -1,0 +1,499 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "daemons/raftd/admission/variables.h"
+
+#include <string.h>
+
+#include "daemons/raftd/admission/authors.h"
+#include "daemons/raftd/admission/carry.h"
+#include "daemons/raftd/admission/feature_gate.h"
+#include "daemons/raftd/admission/masked.h"
+#include "libjaco/base/str.h"
+#include "libjaco/rules/operation.h"
+#include "libjaco/rules/provenance.h"
+
+#define GUESSED_MIN 12    /* bytes of a value that is masked even where no use is known */
+#define RECORD_REST 65536 /* of a revision, beside its documents and variables */
+
+struct filling {
+	struct apply *apply;
+	struct jaco_arena *arena;
+	struct wire_variables *table;     /* of the new revision */
+	struct wire_variables base;       /* of the revision that the files may be a copy of */
+	struct jaco_scalars scalars, old; /* of the files, and of the current revision */
+	struct jaco_strmap masks;         /* by path */
+	struct jaco_strmap taken;         /* paths that have a use */
+};
+
+static void variables_cleanup(struct filling *filling)
+{
+	jaco_strmap_fini(&filling->masks);
+	jaco_strmap_fini(&filling->taken);
+}
+
+/* --- what was stored --- */
+
+/* The revision whose files the apply has, or may have copied; NULL: none. */
+static const struct wire_revision *variables_find_base(const struct apply *apply)
+{
+	const char *other = apply->req->secrets_of;
+	const struct wire_deployment *copied =
+		other ? jaco_keys_find_deployment(apply->facts->view, other) : NULL;
+
+	if (apply->cause->restored)
+		return apply->cause->restored;
+	if (apply->cause->upgrade)
+		return deploy_find_revision(apply->facts, apply->old.name, JACO_REVISION_STAGED);
+	if (copied)
+		return deploy_find_revision(apply->facts, other, copied->revision);
+	return apply->old_text.deployment ? &apply->old_text : NULL;
+}
+
+/* A scalar that still has the mask of @base gets its text again. */
+static int variables_reveal(struct filling *filling, const struct wire_revision *base,
+			    struct jaco_err *err)
+{
+	struct documents files;
+	struct jaco_scalars real;
+	struct wire_masked masks;
+
+	if (base->masked.n == 0)
+		return 0;
+	files = documents_parse_revision(base, filling->arena);
+	if (masked_reveal(filling->apply->facts->seal_key, base, &files, &masks, err) < 0)
+		return jaco_err_pass(err);
+	real = jaco_variables_list_scalars(files.compose_tree, filling->arena);
+	for (size_t i = 0; i < masks.texts.n; i++) {
+		const struct wire_variable_use *mask = &masks.texts.v[i];
+		struct jaco_yaml_node *node =
+			jaco_variables_find_scalar(&filling->scalars, mask->keys);
+
+		if (!node || !jaco_str_eq(node->text, mask->text))
+			continue;
+		*node = *jaco_yaml_new_text(filling->arena,
+					    jaco_variables_find_scalar(&real, mask->keys)->text,
+					    node->pos);
+		jaco_strmap_put(&filling->masks, mask->keys, (void *)mask->text);
+		filling->apply->files.is_edited = true;
+	}
+	return 0;
+}
+
+/* A copy of a database needs its password, but gets none of the other deployment's variables. */
+static int variables_read(struct filling *filling, struct jaco_err *err)
+{
+	struct apply *apply = filling->apply;
+	const struct wire_revision *base = variables_find_base(apply);
+	const char *name = apply->files.deployment;
+	const uint8_t *key = apply->facts->seal_key;
+
+	if (env_read(apply->facts, name, &apply->env, err) < 0 ||
+	    masked_open(key, name, &wire_variables_desc, apply->old_text.variables, apply->arena,
+			&apply->old_variables, err) < 0 ||
+	    (base && variables_reveal(filling, base, err) < 0))
+		return jaco_err_pass(err);
+	if (!base || !jaco_str_eq(base->deployment, name))
+		return 0;
+	return masked_open(key, name, &wire_variables_desc, base->variables, apply->arena,
+			   &filling->base, err);
+}
+
+/* --- the table --- */
+
+/* Whoever applies next might mount or read what the value names. */
+static int variables_check_rights(const struct apply *apply, const struct wire_env_set *req,
+				  struct jaco_err *err)
+{
+	for (size_t i = 0; i < req->set.n && apply->call->scope && !apply->call->allow_privileged;
+	     i++)
+		if (wire_strs_has(&apply->old_variables.applied, req->set.v[i].key) &&
+		    !jaco_str_starts(req->set.v[i].key, "COMPOSE_"))
+			return jaco_err_set(err, JACO_PERMISSION_DENIED,
+					    "the token of %s may not set %s, which chooses mounts, "
+					    "networks or domains. Change it in .env, and apply",
+					    apply->call->identity, req->set.v[i].key);
+	return 0;
+}
+
+/* Rules 1 and 2. */
+static int variables_change_env(struct filling *filling, struct jaco_err *err)
+{
+	struct apply *apply = filling->apply;
+	const struct wire_strs *changed = &apply->old_variables.changed;
+	jaco_auto(jaco_values) struct jaco_values base =
+		jaco_variables_open(&filling->base, filling->arena);
+
+	for (size_t i = 0; apply->cause->undoes && i < changed->n; i++)
+		env_replace(&apply->env, changed->v[i],
+			    jaco_variables_find_set(&base, changed->v[i]), filling->arena);
+	if (!apply->cause->env)
+		return 0;
+	if (variables_check_rights(apply, apply->cause->env, err) < 0)
+		return jaco_err_pass(err);
+	return env_change(&apply->env, apply->facts, apply->cause->env,
+			  jaco_provenance_name_person(apply->provenance, filling->arena), err);
+}
+
+/* Does a value that was set end the --set of an earlier apply, which @variable is from? */
+static bool variables_is_replaced(const struct apply *apply, const struct wire_variable *variable)
+{
+	const struct wire_env_set *req = apply->cause->env;
+
+	return variable->origin == JACO_ORIGIN_OPTION &&
+	       ((apply->cause->restored && !apply->cause->undoes) ||
+		(req && wire_dict_get(&req->set, variable->name)));
+}
+
+/* Files that come without their variables may have been made from other values. */
+static bool variables_is_complete(const struct filling *filling)
+{
+	const struct apply *apply = filling->apply;
+	const struct wire_variables *sent = apply->req->variables;
+
+	if (sent && (!sent->partial || !apply->old_text.deployment))
+		return true;
+	return filling->base.complete &&
+	       (sent || !apply->cause->is_by_user || apply->req->volumes.n > 0);
+}
+
+static void variables_make_table(struct filling *filling)
+{
+	struct apply *apply = filling->apply;
+	const struct wire_variables *sent = apply->req->variables, *set = &apply->env.record;
+	struct wire_variables *table = filling->table;
+	struct authors authors = {&filling->base,
+				  jaco_provenance_name_person(apply->provenance, filling->arena),
+				  apply->facts->now_ms, filling->arena};
+	struct wire_variable *all;
+
+	*table = sent ? *sent : (struct wire_variables){.partial = true};
+	apply->undone = authors_update(&authors, table);
+	*table = (struct wire_variables){
+		.list = table->list,
+		.open = table->partial ? filling->base.open : table->open,
+		.built = table->partial ? filling->base.built : table->built,
+		.applied = table->partial ? filling->base.applied : table->applied,
+		.complete = variables_is_complete(filling)};
+	all = jaco_arena_alloc_n(filling->arena, table->list.n + set->list.n + 1, sizeof(*all));
+	for (size_t i = 0; i < table->list.n; i++) {
+		all[i] = table->list.v[i];
+		if (variables_is_replaced(apply, &all[i]))
+			all[i].origin = JACO_ORIGIN_SHELL;
+	}
+	for (size_t i = 0; i < set->list.n; i++)
+		all[table->list.n++] = set->list.v[i];
+	table->list.v = all;
+}
+
+/* --- the uses --- */
+
+static void variables_add_use(struct filling *filling, struct wire_variable_use use)
+{
+	struct wire_variables *table = filling->table;
+
+	if (!use.keys || jaco_strmap_find(&filling->taken, use.keys) ||
+	    !jaco_variables_find_scalar(&filling->scalars, use.keys))
+		return;
+	jaco_strmap_put(&filling->taken, use.keys, filling);
+	*JACO_ARENA_APPEND(filling->arena, table->uses.v, table->uses.n) = use;
+}
+
+/* A service that is kept must not change, although the variables of the request may have. */
+static void variables_gather_uses(struct filling *filling, struct jaco_values *values)
+{
+	const struct wire_variables *sent = filling->apply->req->variables;
+	jaco_auto(jaco_values) struct jaco_values base =
+		jaco_variables_open(&filling->base, filling->arena);
+
+	for (size_t i = 0; sent && i < sent->uses.n; i++)
+		variables_add_use(filling, sent->uses.v[i]);
+	for (size_t i = 0; i < filling->base.uses.n; i++) {
+		const struct wire_variable_use *old = &filling->base.uses.v[i];
+		struct jaco_yaml_node *node =
+			jaco_variables_find_scalar(&filling->scalars, old->keys);
+		struct wire_variable_use use = {.keys = NULL};
+
+		if (node && (!sent || sent->partial))
+			use = carry_use(&base, old, node);
+		else if (node && wire_strs_has(&sent->kept, jaco_variables_get_part(
+								    old->keys, 1, filling->arena)))
+			use = carry_use(values, old, node);
+		variables_add_use(filling, use);
+	}
+}
+
+static struct jaco_yaml_node *variables_find_environment(const struct filling *filling,
+							 const char *service)
+{
+	const struct jaco_yaml_node *root = filling->apply->files.compose_tree;
+
+	return jaco_yaml_get(jaco_yaml_get(jaco_yaml_get(root, "services"), service),
+			     "environment");
+}
+
+/* As if the project's .env had a line for each variable that was set. */
+static void variables_extend(struct filling *filling, const char *name)
+{
+	const struct wire_variables *set = &filling->apply->env.record;
+	struct documents *files = &filling->apply->files;
+	struct jaco_yaml_node *service =
+		jaco_yaml_get(jaco_yaml_get(files->compose_tree, "services"), name);
+	struct jaco_yaml_node *map = variables_find_environment(filling, name);
+	struct wire_variables *table = filling->table;
+
+	if (set->list.n == 0 || !service || service->kind != JACO_YAML_MAP)
+		return;
+	if (jaco_yaml_is_null(map)) {
+		map = jaco_yaml_new(filling->arena, JACO_YAML_MAP, service->pos);
+		jaco_yaml_set(filling->arena, service, "environment", service->pos, map);
+	}
+	for (size_t i = 0; map->kind == JACO_YAML_MAP && i < set->list.n; i++) {
+		const char *key = set->list.v[i].name;
+		const char *path = jaco_arena_printf(filling->arena,
+						     "\nservices\n%s\nenvironment\n%s", name, key);
+
+		if (jaco_variables_find_scalar(&filling->scalars, path) ||
+		    jaco_strmap_find(&filling->taken, path))
+			continue;
+		jaco_strmap_put(&filling->taken, path, filling);
+		jaco_yaml_append_text(filling->arena, map, key, map->pos, "");
+		*JACO_ARENA_APPEND(filling->arena, table->uses.v, table->uses.n) =
+			(struct wire_variable_use){.keys = path, .file = ".env"};
+		files->is_edited = true;
+	}
+}
+
+/* --- the scalars --- */
+
+static int variables_refuse_blank(const struct filling *filling, const char *name, const char *path,
+				  struct jaco_err *err)
+{
+	return jaco_err_set(
+		err, JACO_VALIDATION_FAILED,
+		"%.100s is not set, so %.63s would lose its value. Apply where the "
+		".env is, or run: jaco env set %s %.100s. To empty it, add --set %.100s=",
+		name, jaco_variables_get_part(path, 1, filling->arena),
+		filling->apply->files.deployment, name, name);
+}
+
+/* Rules 3 and 4.  Returns 1 if @use still has a scalar. */
+static int variables_fill_one(struct filling *filling, struct jaco_values *values,
+			      const struct wire_variable_use *use, struct jaco_err *err)
+{
+	struct apply *apply = filling->apply;
+	const struct wire_variables *sent = apply->req->variables;
+	struct jaco_yaml_node *node = jaco_variables_find_scalar(&filling->scalars, use->keys);
+	const struct jaco_yaml_node *old = jaco_variables_find_scalar(&filling->old, use->keys);
+	struct jaco_expansion now = jaco_variables_expand(values, use);
+	bool is_same = old && jaco_variables_is_current(&now, old);
+
+	if (!node)
+		return 0;
+	if (now.error)
+		return jaco_err_set(err, JACO_VALIDATION_FAILED, "%s", now.error);
+	if (now.blank && sent && sent->lacks_file && old && !is_same && !jaco_yaml_is_null(old) &&
+	    (!filling->base.complete ||
+	     jaco_variables_find(values, &(struct wire_variable){.name = now.blank})))
+		return variables_refuse_blank(filling, now.blank, use->keys, err);
+	if (apply->call->read_only && !is_same)
+		return 1;
+	(void)jaco_strmap_remove(&filling->masks, use->keys);
+	if (!jaco_str_eq(now.text, now.mask))
+		jaco_strmap_put(&filling->masks, use->keys, (void *)now.mask);
+	if (jaco_variables_is_current(&now, node))
+		return 1;
+	apply->files.is_edited = true;
+	*node = *jaco_yaml_new_text(filling->arena, now.text ? now.text : "", node->pos);
+	node->is_plain = !now.text;
+	if (now.text || use->bare)
+		return 1;
+	(void)jaco_yaml_remove(
+		variables_find_environment(filling,
+					   jaco_variables_get_part(use->keys, 1, filling->arena)),
+		jaco_variables_get_part(use->keys, 3, filling->arena));
+	return 0;
+}
+
+/* The command fills values into more places than it can describe, such as included projects. */
+static const char *variables_guess_mask(const struct filling *filling, struct jaco_values *values,
+					const char *text)
+{
+	const struct wire_variables *set = &filling->apply->env.record;
+
+	for (size_t i = 0; i < set->list.n && strlen(text) >= GUESSED_MIN; i++) {
+		const struct wire_variable *one = &set->list.v[i];
+		const char *value = strlen(one->text) >= GUESSED_MIN
+					    ? jaco_variables_evaluate(values, one).text
+					    : NULL;
+		const char *at = value ? strstr(text, value) : NULL;
+
+		if (at)
+			return jaco_arena_printf(filling->arena, "%.*s${%s}%s", (int)(at - text),
+						 text, one->name, at + strlen(value));
+	}
+	return NULL;
+}
+
+static void variables_list_masks(struct filling *filling, struct jaco_values *values)
+{
+	struct wire_masked *masks = &filling->apply->masks;
+
+	for (size_t i = 0; i < filling->scalars.n; i++) {
+		const struct jaco_scalar *one = &filling->scalars.v[i];
+		const char *mask = jaco_strmap_find(&filling->masks, one->path);
+
+		if (!mask && !jaco_strmap_find(&filling->taken, one->path))
+			mask = variables_guess_mask(filling, values, one->node->text);
+		if (mask && masked_is_possible(one->path, filling->arena))
+			*JACO_ARENA_APPEND(filling->arena, masks->texts.v, masks->texts.n) =
+				(struct wire_variable_use){.keys = one->path, .text = mask};
+	}
+}
+
+/* Where the files have another value than the one that was set. */
+static void variables_list_kept(struct filling *filling, struct jaco_values *values)
+{
+	struct apply *apply = filling->apply;
+
+	for (size_t i = 0; i < filling->table->list.n; i++) {
+		const struct wire_variable *own = &filling->table->list.v[i];
+		const struct wire_variable *set = jaco_variables_find_set(values, own->name);
+
+		if (set && own->text && own->origin != JACO_ORIGIN_OPTION &&
+		    !wire_dict_get(&apply->kept_variables, own->name) &&
+		    !jaco_str_eq(jaco_variables_evaluate(values, own).text,
+				 jaco_variables_evaluate(values, set).text))
+			wire_dict_add(&apply->kept_variables, own->name, set->author,
+				      filling->arena);
+	}
+}
+
+static int variables_fill_all(struct filling *filling, struct jaco_err *err)
+{
+	struct apply *apply = filling->apply;
+	struct wire_variables *table = filling->table;
+	jaco_auto(jaco_values) struct jaco_values values =
+		jaco_variables_open(table, filling->arena);
+	size_t n = 0;
+
+	variables_gather_uses(filling, &values);
+	for (size_t i = 0; i < table->open.n; i++)
+		variables_extend(filling, table->open.v[i]);
+	if (apply->env.record.list.n > 0)
+		filling->scalars =
+			jaco_variables_list_scalars(apply->files.compose_tree, filling->arena);
+	for (size_t i = 0; i < table->uses.n; i++) {
+		int rc = variables_fill_one(filling, &values, &table->uses.v[i], err);
+
+		if (rc < 0)
+			return rc;
+		table->uses.v[n] = table->uses.v[i];
+		n += (size_t)rc;
+	}
+	table->uses.n = n;
+	variables_list_masks(filling, &values);
+	if (apply->req->variables && !apply->req->variables->lacks_file)
+		variables_list_kept(filling, &values);
+	/* this drops the user's own x- sections, whose anchors may have values too */
+	apply->files.is_edited |= apply->masks.texts.n > 0;
+	return 0;
+}
+
+/* The hashes of a restored revision do not hold for services whose values have changed since. */
+static void variables_list_refilled(struct apply *apply, struct jaco_yaml_node *before)
+{
+	struct documents files = apply->files;
+	const struct jaco_manifest *then, *now;
+	struct jaco_findings findings;
+
+	files.compose_tree = before;
+	if (documents_resolve(&files, &findings, &then, &JACO_ERR_INIT) < 0 ||
+	    documents_resolve(&apply->files, &findings, &now, &JACO_ERR_INIT) < 0)
+		return;
+	for (size_t i = 0; i < now->n_services; i++) {
+		const struct jaco_service *old = jaco_manifest_service(then, now->services[i].name);
+
+		if (!old || !jaco_str_eq(old->spec_hash, now->services[i].spec_hash))
+			wire_strs_add(&apply->refilled, now->services[i].name, apply->arena);
+	}
+}
+
+int variables_fill(struct apply *apply, struct jaco_err *err)
+{
+	__attribute__((cleanup(variables_cleanup))) struct filling filling = {
+		.apply = apply, .arena = apply->arena, .table = &apply->variables};
+	struct jaco_yaml_node *before = NULL;
+
+	if (!feature_gate_is_open(apply->facts, JACO_FEATURE_VARIABLES))
+		return 0;
+	filling.scalars = jaco_variables_list_scalars(apply->files.compose_tree, apply->arena);
+	filling.old = jaco_variables_list_scalars(apply->old_files.compose_tree, apply->arena);
+	if (variables_read(&filling, err) < 0 || variables_change_env(&filling, err) < 0)
+		return jaco_err_pass(err);
+	variables_make_table(&filling);
+	if (apply->cause->restored && apply->files.compose_tree)
+		before = jaco_yaml_copy(apply->arena, apply->files.compose_tree);
+	if (variables_fill_all(&filling, err) < 0)
+		return jaco_err_pass(err);
+	if (before && apply->env.record.list.n + filling.base.list.n > 0)
+		variables_list_refilled(apply, before);
+	return 0;
+}
+
+/* --- the revision --- */
+
+int variables_mask(struct apply *apply, struct jaco_err *err)
+{
+	const struct jaco_manifest *manifest;
+	struct jaco_findings findings;
+
+	if (apply->masks.texts.n == 0)
+		return 0;
+	masked_swap(&apply->masks, &apply->files);
+	if (documents_resolve(&apply->files, &findings, &manifest, err) < 0)
+		return jaco_err_wrap(err, "the files are valid only with the values that were set");
+	return masked_seal(apply->facts->seal_key, apply->files.deployment, &wire_masked_desc,
+			   &apply->masks, apply->arena, &apply->masked, err);
+}
+
+void variables_describe(struct apply *apply, struct wire_applied *plan)
+{
+	const struct wire_variables *set = &apply->env.record;
+
+	plan->kept_variables = apply->kept_variables;
+	for (size_t i = 0; i < apply->undone.n && plan->changed; i++) {
+		const struct wire_pair *one = &apply->undone.v[i];
+
+		if (JACO_FIND(set->list.v, set->list.n, .name, one->key))
+			continue;
+		wire_dict_add(&plan->undone, one->key, one->value, apply->arena);
+	}
+}
+
+/* After a revision that did not come up, its changes are suspects too. */
+static struct wire_strs variables_list_changed(const struct apply *apply)
+{
+	const struct wire_strs *earlier = &apply->old_variables.changed;
+	struct wire_strs names = {.n = 0};
+
+	if (!apply->cause->env || (apply->next.skips && earlier->n == 0))
+		return names;
+	names = env_list_names(apply->cause->env, apply->arena);
+	for (size_t i = 0; apply->next.skips && i < earlier->n && names.n < 1024; i++)
+		wire_strs_add(&names, earlier->v[i], apply->arena);
+	return names;
+}
+
+struct wire_bin variables_seal(const struct apply *apply, bool is_kept)
+{
+	size_t used = apply->files.jaco.n + apply->stored.n + apply->masked.n + RECORD_REST;
+	struct wire_variables table = apply->variables;
+	struct wire_bin sealed;
+
+	table.changed = is_kept ? apply->old_variables.changed : variables_list_changed(apply);
+	if ((table.list.n == 0 && !table.complete) ||
+	    masked_seal(apply->facts->seal_key, apply->files.deployment, &wire_variables_desc,
+			&table, apply->arena, &sealed, &JACO_ERR_INIT) < 0 ||
+	    sealed.n > JACO_DOCUMENT_MAX || used + sealed.n > JACO_VALUE_MAX)
+		return (struct wire_bin){.n = 0};
+	return sealed;
+}

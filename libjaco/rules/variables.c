@@ -1,0 +1,326 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "libjaco/rules/variables.h"
+
+#include <string.h>
+
+#include "libjaco/base/str.h"
+#include "libjaco/model/manifest/variables/interpolate.h"
+
+#define DEPTH_MAX  20
+#define SPENT_MAX  (32u << 20) /* bytes written, and names compared */
+#define PATH_BYTES 512         /* of variable_use.path */
+#define NAME_BYTES 255
+
+struct values_entry {
+	const struct wire_variable *variable;
+	struct jaco_expansion own;
+	bool is_busy, is_done;
+};
+
+/* --- the table --- */
+
+static const char *variables_join(const char *scope, const char *name, struct jaco_arena *arena)
+{
+	return jaco_arena_printf(arena, "%s\n%s", scope, name);
+}
+
+const char *jaco_variables_key(const struct wire_variable *variable, struct jaco_arena *arena)
+{
+	return variables_join(variable->origin == JACO_ORIGIN_SET  ? "\n"
+			      : variable->passed && variable->file ? variable->file
+								   : "",
+			      variable->name, arena);
+}
+
+struct jaco_values jaco_variables_open(const struct wire_variables *table, struct jaco_arena *arena)
+{
+	struct jaco_values values = {.arena = arena};
+
+	for (size_t i = 0; table && i < table->list.n; i++) {
+		struct values_entry *entry = jaco_arena_alloc(arena, sizeof(*entry));
+
+		entry->variable = &table->list.v[i];
+		jaco_strmap_put(&values.entries, jaco_variables_key(entry->variable, arena), entry);
+	}
+	return values;
+}
+
+void jaco_variables_close(struct jaco_values *values)
+{
+	jaco_strmap_fini(&values->entries);
+}
+
+const struct wire_variable *jaco_variables_find(const struct jaco_values *values,
+						const struct wire_variable *like)
+{
+	const struct values_entry *entry =
+		jaco_strmap_find(&values->entries, jaco_variables_key(like, values->arena));
+
+	return entry ? entry->variable : NULL;
+}
+
+const struct wire_variable *jaco_variables_find_set(const struct jaco_values *values,
+						    const char *name)
+{
+	return jaco_variables_find(
+		values, &(struct wire_variable){.name = name, .origin = JACO_ORIGIN_SET});
+}
+
+static struct values_entry *variables_find_entry(struct jaco_values *values, const char *scope,
+						 const char *name)
+{
+	const char *key = variables_join(scope, name, values->arena);
+	struct values_entry *entry = jaco_strmap_find(&values->entries, key);
+
+	values->spent += strlen(key);
+	return entry && entry->variable->text && !entry->is_busy ? entry : NULL;
+}
+
+/* Rules 1 and 2.  @file: whose line asks, or with @is_passed whose variable a container gets. */
+static struct values_entry *variables_choose(struct jaco_values *values, const char *name,
+					     const char *file, bool is_passed)
+{
+	struct values_entry *set = variables_find_entry(values, "\n", name);
+	struct values_entry *own = variables_find_entry(values, "", name);
+
+	if (set)
+		return own && own->variable->origin == JACO_ORIGIN_OPTION ? own : set;
+	if (own && !is_passed)
+		return own;
+	return file ? variables_find_entry(values, file, name) : NULL;
+}
+
+/* --- expanding --- */
+
+struct variables_pass {
+	struct jaco_values *values;
+	const char *file;
+	struct jaco_expansion *out;
+	bool is_masked;
+};
+
+static const struct jaco_expansion *variables_evaluate(struct jaco_values *values,
+						       struct values_entry *entry);
+
+static void variables_add_name(struct variables_pass *pass, const char *name)
+{
+	pass->values->spent += 8 * pass->out->names.n;
+	if (pass->values->spent < SPENT_MAX)
+		wire_strs_add(&pass->out->names, name, pass->values->arena);
+}
+
+/* @entry may be NULL. */
+static const char *variables_take(struct variables_pass *pass, const char *name,
+				  struct values_entry *entry)
+{
+	const struct jaco_expansion *its = entry ? variables_evaluate(pass->values, entry) : NULL;
+
+	if (pass->is_masked)
+		return its ? its->mask : NULL;
+	variables_add_name(pass, name);
+	if (!its)
+		return NULL;
+	for (size_t i = 0; i < its->names.n && pass->values->spent < SPENT_MAX; i++)
+		variables_add_name(pass, its->names.v[i]);
+	pass->out->error = pass->out->error ? pass->out->error : its->error;
+	return its->text;
+}
+
+static const char *variables_on_name(void *ctx, const char *name)
+{
+	struct variables_pass *pass = ctx;
+
+	if (pass->values->spent >= SPENT_MAX)
+		return NULL;
+	return variables_take(pass, name, variables_choose(pass->values, name, pass->file, false));
+}
+
+static void variables_on_unset(void *ctx, const char *name)
+{
+	struct variables_pass *pass = ctx;
+
+	if (!pass->out->blank)
+		pass->out->blank = jaco_arena_strdup(pass->values->arena, name);
+}
+
+/* The message of ${NAME:?message} may contain values, so only the name is reported. */
+static const char *variables_interpolate(struct variables_pass *pass, const char *text)
+{
+	jaco_auto(jaco_buf) struct jaco_buf out = JACO_BUF_SECRET(JACO_DOCUMENT_MAX);
+	const struct jaco_vars vars = {.find = variables_on_name, .ctx = pass};
+	struct jaco_values *values = pass->values;
+	struct jaco_err err = JACO_ERR_INIT;
+	bool is_allowed = values->spent < SPENT_MAX && values->depth < DEPTH_MAX;
+	int rc = -1;
+
+	values->depth++;
+	if (is_allowed)
+		rc = jaco_interpolate_text(&out, text, &vars, true, variables_on_unset, pass, &err);
+	values->depth--;
+	values->spent += out.n + strlen(text);
+	if (rc < 0 && jaco_err_get_detail(&err, JACO_DETAIL_VARIABLE))
+		pass->out->error =
+			jaco_arena_printf(values->arena, "the files require a value for %s",
+					  jaco_err_get_detail(&err, JACO_DETAIL_VARIABLE));
+	else if (rc < 0 || values->spent >= SPENT_MAX)
+		pass->out->error = "the variables are malformed, too long or too deeply nested";
+	return pass->out->error ? "" : jaco_arena_strdup(values->arena, jaco_buf_str(&out));
+}
+
+static struct jaco_expansion variables_expand_text(struct jaco_values *values, const char *text,
+						   const char *file)
+{
+	struct jaco_expansion out = {.text = NULL};
+	struct variables_pass pass = {values, file, &out};
+
+	out.text = variables_interpolate(&pass, text);
+	pass.is_masked = true;
+	out.mask = out.names.n ? variables_interpolate(&pass, text) : out.text;
+	return out;
+}
+
+static const struct jaco_expansion *variables_evaluate(struct jaco_values *values,
+						       struct values_entry *entry)
+{
+	const struct wire_variable *variable = entry->variable;
+
+	if (entry->is_done || !variable->text)
+		return &entry->own;
+	entry->is_busy = true;
+	entry->own = variables_expand_text(values, variable->text,
+					   variable->passed ? variable->file : NULL);
+	entry->is_busy = false;
+	entry->is_done = true;
+	if (variable->origin == JACO_ORIGIN_SET && *entry->own.text)
+		entry->own.mask = jaco_arena_printf(values->arena, "${%s}", variable->name);
+	return &entry->own;
+}
+
+struct jaco_expansion jaco_variables_evaluate(struct jaco_values *values,
+					      const struct wire_variable *variable)
+{
+	return *variables_evaluate(
+		values,
+		jaco_strmap_find(&values->entries, jaco_variables_key(variable, values->arena)));
+}
+
+struct jaco_expansion jaco_variables_expand(struct jaco_values *values,
+					    const struct wire_variable_use *use)
+{
+	const char *end = strrchr(use->keys, '\n'), *name = end ? end + 1 : use->keys;
+	struct jaco_expansion out = {.text = NULL};
+	struct variables_pass pass = {values, NULL, &out};
+	struct values_entry *entry;
+
+	if (use->text && !use->bare)
+		return variables_expand_text(values, use->text, NULL);
+	entry = variables_choose(values, name, use->file, !use->bare);
+	out.text = variables_take(&pass, name, entry);
+	out.mask = entry ? entry->own.mask : NULL;
+	values->spent += out.text ? strlen(out.text) : 0;
+	if (values->spent >= SPENT_MAX)
+		out.error = "the variables are too long";
+	return out;
+}
+
+bool jaco_variables_is_current(const struct jaco_expansion *expansion,
+			       const struct jaco_yaml_node *node)
+{
+	return !expansion->error &&
+	       jaco_str_eq(expansion->text, jaco_yaml_is_null(node) ? NULL : node->text);
+}
+
+/* --- the document --- */
+
+/* The parser bounds the depth. */
+static void variables_walk(struct jaco_yaml_node *node, const char *path, struct jaco_scalars *out,
+			   struct jaco_arena *arena)
+{
+	if (node->kind == JACO_YAML_SCALAR)
+		*JACO_ARENA_APPEND(arena, out->v, out->n) = (struct jaco_scalar){path, node};
+	for (size_t i = 0; i < node->n; i++) {
+		const char *key = node->entries[i].key;
+
+		key = key ? key : jaco_arena_printf(arena, "%zu", i);
+		if (strlen(path) + strlen(key) < PATH_BYTES && !strchr(key, '\n') &&
+		    (*path || !jaco_str_starts(key, "x-")))
+			variables_walk(node->entries[i].value, variables_join(path, key, arena),
+				       out, arena);
+	}
+}
+
+struct jaco_scalars jaco_variables_list_scalars(struct jaco_yaml_node *root,
+						struct jaco_arena *arena)
+{
+	struct jaco_scalars scalars = {.n = 0};
+
+	if (root)
+		variables_walk(root, "", &scalars, arena);
+	if (scalars.n > 0)
+		JACO_SORT(scalars.v, scalars.n, path);
+	return scalars;
+}
+
+struct jaco_yaml_node *jaco_variables_find_scalar(const struct jaco_scalars *scalars,
+						  const char *path)
+{
+	size_t i = JACO_LOWER_BOUND(scalars->v, scalars->n, .path, path);
+
+	return i < scalars->n && jaco_str_eq(scalars->v[i].path, path) ? scalars->v[i].node : NULL;
+}
+
+const char *jaco_variables_get_part(const char *path, unsigned depth, struct jaco_arena *arena)
+{
+	for (unsigned i = 0; i <= depth && *path; i++) {
+		path += strcspn(path, "\n");
+		path += *path == '\n';
+	}
+	return jaco_arena_strndup(arena, path, strcspn(path, "\n"));
+}
+
+/* --- new values --- */
+
+static bool variables_is_name(const char *name)
+{
+	size_t n = 0;
+
+	while (name[n] &&
+	       (jaco_ascii_is_alnum(name[n]) || name[n] == '_' || (n > 0 && strchr(".-", name[n]))))
+		n++;
+	return n > 0 && n <= NAME_BYTES && !name[n] && !jaco_ascii_is_digit(*name);
+}
+
+/* YAML has no form for a few control characters. */
+static bool variables_is_text(const char *value)
+{
+	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
+	jaco_auto(jaco_buf) struct jaco_buf text = JACO_BUF_SECRET(0);
+	struct jaco_findings findings = JACO_FINDINGS_INIT(&arena);
+	const struct jaco_yaml_node *read;
+
+	if (!jaco_str_is_utf8(value, strlen(value)))
+		return false;
+	jaco_yaml_render(&text, jaco_yaml_new_text(&arena, value, (struct jaco_pos){0}));
+	read = jaco_yaml_parse("value", text.data, text.n, &arena, &findings);
+	return read && jaco_str_eq(read->text, value);
+}
+
+int jaco_variables_check(const char *name, const char *value, struct jaco_err *err)
+{
+	if (!variables_is_name(name))
+		return jaco_err_set(err, JACO_VALIDATION_FAILED,
+				    "\"%.40s\" is no name for a variable. Use up to %d letters, "
+				    "digits and underscores, and do not begin with a digit",
+				    name, NAME_BYTES);
+	if (value && strlen(value) > JACO_VARIABLE_MAX)
+		return jaco_err_set(err, JACO_LIMIT_EXCEEDED,
+				    "the value of %s is larger than %d bytes. Use a secret instead",
+				    name, JACO_VARIABLE_MAX);
+	if (value && !variables_is_text(value))
+		return jaco_err_set(
+			err, JACO_VALIDATION_FAILED,
+			"the value of %s is not UTF-8 text. Encode it, for example with "
+			"base64",
+			name);
+	return 0;
+}

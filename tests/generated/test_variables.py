@@ -1,0 +1,147 @@
+# SPDX-License-Identifier: Apache-2.0
+"""What containers get from `jaco env set`, through applies, rollbacks and takeovers, in the simulator."""
+import pathlib
+
+import pytest
+
+from generated_deployment import after, server, task
+from test_release_order import gen  # noqa: F401 - the fixture
+
+ROUTE = "routes: [{domain: web.localhost, service: web, port: 80}]\n"
+ENV = "KEY=old\nPASSWORD=first\nURL=postgres://me:${PASSWORD}@db/shop\n"
+
+
+def given(service, **environment):
+    return {**service, "environment": {**service["environment"], **environment}}
+
+
+def project(release=1):
+    return {"web": server(release, env_file=".env"), "worker": given(server(), LINK="<${URL}>"),
+            "cache": given(server(), SIZE="${SIZE:-1}")}
+
+
+def write_env(gen, text, name=".env"):
+    path = pathlib.Path(gen.cluster.directory, name)
+    path.unlink() if text is None else path.write_text(text)
+
+
+def value(gen, service, name):
+    (container,) = gen.running(service)
+    return container["env"].get(name)
+
+
+def change(gen, *words, status=0):
+    """What the command says, and the services whose containers it has started."""
+    known = len(gen.events("start"))
+    said = gen.run(*words, "--wait", status=status)
+    gen.settle()
+    return said, {event["env"]["SERVICE"] for event in gen.events("start")[known:]}
+
+
+@pytest.fixture
+def shop(gen):
+    write_env(gen, ENV)
+    gen.apply(project(), ROUTE)
+    return gen
+
+
+def test_only_the_containers_that_use_a_value_are_replaced(shop):
+    assert change(shop, "env", "set", "gen", "KEY=new")[1] == {"web"}
+    assert change(shop, "env", "set", "gen", "PASSWORD=pa$s'\"\n\u00e9")[1] == {"web", "worker"}
+    assert value(shop, "worker", "LINK") == "<postgres://me:pa$s'\"\n\u00e9@db/shop>"
+    assert change(shop, "env", "set", "gen", "SIZE=1")[1] == {"web"}, "env_file gets it, and the default was 1"
+    assert change(shop, "env", "set", "gen", "KEY=new")[1] == set()
+    assert change(shop, "env", "unset", "gen", "SIZE", "KEY")[1] == {"web"}
+    assert (value(shop, "web", "KEY"), value(shop, "web", "SIZE")) == ("old", None)
+
+
+def test_value_wins_over_files_and_rollbacks_but_not_over_set(shop):
+    change(shop, "env", "set", "gen", "KEY=new", "PASSWORD=second")
+    assert "KEY (set by" in shop.apply(project(2), ROUTE)
+    assert change(shop, "apply")[1] == set()
+    assert change(shop, "rollback", "gen", "--to", "1")[1] == {"web"}
+    assert (value(shop, "web", "RELEASE"), value(shop, "web", "KEY")) == ("1", "new")
+    change(shop, "apply", "--set", "KEY=once")
+    assert value(shop, "web", "KEY") == "once"
+    change(shop, "apply")
+    assert value(shop, "web", "KEY") == "new"
+
+
+def test_rollback_of_the_set_itself_keeps_the_value(shop):
+    change(shop, "env", "set", "gen", "KEY=new")
+    assert change(shop, "rollback", "gen")[1] == set() and value(shop, "web", "KEY") == "new"
+
+
+def test_bad_release_goes_back_with_the_value_and_bad_value_goes_back_itself(gen):
+    def release(role):
+        return {"migrate": task(env_file=".env"),
+                "web": server(role=role, env_file=".env", depends_on=after("migrate"))}
+    write_env(gen, ENV)
+    gen.apply(release("server"), ROUTE)
+    change(gen, "env", "set", "gen", "KEY=new")
+    assert "rolled back" in gen.apply(release("crash"), ROUTE, status=1)
+    assert value(gen, "web", "KEY") == "new"
+    gen.apply({"web": server(role="${ROLE:-server}", env_file=".env")}, ROUTE)
+    assert "keep their earlier values" in change(gen, "env", "set", "gen", "ROLE=crash", status=1)[0]
+    assert [row["name"] for row in gen.get("env", "list", "gen") if row["origin"] == "set"] == ["KEY"]
+    assert value(gen, "web", "KEY") == "new" and value(gen, "web", "ROLE") == "server"
+
+
+def test_fresh_clone_applies_with_the_values_in_force(shop):
+    write_env(shop, None)
+    said, started = change(shop, "apply")
+    assert "no .env here" in said and "up to date" in said and not started
+    shop.apply(project(2), ROUTE)
+    assert change(shop, "env", "set", "gen", "PASSWORD=second")[1] == {"web", "worker"}
+    assert change(shop, "apply")[1] == set()
+    assert (value(shop, "web", "KEY"), value(shop, "web", "URL")) == ("old", "postgres://me:second@db/shop")
+
+
+@pytest.mark.parametrize("file", ["web.env", {"path": "web.env", "required": False}])
+def test_other_env_files_are_kept_too(gen, file):
+    write_env(gen, "KEY=old\n", "web.env")
+    gen.apply({"web": server(env_file=[file])}, ROUTE)
+    write_env(gen, None, "web.env")
+    assert change(gen, "apply")[1] == set()
+    assert "nothing uses OTHER" in change(gen, "env", "set", "gen", "KEY=new", "OTHER=1")[0]
+    assert (value(gen, "web", "KEY"), value(gen, "web", "OTHER")) == ("new", None)
+
+
+def test_copy_inherits_no_value_and_is_warned_of_the_keys_of_its_env_file(shop):
+    shop.save(project(), "")
+    change(shop, "env", "set", "gen", "SIZE=7")
+    write_env(shop, "KEY=test\nPASSWORD=test\nURL=none\n", "staging.env")
+    copy = "apply", "--name", "gen-staging", "--env-file", "staging.env"
+    assert "jaco env set gen-staging --env-file staging.env" in " ".join(change(shop, *copy)[0].split())
+    change(shop, "env", "set", "gen-staging", "--env-file", "staging.env")
+    assert "warning" not in change(shop, *copy)[0]
+    assert sorted(event["env"]["KEY"] for event in shop.running("web")) == ["old", "test"]
+    assert sorted(event["env"]["SIZE"] for event in shop.running("cache")) == ["1", "7"]
+
+
+def test_value_moves_with_its_service_and_waits_for_a_stopped_one(gen):
+    write_env(gen, ENV)
+    gen.apply({"web": server(env_file=".env", volumes=["files:/data"])}, ROUTE + "protect: true\nbackup: off\n")
+    change(gen, "env", "set", "gen", "KEY=new")
+    gen.run("promote", "gen/web", "--yes")
+    gen.settle()
+    assert value(gen, "web", "KEY") == "new" and change(gen, "apply")[1] == set()
+    change(gen, "stop", "gen")
+    assert change(gen, "env", "set", "gen", "KEY=newer")[1] == set()
+    change(gen, "start", "gen")
+    assert value(gen, "web", "KEY") == "newer"
+
+
+def test_value_that_needs_the_files_is_named(gen):
+    write_env(gen, "DIR=a\n")
+    gen.apply({"web": server(volumes=["/srv/${DIR}:/data:ro"])}, ROUTE)
+    said, started = change(gen, "env", "set", "gen", "DIR=b")
+    assert "run: jaco apply" in said and not started
+    assert change(gen, "apply")[1] == {"web"}
+
+
+def test_new_password_of_a_database_gets_its_command(gen):
+    write_env(gen, "POSTGRES_PASSWORD=first\n")
+    gen.apply({"db": server(image="postgres:17", env_file=".env", volumes=["db:/var/lib/postgresql/data"])})
+    said = change(gen, "env", "set", "gen", "POSTGRES_PASSWORD=second")[0]
+    assert "jaco exec gen/db -- psql" in said and "second" not in said

@@ -1,0 +1,159 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Variables in a real raftd: who sees and changes them, what is stored, and what comes back from a backup."""
+import json
+import os
+import pathlib
+import subprocess
+
+import msgpack
+import pytest
+
+from lab_raftds import cluster, fails, wait  # noqa: F401
+from lab_remote import Person, Remote, issue
+from test_backup import empty_node, restore
+
+COMPOSE = """x-app: &app {image: x, env_file: .env, command: [serve, "--key=${KEY}", "$${KEY}"]}
+services: {web: *app, worker: {image: x, secrets: [key], environment: [BARE]}}
+secrets: {key: {environment: KEY}}
+"""
+VALUE = "kept-from-every-eye"
+AWKWARD = ["a$b${c}$$", "it's \"so\"", "two\nlines\n", "\u00e9\u4e16 #x", "back\\slash\\", "'\r\n$HOME\\n", " ", ""]
+
+
+@pytest.fixture(name="node")
+def fixture_node(cluster):  # noqa: F811
+    return cluster.grow(1).nodes[0]
+
+
+@pytest.fixture(name="hire")
+def fixture_hire(node, tmp_path):
+    def hire(name, env=None, **rights):
+        person = Person(tmp_path / name).context(node, "work", issue(node, name, **rights))
+        for file, text in ("compose.yaml", COMPOSE), ("jaco.yaml", "deployment: shop\n"), (".env", env):
+            if text:
+                pathlib.Path(person.home, file).write_text(text)
+        return person
+    return hire
+
+
+def said(done):
+    assert done.returncode == 0, done
+    return " ".join((done.stdout + done.stderr).split())
+
+
+def exported(person):
+    return json.loads(person.ok("env", "export", "shop", "-o", "json"))
+
+
+def compose_for_nodes(node, name="shop"):
+    entries = node.rpc("runtimed").call("kv.range", prefix="/revision/%s/" % name)["entries"]
+    return max((msgpack.unpackb(one["value"]) for one in entries), key=lambda one: one["number"])["compose"].decode()
+
+
+def test_apply_that_undoes_the_change_of_another_person_warns(hire):
+    bob, ann = hire("bob", "KEY=leaked\n"), hire("ann", "KEY=fresh\nADDED=1\n")
+    assert "undo" not in said(bob.run("apply")) + said(ann.run("apply"))
+    text = said(bob.run("diff"))
+    assert "KEY: your files undo the change by ann" in text and "ADDED: " in text and "fresh" not in text
+    assert "jaco rollback shop && jaco env export shop >.env" in said(bob.run("apply"))
+    bob.ok("rollback", "shop", "--to", "2")
+    pathlib.Path(bob.home, ".env").write_text(bob.ok("env", "export", "shop"))
+    assert "no change" in bob.ok("diff") and exported(bob) == {"KEY": "fresh", "ADDED": "1"}
+
+
+def test_value_that_was_set_is_sealed_and_shown_by_nothing_else(node, hire):
+    ann, reader = hire("ann", "KEY=old\nOWN=${NEVER:-x}\n"), hire("reader", read_only=True)
+    ann.ok("apply")
+    texts = [said(ann.run("env", "set", "shop", "KEY", stdin=VALUE + "\n")), said(ann.run("apply"))]
+    for person in ann, reader:
+        texts += [said(person.run(*words.split())) for words in (
+            "diff", "diff -o json", "env list shop", "env list shop -o json", "history shop -o json", "audit -o json",
+            "get deployment shop")]
+    assert VALUE not in "".join(texts) and "no change" in reader.ok("diff")
+    assert subprocess.run(["grep", "-rq", VALUE, node.root], check=False).returncode == 1
+    assert compose_for_nodes(node).count(VALUE) == 2 and '"${KEY}"' in compose_for_nodes(node)
+    assert VALUE not in str(Remote(node, issue(node, "script", read_only=True)).call("env.get", deployment="shop"))
+    reader.fails("permission_denied", 77, "no values", "env", "export", "shop")
+    reader.fails("permission_denied", 77, "read-only", "env", "set", "shop", "KEY=x")
+    hire("other", deployments=["blog"]).fails("permission_denied", 77, "shop", "env", "export", "shop")
+
+
+def test_read_only_plan_gets_no_value_into_a_new_place(hire):
+    ann, reader = hire("ann", "KEY=old\n"), hire("reader", read_only=True)
+    ann.ok("apply")
+    ann.ok("env", "set", "shop", "KEY=" + VALUE)
+    pathlib.Path(reader.home, "compose.yaml").write_text("services: {web: {image: x, stop_signal: 'SIGUSR${KEY}'}}")
+    assert VALUE not in said(reader.run("diff", "-o", "json"))
+
+
+def test_script_and_edited_copy_keep_the_value(node, hire):
+    ann = hire("ann", "KEY=old\n")
+    ann.ok("apply")
+    plain = ann.ok("config").replace("$$", "$")
+    ann.ok("env", "set", "shop", "KEY=" + VALUE)
+    stored = json.loads(ann.ok("get", "deployment", "shop", "-o", "json"))["literal"]["compose"]
+    assert node.rpc().call("deploy.apply", jaco=b"deployment: shop\n", compose=stored.encode())["same"]
+    node.rpc().call("deploy.apply", jaco=b"deployment: copy\n", compose=stored.encode(), secrets_of="shop")
+    assert compose_for_nodes(node, "copy").count(VALUE) == 2 and VALUE not in ann.ok("get", "deployment", "copy")
+    for compose in stored, plain:
+        node.rpc().call("deploy.apply", jaco=b"deployment: shop\n", compose=compose.replace("-key", "-pin").encode())
+        assert "--pin=" + VALUE in compose_for_nodes(node) and "KEY: " + VALUE in compose_for_nodes(node)
+
+
+def test_missing_file_blanks_nothing_that_an_older_version_applied(node, hire):
+    node.rpc().call("deploy.apply", jaco=b"deployment: shop\n",
+                    compose=b"services: {web: {image: x, environment: {KEY: old}}}")
+    bob = hire("bob")
+    pathlib.Path(bob.home, "compose.yaml").write_text("services: {web: {image: x, environment: {KEY: '${KEY}'}}}")
+    bob.fails("validation_failed", 65, "jaco env set shop KEY", "apply")
+    bob.ok("env", "set", "shop", "KEY", stdin="new")
+    bob.ok("apply")
+    assert "KEY: new" in compose_for_nodes(node)
+
+
+def test_values_survive_set_and_export_and_bad_ones_change_nothing(node, hire):
+    ann, values = hire("ann", "KEY=old\n"), {"V%d" % i: text for i, text in enumerate(AWKWARD)}
+    ann.ok("apply")
+    ann.ok("env", "set", "shop", *("%s=%s" % pair for pair in values.items()))
+    ann.ok("env", "set", "blog", stdin=ann.ok("env", "export", "shop"))
+    assert exported(ann) == json.loads(ann.ok("env", "export", "blog", "-o", "json")) == {**values, "KEY": "old"}
+    large = ["L%d=%s" % (i, "x" * 30000) for i in range(3)]
+    for words in ["1A=x"], ["A B=x"], ["=x"], ["A=" + "x" * 40000], large, ["A=\x81"], [os.fsdecode(b"A=\xff")], ["A"]:
+        done = ann.run("env", "set", "shop", "GOOD=1", *words)
+        assert done.stderr.startswith(("Error: validation_failed", "Error: limit_exceeded")), done.stderr
+    assert ann.run("env", "set", "shop", stdin="GOOD=pa$word\n").returncode == 65
+    fails("validation_failed", "no name", node.rpc().call, "env.set", deployment="shop", set={"A\nB": "x"})
+    assert exported(ann) == {**values, "KEY": "old"}
+
+
+def test_values_come_back_with_a_restored_cluster_and_go_with_the_data(node, hire, tmp_path):
+    ann = hire("ann", "KEY=old\n")
+    ann.ok("apply")
+    ann.ok("env", "set", "shop", "KEY=" + VALUE)
+    ann.ok("backup", "--output", "state")
+    made, phoenix = empty_node(tmp_path / "second", "phoenix")
+    assert restore(ann, phoenix, ann.home + "/state").returncode == 0
+    phoenix.start()
+    try:
+        wait(lambda: phoenix.status().get("is_leader"))
+        assert VALUE in compose_for_nodes(phoenix)
+        phoenix.rpc().call("deploy.delete", deployment="shop")
+        assert VALUE in str(phoenix.rpc().call("env.get", deployment="shop"))
+    finally:
+        made.stop()
+    node.rpc().call("deploy.delete", deployment="shop", volumes=True)
+    assert "list" not in node.rpc().call("env.get", deployment="shop")
+
+
+def test_history_has_the_commit_and_the_person_but_the_audit_only_trusts_its_identity(node, hire):
+    ann = hire("ann", "KEY=old\n")
+    subprocess.run("git init -q; git add compose.yaml; git -c user.name=a -c user.email=a@a.test commit -qm "
+                   "'Fix \x1b[2J`jaco delete shop`'; echo '#' >>compose.yaml", shell=True, cwd=ann.home, check=True)
+    ann.ok("apply", SUDO_USER="boss")
+    ann.ok("--socket", node.path(), "env", "set", "shop", "KEY=new", SUDO_USER="debian")
+    newer, first = ann.ok("history", "shop").splitlines()[1:]
+    assert " ann " in first and "boss" not in first and "-dirty Fix  [2J'jaco delete shop'" in first
+    assert "debian (local:" in newer and "KEY set (" in newer and "-dirty Fix" in newer
+    assert "by debian (local:" in ann.ok("status", "shop")
+    entry = json.loads(ann.ok("audit", "--type", "apply", "-o", "json").splitlines()[-1])["event"]
+    assert entry["identity"].startswith("local:") and entry["payload"]["claimed_login"] == "debian"
