@@ -16,7 +16,8 @@ import { problems } from "./problems.js";
 import { explain, read } from "./run.js";
 import { secrets } from "./secrets.js";
 import { shell } from "./shell.js";
-import { age, distinctLines, state } from "./words.js";
+import {variables} from "./variables.js";
+import {age, distinctLines, nameCommit, namePerson, state} from "./words.js";
 
 const replicasOf = (name, service) => (model.status.replicas || []).filter((row) => row.deployment === name && row.service === service);
 const reasonOf = (row) => row.message ? distinctLines(row.message).join(" | ") : row.waits_for && "waits for " + row.waits_for;
@@ -66,13 +67,51 @@ function summary(row) {
       h("span", { class: "muted" }, "Deleting " + row.name + " removes its containers, domains and revisions."), button("Delete", () => remove(row.name), { class: "risky" })));
 }
 
-const revisions = ({ name, revision: current }) => whenRead(fetched("revisions " + name, current, (signal) => read(["history", name], { signal })), (all) =>
-  table("Revisions", ["Revision", "Applied", wide("By"), wide("Message"), ACTIONS], all.map((one, i) => ({ key: one.number, cells: [
-    // the next revision has the reason why this one failed
-    [one.number + ((one.last || one.number) === current ? " (current)" : ""), all[i - 1]?.skips && h("small", null, masked("failed: " + all[i - 1].skips))],
-    age(one.time), wide(one.author), wide(one.message || "–"),
-    actions(one.number > 1 && button("Changes", () => changes(name, one.number - 1, one.number), { "aria-label": "Changes in revision " + one.number }),
-      (one.last || one.number) !== current && mayChange() && button("Roll back", () => rollBack(name, one.number), { "aria-label": "Roll back to revision " + one.number }))] }))));
+const revisions = ({name, revision : current}) => whenRead(
+	fetched("revisions " + name, current, (signal) => read([ "history", name ], {signal})),
+	(all) => table(
+		"Revisions", [ "Revision", "Applied", wide("By"), wide("Message"), ACTIONS ],
+		all.map((one, i) => ({
+				key : one.number,
+				cells : [
+					// the next revision has the reason why this one failed
+					[
+						one.number + ((one.last || one.number) === current
+								      ? " (current)"
+								      : ""),
+						all[i - 1]?.skips &&
+							h("small", null,
+							  masked("failed: " + all[i - 1].skips))
+					],
+					age(one.time),
+					wide(one.provenance ? namePerson(one.provenance)
+							    : one.author),
+					wide([
+						!one.provenance?.commit?.startsWith(one.message) &&
+							one.message,
+						nameCommit(one.provenance)
+					].filter(Boolean)
+						     .join(": ") ||
+					     "–"),
+					actions(one.number > 1 &&
+							button("Changes",
+							       () => changes(name, one.number - 1,
+									     one.number),
+							       {
+								       "aria-label" :
+									       "Changes in revision " +
+										       one.number
+							       }),
+						(one.last || one.number) !== current &&
+							mayChange() &&
+							button("Roll back",
+							       () => rollBack(name, one.number), {
+								       "aria-label" :
+									       "Roll back to revision " +
+										       one.number
+							       }))
+				]
+			}))));
 
 const runs = (ref) => open("Last runs of " + ref, async ({ body, close, signal }) => {
   const list = (all) => !all.length ? h("p", null, "It has not run yet.") :
@@ -92,9 +131,13 @@ const jobs = ({ name, revision }) => whenRead(fetched("jobs " + name, revision, 
       actions(job.result && button("Last runs", () => runs(job.job), { key: "runs", "aria-label": "Last runs of " + job.job }),
         mayChange() && button("Run now", () => runJob(job.job), { key: "run", "aria-label": "Run now: " + job.job }))] }))));
 
-const TABS = [["", "Overview", summary], ["logs", "Logs", (row, only) => logs(row.name, only)], ["events", "Events", (row) => events(row.name)],
-  ["volumes", "Data", (row) => data(row.name)], ["jobs", "Jobs", jobs], ["revisions", "Revisions", revisions],
-  ["secrets", "Secrets", secrets, mayChange], ["manifest", "Manifest", manifest]];
+const TABS = [
+	[ "", "Overview", summary ], [ "logs", "Logs", (row, only) => logs(row.name, only) ],
+	[ "events", "Events", (row) => events(row.name) ],
+	[ "volumes", "Data", (row) => data(row.name) ], [ "jobs", "Jobs", jobs ],
+	[ "revisions", "Revisions", revisions ], [ "variables", "Variables", variables ],
+	[ "secrets", "Secrets", secrets, mayChange ], [ "manifest", "Manifest", manifest ]
+];
 
 export function deployment(name, which, rest) {
   const row = findDeployment(name);
@@ -106,7 +149,8 @@ export function deployment(name, which, rest) {
   const act = (label, action) => button(label, () => action(name), { key: label });
   return [h("div", { key: "head " + name, class: "head title" }, h("h2", null, name, " ", state(...is)),
     mayChange() && h("p", { class: "buttons" + aside }, is[0] === "stopped" ? act("Start", start) : [act("Restart", restart), act("Stop", stop)])),
-  h("p", { key: "facts", class: "links" + aside }, h("span", null, row.ready + " of " + row.wanted + " replicas ready, revision " + row.revision), links(name),
+  h("p", { key: "facts", class: "links" + aside }, h("span", null, row.ready + " of " + row.wanted + " replicas ready, revision " + row.revision),
+    row.provenance && h("span", { class: "muted" }, [nameCommit(row.provenance), "by " + namePerson(row.provenance)].filter(Boolean).join(", ")), links(name),
     mayChange() && servicesOf(name).some((one) => !one.is_job) && button("Add domain", () => addDomain(name), { key: "add", class: "link add" })),
   h("nav", { key: "tabs", class: "tabs", "aria-label": name }, tabs.map(([id, title]) => h("a", { key: id, href: "#/" + name + (id && "/" + id),
     "aria-current": id === current && "page" }, title, id === "manifest" && drafts.has(name) && h("small", null, " (unsaved)")))),

@@ -24,9 +24,33 @@ function set(ref) {
 }
 
 export function secrets({ name, revision }) {
-  return h("div", { key: "secrets" }, whenRead(fetched("secrets " + name, revision, (signal) => readSecrets(name, signal)), (all) => !all.length ?
-    h("p", { key: "none" }, marked("This deployment has no secrets. They are declared under `secrets:` in the compose file. Environment variables are in the "),
-      h("a", { href: "#/" + name + "/manifest" }, "manifest"), ".") :
-    table("Secrets", ["Secret", "Used by", ACTIONS], all.map(({ secret, users }) => ({ key: secret, cells: [secret, users.join(", ") || "–",
-      actions(button("Set", () => set(name + "/" + secret), { "aria-label": "Set " + secret }))] })))));
+	return h(
+		"div", {key : "secrets"},
+		whenRead(
+			fetched("secrets " + name, revision, (signal) => readSecrets(name, signal)),
+			(all) =>
+				!all.length
+					? h("p", {key : "none"},
+					    marked("This deployment has no secrets. They are declared under `secrets:` in the compose file. For others, see "),
+					    h("a", {href : "#/" + name + "/variables"},
+					      "Variables"),
+					    ".")
+					: table("Secrets", [ "Secret", "Used by", ACTIONS ],
+						all.map(({secret, users}) => ({
+								key : secret,
+								cells : [
+									secret,
+									users.join(", ") || "–",
+									actions(button(
+										"Set",
+										() => set(name +
+											  "/" +
+											  secret),
+										{
+											"aria-label" :
+												"Set " +
+													secret
+										}))
+								]
+							})))));
 }

@@ -56,3 +56,9 @@ export function state(word, look) {
 
 // Renders text in which `...` marks commands, as in remedies.
 export const marked = (text) => text.split("`").map((part, i) => i % 2 ? h("code", null, part) : part);
+
+// As in libjaco/rules/provenance.h.  The subject of a commit is only ever text.
+export const namePerson = ({identity, login}) => login ? login + " (" + identity + ")" : identity;
+export const nameCommit = (provenance) =>
+	provenance?.commit && provenance.commit.slice(0, 7) + (provenance.dirty ? "-dirty" : "") +
+				      (provenance.subject ? " " + provenance.subject : "");

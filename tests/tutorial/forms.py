@@ -210,6 +210,15 @@ def set_secret(visit):
     visit.running(NAME + "/db")
 
 
+def set_and_unset_variable(visit):
+    def list_set():
+        return [row["name"] for row in visit.get("env", "list", NAME) if row["origin"] == "set"]
+    visit.act(NAME + "/variables", "Add variable", "Set", **{"Name": "MAIL_KEY", "New value": "n$w"})
+    assert list_set() == ["MAIL_KEY"] and "MAIL_KEY='n$w'" in visit.jaco("env", "export", NAME)
+    visit.act(NAME + "/variables", "Unset MAIL_KEY", "Unset")
+    assert not list_set()
+
+
 def edit_and_roll_back(visit):
     def has_size(size):
         return "BATCH_SIZE=" + size in visit.jaco("exec", NAME + "/web", "--", "env").split()
@@ -362,8 +371,8 @@ def sign_out_offline(visit):
 
 
 STEPS = [issue_and_revoke, create, use_shell, back_up_and_restore, delete_old_volume, run_job, set_secret,
-         add_domain_and_variable, edit_and_roll_back, scale_and_restart, search, renew, promote, drain, stop_and_start,
-         add_standby, delete, sign_out_offline]
+         set_and_unset_variable, add_domain_and_variable, edit_and_roll_back, scale_and_restart, search, renew, promote,
+         drain, stop_and_start, add_standby, delete, sign_out_offline]
 
 
 def find_unreached(coverage):
