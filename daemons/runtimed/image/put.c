@@ -13,6 +13,7 @@
 #include "daemons/runtimed/image/layers.h"
 #include "daemons/runtimed/image/loader.h"
 #include "daemons/runtimed/image/image.h"
+#include "daemons/runtimed/image/sent.h"
 #include "daemons/runtimed/slot/state.h"
 #include "libjaco/base/log.h"
 #include "libjaco/base/mem.h"
@@ -22,6 +23,7 @@
 
 #define UPLOADS_MAX 4  /* concurrent, per node */
 #define PIECES_MAX  16 /* unanswered pieces per upload */
+#define SECOND_MS   20000 /* for a second node to copy the image; then it continues alone */
 
 struct image_piece { /* in the arena of its call */
 	TAILQ_ENTRY(image_piece) entry;
@@ -41,6 +43,10 @@ struct image_upload {
 	struct engine_call *engine;
 	struct layers_scan *scan;
 	struct loader *loader;
+	struct jaco_client client; /* to the second node, while @is_copying */
+	struct jaco_pending *copy;
+	struct jaco_timer deadline;
+	bool is_copying;
 	struct wire_strs layers; /* owned by the call; the lowest @n_here are present */
 	size_t n_here;
 	bool is_loading;  /* more pieces are accepted */
@@ -52,7 +58,11 @@ struct image_upload {
 
 static void upload_on_over(struct jaco_life *life)
 {
-	jaco_free(JACO_CONTAINER_OF(life, struct image_upload, life));
+	struct image_upload *upload = JACO_CONTAINER_OF(life, struct image_upload, life);
+
+	if (upload->is_copying)
+		jaco_client_close(&upload->client);
+	jaco_free(upload);
 }
 
 static void upload_drop_piece(struct image_piece *piece)
@@ -89,6 +99,7 @@ static void upload_end(struct image_upload *upload)
 	layers_scan_cancel(upload->scan);
 	loader_cancel(upload->loader);
 	engine_cancel(upload->engine);
+	jaco_client_cancel(upload->copy);
 	TAILQ_REMOVE(&upload->rt->uploads, upload, entry);
 	jaco_life_end(&upload->life);
 }
@@ -106,11 +117,54 @@ static void upload_fail(struct image_upload *upload, const struct jaco_err *err)
 
 /* --- after the load --- */
 
+static void upload_succeed(struct image_upload *upload)
+{
+	struct wire_image_row row = {.node = upload->rt->daemon->host, .id = upload->id};
+
+	(void)jaco_call_event(upload->call, runtimed_image_put, &row, NULL);
+	jaco_call_end(upload->call);
+	upload_end(upload);
+}
+
+static void upload_on_copy_row(void *ctx, const void *event)
+{
+}
+
+/* A second node that is slow or full must not prevent a release. */
+static void upload_on_copied(void *ctx, const void *reply, const struct jaco_err *err)
+{
+	struct image_upload *upload = ctx;
+
+	upload->copy = NULL;
+	if (err)
+		JACO_LOG_FAILURE(JACO_LOG_WARNING, "no second node has the image yet", err,
+				 KV_STR(image, upload->image));
+	upload_succeed(upload);
+}
+
+static void upload_on_deadline(struct jaco_timer *timer, void *ctx)
+{
+	upload_succeed(ctx);
+}
+
+static void upload_copy(struct image_upload *upload, const char *node)
+{
+	struct wire_image_pull req = {.node = node, .image = upload->image};
+	struct runtimed *rt = upload->rt;
+
+	upload->is_copying = true;
+	jaco_life_timer(&upload->life, &upload->deadline, upload_on_deadline, upload);
+	jaco_timer_arm(&upload->deadline, SECOND_MS);
+	jaco_client_open(&upload->client, rt->loop, rt->daemon->raftd.path, NULL, NULL);
+	upload->copy = jaco_client_stream(&upload->client, &wire_runtimed_image_pull, &req,
+					  upload_on_copy_row, upload_on_copied, upload);
+}
+
 static void upload_on_complete(void *ctx, const struct engine_image *image,
 			       const struct jaco_err *err)
 {
 	struct image_upload *upload = ctx;
-	struct wire_image_row row = {.node = upload->rt->daemon->host, .id = upload->id};
+	const char *second = sent_choose_second(upload->rt, upload->image);
 
 	upload->engine = NULL;
 	if (err) {
@@ -128,9 +182,10 @@ static void upload_on_complete(void *ctx, const struct engine_image *image,
 	upload->rt->last_upload_ms = jaco_time_wall_ms(); /* makes other nodes retry their pulls */
 	upload->rt->is_engine_dirty = true;
 	runtimed_poke(upload->rt);
-	(void)jaco_call_event(upload->call, runtimed_image_put, &row, NULL);
-	jaco_call_end(upload->call);
-	upload_end(upload);
+	if (second)
+		upload_copy(upload, second);
+	else
+		upload_succeed(upload);
 }
 
 /* Inspect the image to learn its local id. */

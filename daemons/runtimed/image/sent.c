@@ -5,10 +5,13 @@
 
 #include "daemons/runtimed/image/disk.h"
 #include "daemons/runtimed/image/pull.h"
+#include "daemons/runtimed/slot/slot.h"
 #include "daemons/runtimed/slot/state.h"
 #include "libjaco/base/str.h"
 #include "libjaco/base/strmap.h"
+#include "libjaco/daemon/keys.h"
 #include "libjaco/model/imageref.h"
+#include "libjaco/rules/gate.h"
 #include "libjaco/rules/liveness.h"
 
 #define COPIES 3
@@ -51,6 +54,43 @@ static bool sent_is_keeper(const struct runtimed *rt, const char *deployment)
 			    !jaco_liveness_is_lost(rt->view, host);
 	}
 	return n_before < COPIES;
+}
+
+/* The deployment of the image @name, if it has a replica here and is no preview; else NULL. */
+static const char *sent_find_owner(const struct runtimed *rt, const char *name)
+{
+	const struct slot *slot;
+
+	if (!jaco_str_starts(name, JACO_BUILT))
+		return NULL;
+	name += strlen(JACO_BUILT);
+	TAILQ_FOREACH(slot, &rt->slots, entry) {
+		const struct wire_deployment *record =
+			jaco_str_starts(name, slot->deployment) &&
+					name[strlen(slot->deployment)] == '/'
+				? jaco_keys_find_deployment(rt->view, slot->deployment)
+				: NULL;
+
+		if (record && !record->preview_of)
+			return record->name;
+	}
+	return NULL;
+}
+
+/* It is one of the keepers, so the image travels no more often. */
+const char *sent_choose_second(const struct runtimed *rt, const char *name)
+{
+	const char *deployment = sent_find_owner(rt, name), *best = NULL;
+
+	if (!deployment || jaco_gate_find_old_node(rt->view, JACO_FEATURE_SECOND_COPY))
+		return NULL;
+	JACO_VIEW_FOREACH_RECORD(rt->view, "/node/", wire_node, node) {
+		if (!jaco_str_eq(node->host, rt->daemon->host) &&
+		    !jaco_liveness_is_lost(rt->view, node->host) &&
+		    (!best || sent_rank(deployment, node->host) < sent_rank(deployment, best)))
+			best = node->host;
+	}
+	return best;
 }
 
 static void sent_keep(struct runtimed *rt, const char *deployment, const char *name,

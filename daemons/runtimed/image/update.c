@@ -50,7 +50,8 @@ static void update_answer(struct runtimed *rt, struct update *update, const stru
 static void update_step(struct runtimed *rt, struct update *update)
 {
 	struct image *image = image_get(rt, update->name, update->platform);
-	bool is_pulled = !image->refusal.code && image->pulled_ms >= update->began_ms;
+	bool is_built = jaco_str_starts(update->name, JACO_BUILT);
+	bool is_pulled = is_built || (!image->refusal.code && image->pulled_ms >= update->began_ms);
 	struct jaco_err err = image->refusal;
 
 	if (image_is_busy(image))
@@ -61,8 +62,8 @@ static void update_step(struct runtimed *rt, struct update *update)
 	} else if (update->stage == UPDATE_INSPECTING) {
 		update->stage = UPDATE_PULLING;
 		update->began_ms = runtimed_now(rt);
-		image->is_update = true;
-		image_pull(image, JACO_PULL_ALWAYS);
+		image->is_update = !is_built;
+		image_pull(image, is_built ? JACO_PULL_NEVER : JACO_PULL_ALWAYS);
 	} else if (update->stage == UPDATE_PULLING && is_pulled) {
 		update->stage = UPDATE_READING;
 		image_inspect(image);

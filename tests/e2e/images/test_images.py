@@ -251,6 +251,11 @@ def test_locally_built_image_runs_on_the_cluster(cluster):
     assert len(cluster.n1.replicas("built/same")) == 2
     cluster.n1.do("rollback", "built", "--to", "1", "--wait")
     assert set(running(cluster, "built").values()) == set(first.values())
+    host = getattr(cluster, min(running(cluster, "built")))     # its replica could not leave it without a second copy
+    change(host, "jaco.local/built/web:next", "ENV NAME=next")
+    subprocess.run(host.enter(JACO, "--root", host.root, "image", "push", "jaco.local/built/web:next"),
+                   env=dict(os.environ, DOCKER_HOST="unix://" + host.socket), check=True, timeout=60)
+    assert sum(bool(docker(other, "images", "-q", "jaco.local/built/web:next")) for other in cluster) == 2
     cluster.n1.delete("built")
 
 
