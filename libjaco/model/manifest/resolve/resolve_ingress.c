@@ -180,11 +180,58 @@ bool jaco_service_is_proxy(const struct jaco_service *service)
 	const char *image = strrchr(service->image, '/');
 
 	image = image ? image + 1 : service->image;
+	if (jaco_str_starts(image, "nginx-proxy-manager")) /* its sites are not in the file */
+		return false;
 	for (const char *const *name = images; *name; name++)
 		if (jaco_str_starts(image, *name) ||
 		    jaco_str_starts(image, "letsencrypt-nginx-proxy"))
 			return true;
 	return false;
+}
+
+/* "80: off, 443: off"; NULL unless @s serves HTTPS itself, on ports that publish: can close. */
+static const char *list_own_https(struct resolve *resolve, const struct jaco_service *s)
+{
+	const char *text = "";
+	bool has_https = false;
+
+	for (size_t i = 0; i < s->n_ports; i++) {
+		const struct jaco_port *port = &s->ports[i];
+		const char *pair =
+			jaco_arena_printf(resolve->read->arena, "%u: off", port->written);
+
+		if (!jaco_port_is_of_ingress(port))
+			continue;
+		if (port->more)
+			return NULL;
+		has_https |= port->published == 443;
+		if (!strstr(text, pair))
+			text = jaco_arena_printf(resolve->read->arena, "%s%s%s", text,
+						 *text ? ", " : "", pair);
+	}
+	return has_https ? text : NULL;
+}
+
+/* A route speaks plain HTTP, which a server with its own HTTPS usually redirects for ever.  So the
+ * routes must bypass it, or it must get the connections as they are.  NULL: @s is not such a
+ * server, or neither way is open. */
+static const char *advise_own_https(struct resolve *resolve, const struct jaco_service *s,
+				    const struct jaco_port *port)
+{
+	const char *pairs = list_own_https(resolve, s);
+
+	if (!pairs || (port->host_ip && resolve->overlay->n_routes == 0))
+		return NULL;
+	if (resolve->overlay->n_routes == 0)
+		return "to let the service serve its domains with its own certificates, write in "
+		       "jaco.yaml: default_backend: on";
+	return jaco_arena_printf(resolve->read->arena,
+				 "if your routes cover its sites, merge into jaco.yaml: services: "
+				 "[{name: %.63s, publish: {%.80s}}]; otherwise %s",
+				 s->name, pairs,
+				 port->host_ip ? "publish another port"
+					       : "add default_backend: on, and it serves all other "
+						 "domains");
 }
 
 static void refuse(struct resolve *resolve, const struct jaco_service *s,
@@ -199,6 +246,7 @@ static void refuse(struct resolve *resolve, const struct jaco_service *s,
 		port_to_route(s, port), has_routes ? "" : "]",
 		port->host_ip ? ", or publish another port" : "");
 
+	remedy = advise_own_https(resolve, s, port) ?: remedy;
 	if (jaco_service_is_proxy(s))
 		remedy = "remove this proxy, which JACO's ingress replaces; to add its routes to "
 			 "jaco.yaml, run: jaco routes --write";
