@@ -284,35 +284,55 @@ void mounted_look(struct cli *cli, const struct jaco_manifest *manifest, struct 
 				 &(struct looking){cli, req}, NULL);
 }
 
+/* What the nodes have at one path. */
+struct survey {
+	bool is_shared, is_file, is_filled; /* on any of them */
+	size_t n_servers, n_known;
+};
+
 static void mounted_on_place(void *ctx, const void *event)
 {
 	const struct wire_places_seen *row = event;
-	struct wire_obs_place *any = ctx;
+	struct survey *survey = ctx;
 
-	any->shared |= row->places.n > 0 && row->places.v[0].shared;
-	any->file |= row->places.n > 0 && row->places.v[0].file;
+	if (row->places.n == 0)
+		return;
+	survey->is_shared |= row->places.v[0].shared;
+	survey->is_file |= row->places.v[0].file;
+	survey->is_filled |= row->places.v[0].content == JACO_CONTENT_FILLED;
+	survey->n_known += row->places.v[0].content != JACO_CONTENT_UNKNOWN;
 }
 
-/* What holds for @path on any node. */
-static struct wire_obs_place mounted_ask_nodes(struct cli *cli, const char *path)
+static struct survey mounted_ask_nodes(struct cli *cli, const char *path)
 {
 	struct wire_places_query query = {.paths = {.v = &path, .n = 1}};
-	struct wire_obs_place any = {.place = path};
+	struct survey survey = {.n_servers = mounted_count_servers(cli)};
 
-	if (mounted_count_servers(cli))
-		(void)cli_stream(cli, &wire_runtimed_volume_look, &query, mounted_on_place, &any,
+	if (survey.n_servers)
+		(void)cli_stream(cli, &wire_runtimed_volume_look, &query, mounted_on_place, &survey,
 				 NULL);
-	return any;
+	return survey;
+}
+
+enum jaco_holders mounted_find_holders(void *ctx, const char *path)
+{
+	struct survey survey = mounted_ask_nodes(ctx, path);
+
+	if (survey.n_servers == 0)
+		return JACO_HOLDERS_UNASKED;
+	if (survey.is_file || survey.is_filled)
+		return JACO_HOLDERS_SOME;
+	return survey.n_known < survey.n_servers ? JACO_HOLDERS_UNKNOWN : JACO_HOLDERS_NONE;
 }
 
 bool mounted_is_shared(void *ctx, const char *path)
 {
-	return mounted_ask_nodes(ctx, path).shared;
+	return mounted_ask_nodes(ctx, path).is_shared;
 }
 
 bool mounted_is_file(void *ctx, const char *path)
 {
-	return mounted_ask_nodes(ctx, path).file;
+	return mounted_ask_nodes(ctx, path).is_file;
 }
 
 size_t mounted_count_servers(void *ctx)

@@ -49,3 +49,4 @@ bool mounted_is_tracked(void *cli, const char *path);
 size_t mounted_count_servers(void *ctx);
 bool mounted_is_shared(void *ctx, const char *path);
 bool mounted_is_file(void *ctx, const char *path);
+enum jaco_holders mounted_find_holders(void *ctx, const char *path);

@@ -30,6 +30,7 @@ void warnings_print_new(struct cli *cli, const struct jaco_findings *findings,
 
 	for (size_t i = 0; i < findings->n; i++)
 		if (cli_opt(cli, "verbose") ||
+		    jaco_str_eq(findings->items[i].detail_value, JACO_IDLE_UNSENT) ||
 		    !warnings_has(known, findings->items[i].path, findings->items[i].message))
 			jaco_findings_add(&fresh, &findings->items[i]);
 	manifest_print(cli, &fresh);

@@ -185,6 +185,32 @@ const char *jaco_finding_text(struct jaco_findings *findings, const struct jaco_
 		finding->remedy ? "; " : "", finding->remedy ? finding->remedy : "");
 }
 
+const char *jaco_finding_fit(struct jaco_findings *findings, const struct jaco_finding *finding,
+			     size_t room)
+{
+	const char *text = jaco_finding_text(findings, finding);
+	size_t half = (room - strlen("...")) / 2;
+	struct jaco_finding bare = *finding;
+	char *cut;
+
+	bare.remedy = NULL;
+	if (strlen(text) > room && finding->code != JACO_PORT_CONFLICT)
+		text = jaco_finding_text(findings, &bare);
+	if (strlen(text) <= room)
+		return text;
+	/* the remedy for a port has the number of a free one */
+	text = finding->code == JACO_PORT_CONFLICT && finding->remedy ? finding->remedy
+								      : finding->message;
+	if (finding->path && *finding->path)
+		text = jaco_arena_printf(findings->arena, "%s: %s", finding->path, text);
+	if (strlen(text) <= room)
+		return text;
+	cut = jaco_arena_printf(findings->arena, "%.*s...%s", (int)half, text,
+				text + strlen(text) - half);
+	jaco_str_make_utf8(cut);
+	return cut;
+}
+
 int jaco_findings_to_err(const struct jaco_findings *findings, struct jaco_err *err)
 {
 	const struct jaco_finding *first = NULL;

@@ -71,6 +71,9 @@ void jaco_findings_warn(struct jaco_findings *findings, struct jaco_pos pos, con
  * taken before, also where warnings are errors. */
 #define JACO_DETAIL_IDLE "idle"
 
+/* Its value for a mounted file that an apply does not send.  Each apply repeats that warning. */
+#define JACO_IDLE_UNSENT "unsent"
+
 /* Append an error that is_unread; @variable is copied, NULL when none is to blame. */
 void jaco_findings_unread(struct jaco_findings *findings, enum jaco_code code, struct jaco_pos pos,
 			  const char *path, const char *variable, const char *fmt, ...)
@@ -82,6 +85,11 @@ void jaco_findings_sort(struct jaco_findings *findings);
 
 /* "compose.yaml:3:5: services.web.image: message; remedy" into the arena of @findings. */
 const char *jaco_finding_text(struct jaco_findings *findings, const struct jaco_finding *finding);
+
+/* The same in at most @room bytes, which is 10 or more.  It leaves out the place and the remedy,
+ * and then the middle, so that the text does not break off. */
+const char *jaco_finding_fit(struct jaco_findings *findings, const struct jaco_finding *finding,
+			     size_t room);
 
 /* The first error as an error object: its code, its text with position, and the details file,
  * line, column, field and, when set, the extra one; further errors are counted in the text.

@@ -243,6 +243,14 @@ struct jaco_file_info {
 /* What a service of the deployed revision has at a place in its containers. */
 enum jaco_mounted { JACO_MOUNTED_NOTHING, JACO_MOUNTED_PATH, JACO_MOUNTED_COPY };
 
+/* Which nodes have a file at a path, or a directory with files. */
+enum jaco_holders {
+	JACO_HOLDERS_UNASKED, /* there is no cluster to ask */
+	JACO_HOLDERS_UNKNOWN, /* none of those that answered */
+	JACO_HOLDERS_NONE,
+	JACO_HOLDERS_SOME,
+};
+
 /* The image that was made of a service's build:. */
 struct jaco_built {
 	const char *service, *image;
@@ -356,6 +364,7 @@ struct jaco_manifest_options {
 	size_t (*count_servers)(void *ctx);
 	bool (*is_shared)(void *ctx, const char *path);
 	bool (*is_node_file)(void *ctx, const char *path);
+	enum jaco_holders (*find_holders)(void *ctx, const char *path); /* may be NULL */
 	/* Will the cluster add the keys that protect stands for?  NULL: no. */
 	bool (*is_derived_later)(void *ctx);
 	/* NULL: only small files are sent, in the document.  Errors: LIMIT_EXCEEDED, and others. */
@@ -484,6 +493,9 @@ struct jaco_cluster_facts {
 	size_t other_services;			 /* how many, also for the cluster's limits */
 	bool may_privileged;           /* caller's token allows it, or the caller is local */
 	const struct jaco_strings *scope; /* the caller's deployments; NULL: all */
+	/* Paths of the deployment's data that the caller may keep without privileges.  A value
+	 * other than "" says why it may not. */
+	struct jaco_pairs own_paths;
 	bool is_pooled; /* the files came from a caller that may not choose addresses */
 	bool exposes_storage_password; /* backup jobs send it over plain HTTP; only with @scope */
 	bool require_privileged_label; /* jacod.yaml */

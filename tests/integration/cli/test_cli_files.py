@@ -93,14 +93,13 @@ def test_text_files_are_inlined_even_for_writable_mounts(work):
         assert config("./" + source) == (1, ""), source
     assert config("./log:/log") == (0, "")      # it is empty, so the node creates it
     # data, and what no container could write if it were sent
-    as_file = "if the container only reads the file, add :ro"
-    for volumes, more, remedy in (
-            ("./app.db:/app.db", "", as_file),
-            ("'data:/data', './nginx.conf:/data/redis.conf'", "", as_file),
-            ("./nginx.conf:/run/a", ", tmpfs: '/run:size=1m'", as_file),
-            ("./nginx.conf:/a", ", read_only: true", as_file)):
+    for volumes, more, warning in (
+            ("./app.db:/app.db", "", "where the replica runs; if the container only reads the file, add :ro"),
+            ("'data:/data', './nginx.conf:/data/redis.conf'", "", "mounts it read-only"),
+            ("./nginx.conf:/run/a", ", tmpfs: '/run:size=1m'", "mounts it read-only"),
+            ("./nginx.conf:/a", ", read_only: true", "mounts it read-only")):
         n, said = config(volumes, more)
-        assert n == 0 and "on the node where the replica runs; " + remedy in said, (volumes, said)
+        assert n == 0 and warning in said, (volumes, said)
     # who names the nodes has the files there
     overlay = (work / "jaco.yaml").read_text()
     (work / "jaco.yaml").write_text("deployment: a\nservices: [{name: web, placement: hosts, hosts: [n1]}]\n")
@@ -110,12 +109,12 @@ def test_text_files_are_inlined_even_for_writable_mounts(work):
     # it takes no room from what is only read
     (work / "long").write_text("a" * 128 * 1024)
     n, said = config(", ".join("./long:/%d%s" % (i, ":ro" if i > 2 else "") for i in range(6)))
-    assert n == 3 and "on the node" in said and "loses its changes" not in said, said
+    assert n == 3 and "mounts it read-only" in said and "loses its changes" not in said, said
     # nor from the rest of the document, which has a bound
     (work / "big").write_text("a" * 400000)
     big = ", configs: [big]}}\nconfigs: {big: {file: ./big"
     n, said = config("./long:/a", big)
-    assert n == 1 and "on the node where the replica runs; copy the file" in said, said
+    assert n == 1 and "mounts it read-only" in said, said
     assert config("./long:/docker-entrypoint-initdb.d/a.sql", big) == (1, "")    # it is sent as an image
 
 

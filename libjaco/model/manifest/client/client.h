@@ -226,6 +226,18 @@ const char *jaco_client_keep_imported(struct jaco_client *client,
 bool jaco_client_is_missing_file(const struct jaco_client *client, const char *service,
 				 const char *path, const char *target);
 
+/* Which nodes have their own file for the source at @path, which @service mounts at @target?
+ * Where the deployed revision mounts a path of the node, doubt counts as JACO_HOLDERS_SOME. */
+enum jaco_holders jaco_client_find_holders(const struct jaco_client *client, const char *service,
+					   const char *path, const char *target);
+
+/* Is the source at @path a file by its name, which is neither here, nor deployed, nor on a node? */
+bool jaco_client_is_absent_file(const struct jaco_client *client, const char *service,
+				const char *path, const char *target);
+
+/* Has @path the name of a database, such as app.sqlite?  A copy of one would lose its writes. */
+bool jaco_client_is_database(const char *path);
+
 /* Is the writable source at @path a file that starts empty on its node? */
 bool jaco_client_is_created(const struct jaco_client *client, const char *path);
 

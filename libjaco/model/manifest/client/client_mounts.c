@@ -3,9 +3,10 @@
  * client_mounts.c - bind mounts of what lies beside the compose file.  A replica may run on a node
  * that has no such file.  What it only reads is sent: in the document if it is small, else as an
  * image.  So is a text that it might write, of which each container has a copy, unless the file
- * itself is on every node that may run it, or the containers of the last revision wrote to it.  A
- * writable directory is data (client_directories.c).  What an import found outside Git stays on
- * its node (client_sources.c).  The rest stays a path of the node, with a warning. */
+ * itself is on every node that may run it, or the containers of the last revision wrote to it.
+ * Other files are sent read-only, except databases.  A writable directory is data
+ * (client_directories.c).  What an import found outside Git stays on its node (client_sources.c).
+ * A file that exists nowhere is not mounted.  The rest stays a path of the node, with a warning. */
 #include <stdio.h>
 #include <string.h>
 
@@ -477,6 +478,7 @@ static void send_as_image(struct folding *folding, const struct jaco_yaml_entry 
 	bool was_path = mounted_before(client, service->key, source.target) == JACO_MOUNTED_PATH;
 	struct jaco_err err = JACO_ERR_INIT;
 	struct jaco_packed packed = {0};
+	bool is_optional = !source.is_read_only && !source.is_script;
 	size_t n_before = volumes->n;
 
 	if (!client->options->pack || *source.target != '/' ||
@@ -489,8 +491,8 @@ static void send_as_image(struct folding *folding, const struct jaco_yaml_entry 
 		packed.obstacle = err.text;
 	if (!packed.image)
 		volumes->n = n_before;
-	if (err.code &&
-	    (err.code != JACO_LIMIT_EXCEEDED || !(was_path || may_stay(client, service->key)))) {
+	if (err.code && (err.code != JACO_LIMIT_EXCEEDED ||
+			 !(was_path || is_optional || may_stay(client, service->key)))) {
 		jaco_client_refuse_parcel(client, item->pos, service->key, &err);
 	} else if (packed.obstacle) {
 		jaco_vars_set(&folding->obstacles, source.path, packed.obstacle);
@@ -504,6 +506,39 @@ static void send_as_image(struct folding *folding, const struct jaco_yaml_entry 
 }
 
 /* -- one mount after another ---------------------------------------------------------------- */
+
+/* A container may create or change what is inside a directory that it writes to. */
+static bool is_inside_written(const struct folding *folding, const char *path)
+{
+	return jaco_path_is_below_any(jaco_client_dir(folding->client->arena, path),
+				      folding->written.items, folding->written.n);
+}
+
+/* Would the engine create the missing source of @item? */
+static bool creates_source(const struct jaco_yaml_node *item)
+{
+	return item->kind == JACO_YAML_SCALAR ||
+	       is_true(jaco_yaml_text(jaco_yaml_get(item, "bind"), "create_host_path"));
+}
+
+static void tell_unsent(struct folding *folding, struct jaco_pos pos, const char *service,
+			const char *path, const char *why, const char *remedy)
+{
+	struct jaco_client *client = folding->client;
+	struct jaco_finding finding = {
+		.severity = JACO_SEVERITY_WARNING,
+		.pos = pos,
+		.path = jaco_arena_printf(client->arena, "services.%.63s.volumes", service),
+		.message = jaco_arena_printf(client->arena, "%.200s %s",
+					     jaco_client_relative(client, path), why),
+		.remedy = remedy,
+		.detail_key = JACO_DETAIL_IDLE,
+		.detail_value = JACO_IDLE_UNSENT};
+
+	if (!jaco_vars_get(&folding->told, finding.message))
+		jaco_findings_add(client->findings, &finding);
+	jaco_vars_set(&folding->told, finding.message, "");
+}
 
 /* What services write to is data anyway, and a database reads its scripts only once. */
 static void fold_source(struct folding *folding, const struct jaco_yaml_entry *service, size_t at)
@@ -537,6 +572,93 @@ static void fold_reader(struct folding *folding, const struct jaco_yaml_entry *s
 		send_as_image(folding, service, at);
 }
 
+/* The engine would make a directory of it, and an empty file must not stand in for settings. */
+static void fold_drop_absent(struct folding *folding, const struct jaco_yaml_entry *service)
+{
+	struct jaco_client *client = folding->client;
+	struct jaco_yaml_node *volumes = jaco_yaml_get(service->value, "volumes");
+
+	for (size_t i = volumes && volumes->kind == JACO_YAML_SEQ ? volumes->n : 0; i-- > 0;) {
+		struct jaco_yaml_node *item = volumes->entries[i].value;
+		struct source source;
+
+		if (!source_of(item) || source_of(item)->path != JACO_YAML_PATH_BESIDE ||
+		    !creates_source(item))
+			continue;
+		source = read_source(client, item);
+		if ((!source.is_read_only && jaco_client_is_database(source.path)) ||
+		    is_inside_written(folding, source.path) ||
+		    !jaco_client_is_absent_file(client, service->key, source.path, source.target))
+			continue;
+		tell_unsent(
+			folding, item->pos, service->key, source.path,
+			"does not exist, so it is not mounted",
+			source.is_read_only
+				? "create it and apply again"
+				: "create it, empty if the container fills it, and apply again");
+		memmove(&volumes->entries[i], &volumes->entries[i + 1],
+			(--volumes->n - i) * sizeof(*volumes->entries));
+	}
+}
+
+/* Has the caller a file that could replace the one on the node? */
+static bool has_own_content(const struct folding *folding, const struct source *source)
+{
+	const struct jaco_manifest_options *options = folding->client->options;
+	struct jaco_file_info info;
+
+	return options->look && options->look(options->read_ctx, source->path, &info) > 0 &&
+	       info.bytes > 0 && !jaco_client_is_database(source->path) &&
+	       !jaco_client_is_database(source->target) &&
+	       !is_inside_written(folding, source->path);
+}
+
+/* Can it be sent without hiding a file that a node has? */
+static bool may_send(const struct folding *folding, const char *service,
+		     const struct source *source)
+{
+	return has_own_content(folding, source) &&
+	       jaco_client_find_holders(folding->client, service, source->path, source->target) !=
+		       JACO_HOLDERS_SOME;
+}
+
+/* A file without :ro that the deployed revision mounts from the node.  Returns whether it stays. */
+static bool fold_keep_file(struct folding *folding, const char *service,
+			   struct jaco_yaml_node *item)
+{
+	struct jaco_client *client = folding->client;
+	struct source source = read_source(client, item);
+
+	if (may_stay(client, service) || jaco_client_is_placed(client, source.path))
+		return true;
+	if (may_send(folding, service, &source))
+		return false;
+	if (client->options->is_remote && has_own_content(folding, &source)) {
+		tell_unsent(folding, item->pos, service, source.path,
+			    "is not sent, because the node may have its own version",
+			    "to send it, add :ro");
+		source_of(item)->path = JACO_YAML_PATH_WRITTEN;
+	}
+	return true;
+}
+
+/* Nothing tells whether such a file is data.  A write to it then fails, instead of being lost. */
+static void fold_read_only(struct folding *folding, const struct jaco_yaml_entry *service,
+			   size_t at)
+{
+	struct jaco_yaml_node *item = jaco_yaml_get(service->value, "volumes")->entries[at].value;
+	struct source source = read_source(folding->client, item);
+
+	if (!may_send(folding, service->key, &source))
+		return;
+	send_as_image(folding, service, at);
+	if (!source_of(item))
+		tell(folding->client, item->pos, service->key,
+		     "add :ro if the container only reads it, or mount its directory",
+		     &folding->told, "apply sends %.200s to the nodes, and mounts it read-only",
+		     source.path);
+}
+
 static void fold_writer(struct folding *folding, const struct jaco_yaml_entry *service, size_t at)
 {
 	struct jaco_client *client = folding->client;
@@ -550,11 +672,14 @@ static void fold_writer(struct folding *folding, const struct jaco_yaml_entry *s
 		jaco_client_add_directory(client, source.path, service->key, pos,
 					  mounted_before(client, service->key, source.target) ==
 						  JACO_MOUNTED_PATH);
-	} else if (is_of_node(client, service->key, &source)) {
+	} else if (is_of_node(client, service->key, &source) &&
+		   fold_keep_file(folding, service->key, item)) {
 		return;
 	} else if (!ship(client, service->value, at, false)) {
 		if (source.is_script)
 			send_as_image(folding, service, at);
+		else
+			fold_read_only(folding, service, at);
 	} else if (!source.is_script) {
 		tell(client, pos, service->key,
 		     "add :ro if the container only reads it, or write an absolute path of the "
@@ -581,6 +706,12 @@ static void fold_rest(struct folding *folding, const struct jaco_yaml_entry *ser
 	     jaco_client_is_created(client, source.path)) ||
 	    jaco_client_is_data(client, source.path, is_directory(client, source.path)))
 		return;
+	if (is_beside && !source.is_read_only && jaco_client_is_database(source.path) &&
+	    jaco_client_is_absent_file(client, service->key, source.path, source.target)) {
+		tell_unsent(folding, item->pos, service->key, source.path,
+			    "does not exist, so it starts empty on its node", NULL);
+		return;
+	}
 	tell(client, item->pos, service->key,
 	     obstacle ? jaco_arena_printf(client->arena, "it is not sent, because %s", obstacle)
 		      : remedy_of(client, &source, is_beside),
@@ -657,6 +788,8 @@ void jaco_client_fold_mounts(struct jaco_client *client, struct jaco_yaml_node *
 	for (size_t i = 0; i < services->n; i++)
 		fold_drop_overridden(client, &services->entries[i]);
 	folding.written = list_written(client, services);
+	for (size_t i = 0; i < services->n; i++)
+		fold_drop_absent(&folding, &services->entries[i]);
 	fold_all(&folding, services, fold_source);
 	if (client->options->has_no_directory)
 		jaco_client_fold_pasted(client, root, &folding.written);

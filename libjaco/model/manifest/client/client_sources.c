@@ -4,12 +4,16 @@
  * that are mounted by their path: how to create a missing one, and which ones were imported. */
 #include <string.h>
 
+#include "libjaco/base/path.h"
 #include "libjaco/base/str.h"
+#include "libjaco/model/imageref.h"
 #include "libjaco/model/manifest/client/client.h"
 #include "libjaco/model/manifest/compose/compose.h"
+#include "libjaco/model/manifest/data/sources.h"
 #include "libjaco/model/manifest/yaml/read.h"
 
 #define ENGINE_MODE 0755 /* of a directory that the engine creates, for root */
+#define NEW_MODE    0644 /* of a database that is missing here, as touch would create it */
 
 struct jaco_client_source *jaco_client_add_source(struct jaco_client *client, const char *service,
 						  struct jaco_yaml_node *item, const char *path,
@@ -115,6 +119,86 @@ const char *jaco_client_keep_imported(struct jaco_client *client, struct jaco_cl
 	return source->imported.node;
 }
 
+/* --- single files --- */
+
+static bool sources_has_suffix(const char *path, const char *const *suffixes, size_t n)
+{
+	const char *name = jaco_path_name(path), *dot = strrchr(name, '.');
+
+	return jaco_str_is_in(dot ? dot : name, suffixes, n);
+}
+
+bool jaco_client_is_database(const char *path)
+{
+	static const char *const suffixes[] = {".bolt", ".db",  ".db3",    ".duckdb",
+					       ".kdbx", ".rdb", ".sqlite", ".sqlite3"};
+
+	return sources_has_suffix(path, suffixes, JACO_ARRAY_SIZE(suffixes));
+}
+
+/* A dot alone is not enough: ./example.com or ./data.old may be a directory of data. */
+static bool sources_is_surely_file(const char *path)
+{
+	static const char *const suffixes[] = {
+		".cfg", ".cnf",  ".conf",     ".config", ".crt",      ".css",      ".csv",
+		".env", ".hcl",  ".htaccess", ".html",   ".htpasswd", ".ico",      ".ini",
+		".jar", ".jks",  ".jpg",      ".js",     ".json",     ".key",      ".log",
+		".lua", ".mmdb", ".p12",      ".pem",    ".php",      ".png",      ".properties",
+		".py",  ".rb",   ".sh",       ".sql",    ".svg",      ".template", ".toml",
+		".txt", ".vcl",  ".xml",      ".yaml",   ".yml",      "Caddyfile", "Corefile"};
+
+	return sources_has_suffix(path, suffixes, JACO_ARRAY_SIZE(suffixes)) ||
+	       jaco_client_is_database(path);
+}
+
+static struct jaco_use sources_get_deployed(const struct jaco_client *client, const char *service,
+					    const char *target)
+{
+	const struct jaco_manifest *deployed = jaco_client_deployed(client);
+
+	return jaco_sources_get(deployed,
+				deployed ? jaco_manifest_service(deployed, service) : NULL,
+				jaco_compose_clean_path(client->arena, target));
+}
+
+enum jaco_holders jaco_client_find_holders(const struct jaco_client *client, const char *service,
+					   const char *path, const char *target)
+{
+	const struct jaco_manifest_options *options = client->options;
+	struct jaco_use before = sources_get_deployed(client, service, target);
+
+	if (!options->find_holders || options->preview || options->has_no_directory ||
+	    jaco_client_is_placed(client, path))
+		return JACO_HOLDERS_SOME;
+	if (before.kind == JACO_USE_COPY)
+		return JACO_HOLDERS_NONE;
+	if (!before.mount || before.mount->type != JACO_MOUNT_BIND)
+		return options->find_holders(options->read_ctx, path);
+	if (before.path && before.path->type == JACO_PATH_FILE)
+		return JACO_HOLDERS_SOME;
+	return options->find_holders(options->read_ctx, before.mount->source) == JACO_HOLDERS_NONE
+		       ? JACO_HOLDERS_NONE
+		       : JACO_HOLDERS_SOME;
+}
+
+bool jaco_client_is_absent_file(const struct jaco_client *client, const char *service,
+				const char *path, const char *target)
+{
+	const struct jaco_manifest *deployed;
+	struct jaco_file_info info;
+	enum jaco_holders holders;
+
+	if (!sources_is_surely_file(path) || !sources_is_surely_file(target) ||
+	    sources_look(client, path, &info) >= 0 || client->options->imported_on)
+		return false;
+	deployed = jaco_client_deployed(client);
+	if (sources_get_deployed(client, service, target).kind ||
+	    (deployed && jaco_manifest_path(deployed, jaco_client_relative(client, path))))
+		return false;
+	holders = jaco_client_find_holders(client, service, path, target);
+	return holders == JACO_HOLDERS_NONE || holders == JACO_HOLDERS_UNKNOWN;
+}
+
 /* --- sources that a node creates --- */
 
 static bool sources_is_mounted(const struct jaco_manifest *manifest, const char *path)
@@ -154,6 +238,7 @@ bool jaco_client_is_missing_file(const struct jaco_client *client, const char *s
 	const struct jaco_manifest *deployed;
 	const struct jaco_node_path *before;
 	const struct jaco_service *old;
+	const struct jaco_mount *mount;
 	struct jaco_file_info info;
 
 	if (client->options->preview || client->options->has_no_directory ||
@@ -167,6 +252,9 @@ bool jaco_client_is_missing_file(const struct jaco_client *client, const char *s
 		return before->type == JACO_PATH_FILE || before->type == JACO_PATH_REQUIRED;
 	old = jaco_manifest_service(deployed, service);
 	target = jaco_compose_clean_path(client->arena, target);
+	mount = old ? JACO_FIND(old->mounts, old->n_mounts, .target, target) : NULL;
+	if (mount && mount->is_sent)
+		return jaco_imageref_sent(mount->source) == JACO_SENT_ONE_FILE;
 	return old && JACO_FIND(old->files, old->n_files, .target, target);
 }
 
@@ -205,6 +293,14 @@ static bool sources_describe_new(const struct jaco_client *client,
 
 	if (found < 0 && sources_is_single_file(client, source)) {
 		*out = (struct jaco_node_path){.type = JACO_PATH_REQUIRED};
+		return true;
+	}
+	if (found < 0 && jaco_client_is_database(source->path) &&
+	    !jaco_client_is_data(client, source->path, true) &&
+	    jaco_client_is_absent_file(client, source->s.service, source->path, source->s.target)) {
+		(void)sources_look(client, jaco_client_dir(client->arena, source->path), &info);
+		*out = (struct jaco_node_path){
+			.type = JACO_PATH_FILE, .uid = info.uid, .gid = info.gid, .mode = NEW_MODE};
 		return true;
 	}
 	if (found < 0 ||
