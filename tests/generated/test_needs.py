@@ -152,7 +152,7 @@ def test_bound_volume_waits_for_the_disk_of_its_directory(site):
 def test_plan_warns_that_an_existing_volume_ignores_a_new_device(site):
     site.apply({"web": app("files:/data")}, "")
     declare_files(site, driver_opts={"type": "none", "o": "bind", "device": "/srv/bound"})
-    assert "keeps the device that it was created with" in site.cluster.jaco("apply", "--dry-run")[2]
+    assert "ignores the change of driver_opts.device" in site.cluster.jaco("apply", "--dry-run")[2]
 
 
 def test_copy_may_not_write_to_the_bound_directory_of_its_original(site):

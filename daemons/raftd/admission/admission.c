@@ -29,6 +29,7 @@
 #include "daemons/raftd/admission/images.h"
 #include "daemons/raftd/admission/inherit.h"
 #include "daemons/raftd/admission/masked.h"
+#include "daemons/raftd/admission/own_paths.h"
 #include "daemons/raftd/admission/plan_answer.h"
 #include "daemons/raftd/admission/preview.h"
 #include "daemons/raftd/admission/protection.h"
@@ -38,9 +39,9 @@
 #include "daemons/raftd/admission/together.h"
 #include "daemons/raftd/admission/upgrade.h"
 #include "daemons/raftd/admission/variables.h"
+#include "daemons/raftd/admission/volume_options.h"
 #include "libjaco/base/str.h"
 #include "libjaco/model/engine_api.h"
-#include "libjaco/model/manifest/advice.h"
 #include "libjaco/model/manifest/compare/rerun.h"
 #include "libjaco/model/manifest/data/pieces.h"
 #include "libjaco/model/manifest/yaml/read.h"
@@ -68,10 +69,8 @@ static int admission_refuse(struct apply *apply, struct jaco_err *err)
 		if (one->severity != JACO_SEVERITY_ERROR || ++n < 2)
 			continue;
 		(void)jaco_str_format(key, sizeof(key), "finding_%zu", n);
-		text = jaco_finding_text(findings, one);
-		if (one->code == JACO_PORT_CONFLICT && one->remedy &&
-		    strlen(code) + strlen(text) + 2 >= sizeof(err->details[0].value))
-			text = jaco_arena_printf(apply->arena, "%s: %s", one->path, one->remedy);
+		text = jaco_finding_fit(
+			findings, one, sizeof(err->details[0].value) - strlen(code) - sizeof(": "));
 		jaco_err_detail(err, key, "%s: %s", code, text);
 	}
 	return jaco_err_pass(err);
@@ -109,6 +108,7 @@ static int admission_resolve(struct apply *apply, struct jaco_err *err)
 	if (apply->cluster.other_services + apply->manifest->n_services > JACO_SERVICES_MAX &&
 	    feature_gate_require(apply->facts, JACO_FEATURE_MANY_SERVICES, err) < 0)
 		return jaco_err_pass(err);
+	apply->cluster.own_paths = own_paths_list(apply);
 	return jaco_manifest_admit(apply->manifest, &apply->cluster, &apply->findings, err) < 0
 		       ? admission_refuse(apply, err)
 		       : 0;
@@ -251,31 +251,6 @@ static int admission_check_bound_volumes(const struct apply *apply, struct jaco_
 			return jaco_err_pass(err);
 	}
 	return 0;
-}
-
-/* An engine reads driver_opts only when it creates the volume. */
-static void admission_warn_volume_options(struct apply *apply)
-{
-	const struct jaco_manifest *old = apply->old_manifest;
-
-	for (size_t i = 0; old && i < apply->manifest->n_volumes; i++) {
-		const struct jaco_volume *now = &apply->manifest->volumes[i];
-		const struct jaco_volume *before =
-			JACO_FIND(old->volumes, old->n_volumes, .engine_name, now->engine_name);
-		const char *device = jaco_pairs_get(&now->driver_opts, "device");
-		const char *former = before ? jaco_pairs_get(&before->driver_opts, "device") : NULL;
-
-		if (before && !now->is_external && !before->is_external &&
-		    jaco_pieces_access_by_any(old, now->engine_name) && (device || former) &&
-		    !jaco_str_eq(device, former))
-			jaco_advice_add(
-				&apply->findings, now->pos, "volumes",
-				"to move its data, add a new volume and copy the files to it",
-				jaco_arena_printf(apply->arena,
-						  "where volume %s already exists, it keeps "
-						  "the device that it was created with",
-						  now->name));
-	}
 }
 
 /* The records decide which data is used, whatever revision the files come from. */
@@ -524,7 +499,7 @@ static int admission_plan(struct apply *apply, struct wire_applied *plan, struct
 		return jaco_err_pass(err);
 	protection_warn(apply);
 	renamed_warn(apply);
-	admission_warn_volume_options(apply);
+	volume_options_warn(apply);
 	jaco_initial_warn(apply->old_manifest, apply->manifest, &apply->findings);
 	*plan = (struct wire_applied){.plan = apply->plan,
 				      .dry_run = apply->req->dry_run,

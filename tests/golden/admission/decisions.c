@@ -7,6 +7,7 @@
  *     tag NODE JSON        the pin that NODE has under a tag; the node "registry" answers pulls
  *     jaco.yaml:           the indented lines that follow are that file; also compose.yaml:
  *     apply [JSON]         JSON: further fields of the request
+ *     caller WHO           root, or a token without privileges: * or its deployment
  *     rollback N [discard]
  *     switch ID NODE       the upgrade ID has converted its data on NODE
  *
@@ -33,6 +34,7 @@ static struct {
 	struct api_facts facts;
 	struct jaco_buf jaco, compose;
 	const char *deployment; /* of the last apply */
+	const char *token;      /* its deployment, or "*"; NULL: the caller is root */
 	struct wire_pin *tags;
 	size_t n_tags;
 	struct jaco_err err;
@@ -147,7 +149,8 @@ static void decide(const struct wire_apply *req, const struct deploy_cause *caus
 	struct jaco_call caller = {.arena = &world.arena,
 				   .role = ROLE_ADMIN,
 				   .identity = "local:root",
-				   .allow_privileged = true};
+				   .allow_privileged = !world.token};
+	struct wire_strs scope = {.v = &world.token, .n = 1}, networks = {.n = 0};
 	struct admission_request request = {
 		.files = documents_parse(req->jaco, req->compose, &world.arena),
 		.options = req,
@@ -159,6 +162,10 @@ static void decide(const struct wire_apply *req, const struct deploy_cause *caus
 	struct wire_applied plan;
 	int rc;
 
+	if (world.token && !jaco_str_eq(world.token, "*")) {
+		caller.scope = &scope;
+		caller.networks = &networks;
+	}
 	world.deployment = request.files.deployment;
 	world.facts.now_ms += 60000;
 	while ((rc = admission_decide(&request, &world.facts, &plan, &txn, &refusal)) ==
@@ -169,7 +176,10 @@ static void decide(const struct wire_apply *req, const struct deploy_cause *caus
 		request.files = documents_parse(req->jaco, req->compose, &world.arena);
 	}
 	if (rc < 0) {
-		printf("refused, %s: %s\n\n", jaco_code_name(refusal.code), refusal.text);
+		printf("refused, %s: %s\n", jaco_code_name(refusal.code), refusal.text);
+		if (jaco_err_get_detail(&refusal, "finding_2"))
+			printf("  %s\n", jaco_err_get_detail(&refusal, "finding_2"));
+		printf("\n");
 		return;
 	}
 	print_plan(&plan);
@@ -250,6 +260,8 @@ static struct jaco_buf *play(char *line)
 		put_tag(first, line);
 	else if (jaco_str_eq(verb, "apply"))
 		play_apply(first);
+	else if (jaco_str_eq(verb, "caller"))
+		world.token = jaco_str_eq(first, "root") ? NULL : first;
 	else if (jaco_str_eq(verb, "rollback"))
 		play_rollback(strtoull(first, NULL, 10), jaco_str_eq(line, "discard"));
 	else if (jaco_str_eq(verb, "switch"))

@@ -225,22 +225,58 @@ static void check_engines(struct admit *admit, const struct jaco_service *s)
 		}
 }
 
+/* "" if the caller may keep the path of @gate, else why not; NULL if that is not its own data. */
+static const char *find_own_path(const struct admit *admit, const struct jaco_gate *gate)
+{
+	const struct jaco_pairs *paths = &admit->facts->own_paths;
+	const struct jaco_pair *own = JACO_FIND(paths->items, paths->n, .key, gate->bound);
+
+	return own ? own->value : NULL;
+}
+
+/* The user did not write the backup job, so the error names the service that mounts its data. */
+static bool is_refused_elsewhere(const struct admit *admit, const struct jaco_service *s,
+				 const struct jaco_gate *gate)
+{
+	const struct jaco_service *user =
+		s->backup && s->beside ? jaco_manifest_service(admit->manifest, s->beside) : NULL;
+
+	for (size_t i = 0; gate->bound && user && !user->backup && i < user->n_gates; i++)
+		if (jaco_str_eq(user->gates[i].bound, gate->bound))
+			return true;
+	return false;
+}
+
+static const char *advise_gate(const struct admit *admit, const struct jaco_gate *gate)
+{
+	const struct jaco_directory *directory =
+		gate->bound ? jaco_manifest_directory(admit->manifest, gate->bound) : NULL;
+	const char *obstacle = find_own_path(admit, gate);
+
+	if (obstacle)
+		return jaco_arena_printf(admit->findings->arena, "%s, so " JACO_PRIVILEGED_REMEDY,
+					 obstacle);
+	if (directory && jaco_str_starts(directory->source, "./"))
+		return "use a named volume, or have an administrator apply this directory once";
+	if (gate->is_of_scope && gate->is_of_node && !admit->facts->scope &&
+	    jaco_str_eq(gate->key, "volumes"))
+		return "use a named volume, a directory directly in /srv, or a token issued with "
+		       "--allow-privileged";
+	return JACO_PRIVILEGED_REMEDY;
+}
+
 static void refuse_gate(struct admit *admit, const struct jaco_service *s,
 			const struct jaco_gate *gate)
 {
-	bool is_path = gate->is_of_scope && gate->is_of_node && !admit->facts->scope &&
-		       jaco_str_eq(gate->key, "volumes");
-
+	if (jaco_str_eq(find_own_path(admit, gate), "") || is_refused_elsewhere(admit, s, gate))
+		return;
 	report(admit, JACO_PERMISSION_DENIED, gate->pos, path_of(admit, s->name, gate->key),
 	       jaco_arena_printf(admit->findings->arena, "service \"%.63s\" uses %s, which %s",
 				 s->name, gate->why,
 				 jaco_gate_is_shut(gate, NULL)
 					 ? "needs a privileged token"
 					 : "a token issued with --deployment does not allow"),
-	       is_path ? "use a named volume, a directory directly in /srv, or a token issued "
-			 "with --allow-privileged"
-		       : JACO_PRIVILEGED_REMEDY,
-	       "key", gate->key);
+	       advise_gate(admit, gate), "key", gate->key);
 }
 
 static void check_gates(struct admit *admit, const struct jaco_service *s)
