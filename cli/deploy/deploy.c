@@ -263,7 +263,7 @@ int deploy_plan(struct cli *cli, struct deploy_request request, struct jaco_err 
 
 	if (rc != 0)
 		return rc;
-	plan_print(cli, &got);
+	plan_print_files(cli, &got, files.manifest);
 	protection_print_plan(cli, files.manifest);
 	upgrade_say_plan(cli, &got);
 	(void)out_message(cli, &wire_applied_desc, &got);
@@ -295,7 +295,7 @@ int deploy_submit(struct cli *cli, struct deploy_request request, struct jaco_er
 	if (got.upgrade && request.wait_ms < 0)
 		return release_finish(cli, &got, files.manifest, request.wait_ms, &traffic, err);
 	if (!got.upgrade)
-		plan_print(cli, &got);
+		plan_print_files(cli, &got, files.manifest);
 	if (plan_changes_protection(&got))
 		protection_print_plan(cli, files.manifest);
 	out_say(cli, "%s: revision %llu %s", got.deployment, (unsigned long long)got.revision,

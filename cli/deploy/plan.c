@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "cli/commands.h"
+#include "cli/deploy/summary.h"
 #include "cli/follow/revision.h"
 #include "cli/terminal/out.h"
 #include "libjaco/base/str.h"
@@ -62,7 +63,8 @@ static void plan_add_kept_data(struct jaco_buf *out, struct cli *cli, const stru
 
 /* Most of the server's warnings are those of the same library the client has already printed; all
  * of them are for -o json. */
-void plan_print(struct cli *cli, const struct wire_applied *got)
+void plan_print_files(struct cli *cli, const struct wire_applied *got,
+		      const struct jaco_manifest *manifest)
 {
 	size_t n = got->changes.n;
 	struct wire_change *rows = jaco_arena_alloc_n(&cli->arena, n + 1, sizeof(*rows));
@@ -72,6 +74,8 @@ void plan_print(struct cli *cli, const struct wire_applied *got)
 	if (n && !cli->is_quiet && cli->format == CLI_TABLE) {
 		memcpy(rows, got->changes.v, n * sizeof(*rows)); /* as they came for -o json */
 		n = jaco_changes_join(rows, n, &cli->arena);
+		if (manifest && manifest->is_protected && !cli_opt(cli, "verbose"))
+			n = summary_join(rows, n, manifest, &cli->arena);
 		is_narrow = !plan_fits_terminal(cli, rows, n);
 		for (size_t i = 0; is_narrow && i < n; i++)
 			plan_fold_fields(&cli->arena, &rows[i]);
@@ -86,6 +90,11 @@ void plan_print(struct cli *cli, const struct wire_applied *got)
 	}
 	if (got->omitted)
 		out_say(cli, "... and %u more", got->omitted);
+}
+
+void plan_print(struct cli *cli, const struct wire_applied *got)
+{
+	plan_print_files(cli, got, NULL);
 }
 
 /* Whether a plan changes the number of replicas, which ends an override. */

@@ -9,6 +9,10 @@
 /* Print the table of changes, unless the output is for a program. */
 void plan_print(struct cli *cli, const struct wire_applied *got);
 
+/* The same for the files of @manifest.  With protect, only --verbose shows every row. */
+void plan_print_files(struct cli *cli, const struct wire_applied *got,
+		      const struct jaco_manifest *manifest);
+
 /* Print the values of jaco scale and jaco secret set that still override @manifest. */
 void plan_print_overrides(struct cli *cli, const struct wire_applied *got,
 			  const struct jaco_manifest *manifest);

@@ -19,6 +19,7 @@
 #include "libjaco/rules/gate.h"
 #include "libjaco/rules/sites.h"
 #include "libjaco/rules/standby.h"
+#include "libjaco/status/report/changes.h"
 #include "libjaco/status/report/standby.h"
 #include "libjaco/wire/records.h"
 
@@ -26,6 +27,8 @@
 #define REPLICATION_OUTAGE "10s"
 #define COPY_OUTAGE        "45s"
 #define MANUAL_OUTAGE      "until jaco promote"
+
+#define DATA_WIDTH 40 /* of the names in a joined row */
 
 static const struct out_column columns[] = {
 	{"DATA", "data"},       {"SIZE", "size"},     {"NODE", "node"},
@@ -308,6 +311,43 @@ static void protection_on_size(void *ctx, const void *event)
 	}
 }
 
+static bool protection_is_alike(const struct wire_protection_row *a,
+				const struct wire_protection_row *b)
+{
+	return !a->size && !b->size && jaco_str_eq(a->node, b->node) &&
+	       jaco_str_eq(a->standby, b->standby) && jaco_str_eq(a->backup, b->backup) &&
+	       jaco_str_eq(a->loss, b->loss) && jaco_str_eq(a->outage, b->outage) &&
+	       jaco_str_eq(a->note, b->note);
+}
+
+/* New data with the same protection shares a row.  A row with a note names all its data. */
+static void protection_join_rows(struct protection *p)
+{
+	struct jaco_arena *arena = &p->cli->arena;
+
+	for (size_t i = 0; i < p->n; i++) {
+		struct wire_protection_row *row = &p->v[i];
+		struct jaco_strings names = {.n = 0};
+		size_t kept = i + 1, width = strlen(row->data);
+
+		jaco_strings_add(arena, &names, row->data);
+		for (size_t k = i + 1; k < p->n; k++) {
+			size_t wider = width + strlen(", ") + strlen(p->v[k].data);
+
+			if (protection_is_alike(row, &p->v[k]) &&
+			    (!row->note || wider <= DATA_WIDTH)) {
+				jaco_strings_add(arena, &names, p->v[k].data);
+				width = wider;
+			} else {
+				p->v[kept++] = p->v[k];
+			}
+		}
+		p->n = kept;
+		row->data = jaco_changes_list(names.items, names.n,
+					      row->note ? SIZE_MAX : DATA_WIDTH / 2, arena);
+	}
+}
+
 static int protection_print(struct protection *p, struct jaco_err *err)
 {
 	const char *name = p->manifest->deployment;
@@ -345,6 +385,8 @@ static int protection_print(struct protection *p, struct jaco_err *err)
 	for (size_t i = 0; p->cli->format == CLI_TABLE && i < p->n; i++)
 		if (p->v[i].hourly)
 			p->v[i].backup = "files, hourly";
+	if (p->is_plan && !cli_opt(p->cli, "verbose"))
+		protection_join_rows(p);
 	if (p->is_plan && p->n)
 		puts("");
 	if (!p->is_plan || p->n)

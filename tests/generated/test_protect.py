@@ -417,7 +417,9 @@ def test_cluster_names_the_line_of_a_wrong_setting(application, keys, error):
 
 def test_excluded_directory_may_end_with_a_slash(application):
     shape = {"web": app("/srv/films/:/media", "./cache/:/cache")}
-    assert application.apply(shape, "protect: {exclude: [/srv/films/, ./cache/]}").count("it is excluded") == 2
+    plan = application.apply(shape, "protect: {exclude: [/srv/films/, ./cache/]}")
+    excluded, = (line for line in plan.splitlines() if "it is excluded" in line)
+    assert "/srv/films" in excluded and "./cache" in excluded
     assert "data_unprotected" not in application.jaco("status", "-o", "json")
 
 

@@ -80,3 +80,16 @@ size_t jaco_changes_join(struct wire_change *rows, size_t n, struct jaco_arena *
 	}
 	return kept;
 }
+
+const char *jaco_changes_list(const char *const *names, size_t n, size_t width,
+			      struct jaco_arena *arena)
+{
+	const char *text = names[0];
+
+	for (size_t i = 1; i < n; i++) {
+		if (strlen(text) + strlen(names[i]) > width && i + 1 < n)
+			return jaco_arena_printf(arena, "%s and %zu more", text, n - i);
+		text = jaco_arena_printf(arena, "%s, %s", text, names[i]);
+	}
+	return text;
+}

@@ -11,3 +11,7 @@
 /* Merge consecutive added or removed ports into one row, and truncate long lists of fields.
  * Returns the new number of rows. */
 size_t jaco_changes_join(struct wire_change *rows, size_t n, struct jaco_arena *arena);
+
+/* "a, b, c", or "a, b and 7 more" if that is wider than about @width.  @n is at least 1. */
+const char *jaco_changes_list(const char *const *names, size_t n, size_t width,
+			      struct jaco_arena *arena);

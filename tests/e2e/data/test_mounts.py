@@ -293,7 +293,8 @@ def test_plan_of_an_application_names_its_data_and_fits_on_one_screen(cluster, n
             sh("docker", "-H", "unix://" + host.socket, "tag", "jaco/test:1", image)
     plan = show()
     for one, service in data.items():
-        assert re.search(r"%s data, starts empty (in \S+ )?on the node of %s " % (one, service), plan), plan
+        alone = r"%s data, starts empty (in \S+ )?on the node of %s " % (one, service)
+        assert re.search(r"%s|data, start empty: (\S+, )*%s\b" % (alone, one.split()[1]), plan), plan
 
     cluster.n1.do("apply", path, "--no-wait")
     nodes = {one: wait_for("a node for " + service, lambda: cluster.n1.replicas(name + "/" + service)[0]["node"])

@@ -113,7 +113,7 @@ volumes: {a: {}, b: {}, keys: {}}
     assert re.search("service a .*standby by replication.*service b .*standby by a copy", said, re.S), said
     with open(tmp_path / "jaco.yaml", "a") as f:
         print("\n" + re.search("hide this message:\n(.*)", said)[1], file=f)
-    said = jaco(node, "apply", str(tmp_path), "--dry-run")
+    said = jaco(node, "apply", str(tmp_path), "--dry-run", "-v")
     assert sorted(re.findall(r"ADDED +job backup-(\S+)", said)) == ["a", "b", "keys", "srv-c"], said
     assert re.search("/srv/c .*no standby: it is made once there are three servers", said), said
 
