@@ -9,6 +9,7 @@
 #include "libjaco/rules/migrated.h"
 #include "libjaco/status/remedy.h"
 #include "libjaco/status/report/report.h"
+#include "libjaco/wire/records.h"
 
 static const struct wire_rollout *
 outcome_rollout(const struct jaco_view *view, const struct wire_deployment *deployment, size_t i)
@@ -101,6 +102,51 @@ static bool outcome_explain_rollback(const struct jaco_view *view,
 	return is_serving || has_failed;
 }
 
+/* A domain of @deployment that no container serves; or NULL. */
+static const char *outcome_find_outage(const struct jaco_view *view,
+				       const struct wire_deployment *deployment,
+				       struct jaco_arena *arena)
+{
+	JACO_VIEW_FOREACH_RECORD(view, "/route/", wire_route, route) {
+		const struct wire_service *service =
+			jaco_str_eq(route->deployment, deployment->name) && route->service
+				? jaco_records_service(deployment, route->service)
+				: NULL;
+		struct jaco_report_progress progress;
+
+		if (!service)
+			continue;
+		progress = jaco_report_service(view, deployment->name, service, arena);
+		if (progress.wanted > 0 && progress.ready + progress.old_ready == 0)
+			return jaco_arena_printf(arena, "%s%s",
+						 jaco_str_eq(route->domain, "*") ? deployment->name
+										 : route->domain,
+						 jaco_str_eq(route->path, "/") ? "" : route->path);
+	}
+	return NULL;
+}
+
+/* Give each of the @choices its own line below the error, if all of them fit. */
+static bool outcome_list_choices(const char *choices, struct jaco_err *err)
+{
+	struct jaco_err listed = *err;
+	char key[24];
+
+	for (unsigned i = 2; *choices; i++) {
+		const char *end = strstr(choices, "; ");
+		size_t n = end ? (size_t)(end - choices) : strlen(choices);
+
+		if (n >= sizeof(listed.details[0].value) ||
+		    listed.n_details == JACO_ERR_DETAILS_MAX)
+			return false;
+		(void)jaco_str_format(key, sizeof(key), "finding_%u", i);
+		jaco_err_detail(&listed, key, "%.*s", (int)n, choices);
+		choices += end ? n + strlen("; ") : n;
+	}
+	*err = listed;
+	return true;
+}
+
 /* They are too long for a hint, and matter more than the end of the reason. */
 static void outcome_add_choices(const struct jaco_view *view,
 				const struct wire_deployment *deployment,
@@ -109,15 +155,11 @@ static void outcome_add_choices(const struct jaco_view *view,
 	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
 	const char *change = jaco_migrated_find(view, deployment, rollout->from_revision).change;
 	size_t room = sizeof(err->text) - sizeof("; ");
-	const char *choices;
-	char *reason;
+	const char *outage = outcome_find_outage(view, deployment, &arena), *choices;
+	char *reason = outage ? jaco_arena_printf(&arena, "%s is down: %s", outage, err->text)
+			      : jaco_arena_strdup(&arena, err->text);
+	bool is_listed;
 
-	(void)jaco_report_rollout(deployment, rollout, &choices, &arena);
-	choices = jaco_remedy_for(deployment, choices, &arena);
-	room -= JACO_MIN(room, strlen(choices));
-	reason = jaco_arena_strndup(&arena, err->text, JACO_MIN(room, strlen(err->text)));
-	jaco_str_make_utf8(reason);
-	(void)jaco_str_format(err->text, sizeof(err->text), "%s; %s", reason, choices);
 	if (change)
 		jaco_err_detail(err, "hint", "revision %" PRIu64 " is paused: %s has changed",
 				deployment->revision, change);
@@ -125,6 +167,14 @@ static void outcome_add_choices(const struct jaco_view *view,
 		jaco_err_detail(err, "hint",
 				"revision %" PRIu64 " is paused: it may have migrated data",
 				deployment->revision);
+	(void)jaco_report_rollout(deployment, rollout, &choices, &arena);
+	choices = jaco_remedy_for(deployment, choices, &arena);
+	is_listed = outcome_list_choices(choices, err);
+	room -= is_listed ? 0 : JACO_MIN(room, strlen(choices));
+	reason[JACO_MIN(room, strlen(reason))] = '\0';
+	jaco_str_make_utf8(reason);
+	(void)jaco_str_format(err->text, sizeof(err->text), "%s%s%s", reason, is_listed ? "" : "; ",
+			      is_listed ? "" : choices);
 }
 
 /* The scheduler reacts to a failed replica at once, but to a missing image only after a timeout. */

@@ -40,7 +40,17 @@ def test_new_table_pauses_the_release_and_is_named(gen):
     gen.apply(with_database(1), ROUTE)
     said = gen.apply(with_database(2, "crash", NEW_TABLE=1), ROUTE, status=1)
     assert "the schema (table t1) of db has changed" in said and gen.rollouts()["web"] == "paused"
+    assert "is down" not in said
     assert "the schema (table t1) has changed" in gen.run("rollback", "gen", "--wait")
+
+
+def test_paused_release_says_first_that_the_site_is_down(gen):
+    gen.apply(with_database(1), ROUTE + "services: [{name: web, rollout: {order: stop-first}}]\n")
+    said = gen.apply(with_database(2, "crash", NEW_TABLE=1),
+                     ROUTE + "services: [{name: web, rollout: {order: stop-first}}]\n", status=1)
+    error, *choices = said.partition("Error: ")[2].splitlines()
+    assert error.split(": ")[1] == "web.localhost is down" and "jaco rollback" not in error, said
+    assert any("`jaco rollback gen --to 1`" in line for line in choices), said
 
 
 @pytest.mark.parametrize("keys", [{"image": "mongo:7"}, {"DATABASE_URL": "postgres://me@db.example.com/shop"}])

@@ -181,6 +181,9 @@ static const char *effect_of(const struct plan *plan, const struct jaco_change_i
 		return "replicas without data leave the nodes that are no longer allowed";
 	if (!item->recreates)
 		return "containers are not changed";
+	/* a server with restart: no is a one-shot too */
+	if (service && service->is_one_shot && !service->is_routed && service->n_ports == 0)
+		return "it runs again, until it completes";
 	return plan_stops_first(plan, service)
 		       ? "containers are replaced, the old one stops first: expect a short "
 			 "interruption"

@@ -56,14 +56,15 @@ static int redeploy_read_rollback_target(const struct api_facts *facts,
 	answer->repeated = to == 0 && now.rejected;
 	if (answer->repeated) /* it has its effect already */
 		to = now.revision;
+	if (to == 0 && now.revision == 1)
+		return jaco_err_set(err, JACO_NO_PREVIOUS_REVISION, "%s has only one revision",
+				    req->deployment);
 	if (to == 0)
 		return jaco_err_set(err, JACO_NO_PREVIOUS_REVISION,
-				    now.revision == 1
-					    ? "%s has only one revision"
-					    : "no earlier revision of %s with other files was "
-					      "healthy. To list them, run jaco history; to choose "
-					      "one, add --to N",
-				    req->deployment);
+				    "cannot roll back %s: its earlier revisions never became "
+				    "healthy, or are the same as the current one. To list them, "
+				    "run jaco history %s; to choose one, add --to N",
+				    req->deployment, req->deployment);
 	if (to == JACO_REVISION_STAGED)
 		return jaco_err_set(err, JACO_REVISION_NOT_FOUND, "%s has no revision %llu",
 				    req->deployment, (unsigned long long)to);

@@ -209,7 +209,7 @@ def test_a_rollback_changes_the_release_and_keeps_the_data(node):
                         b"['data:/data']}}\nvolumes: {data: {}}\n" % release, **more)["revision"]
     apply(1)
     apply(1, volumes={"data": "jaco_back_data.1"})
-    fails("no_previous_revision", "with other files", rpc.call, "deploy.rollback", deployment="back")
+    fails("no_previous_revision", "jaco history back", rpc.call, "deploy.rollback", deployment="back")
     apply(2)
     for i in range(2, 25):      # more switches than stored revisions
         last = apply(2, volumes={"data": "jaco_back_data.%d" % i})
@@ -269,7 +269,7 @@ def test_a_rollback_returns_to_what_came_up(node):
     fails("conflict", "revision 2 of shop is current", rpc.call, "deploy.rollback", deployment="shop", undoes=1)
     assert rpc.call("deploy.rollback", deployment="shop", to=1, undoes=2)["revision"] == 3  # good still runs
     assert deployment()["undoes"] == 2 and spec() == good
-    fails("no_previous_revision", "was healthy", rpc.call, "deploy.rollback", deployment="shop")
+    fails("no_previous_revision", "never became healthy", rpc.call, "deploy.rollback", deployment="shop")
     rpc.call("deploy.stop", deployment="shop")
     fails("conflict", "jaco start shop", rpc.call, "deploy.rollback", deployment="shop", to=1)
     assert apply(4) == 4 and (deployment()["previous"], deployment().get("undoes")) == (3, None)
