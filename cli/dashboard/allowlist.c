@@ -59,6 +59,7 @@ static const struct {
 	{"token issue --name *", "--read-only,--allow-privileged,--deployment *,--ttl *,-o json"},
 	{"token list -o json", ""},
 	{"token revoke *", ""},
+	{"top * -o json", ""},
 	{"validate" FILES " -o json", ""},
 	{"volume move * *", "--yes"},
 	{"volume move * --cancel", ""},

@@ -12,6 +12,7 @@ import { drafts, manifest } from "./manifest.js";
 import { masked } from "./mask.js";
 import { fetched, findDeployment, mayChange, model, servicesOf } from "./model.js";
 import { links, stateOf } from "./overview.js";
+import {paths} from "./paths.js";
 import { problems } from "./problems.js";
 import { explain, read } from "./run.js";
 import { secrets } from "./secrets.js";
@@ -62,9 +63,14 @@ function summary(row) {
   const causes = all.filter((one) => !one.is_result);
   const isRolling = model.rollouts.some((one) => one.deployment === row.name && one.state === "in_progress");
   const faults = (causes.length ? causes : all).filter((one) => one.is_fault || one.remedy || !isRolling); // the rollout shows the rest
-  return h("div", { key: "summary" }, faults.length > 0 && problems("Problems", faults, true), operations(row.name), rollouts(row.name),
-    graphs(row.name), replicas(row), mayChange() && h("p", { key: "end", class: "ending" },
-      h("span", { class: "muted" }, "Deleting " + row.name + " removes its containers, domains and revisions."), button("Delete", () => remove(row.name), { class: "risky" })));
+  return h("div", {key : "summary"}, faults.length > 0 && problems("Problems", faults, true),
+	   operations(row.name), rollouts(row.name), graphs(row.name), replicas(row),
+	   paths(row.name),
+	   mayChange() &&
+		   h("p", {key : "end", class : "ending"},
+		     h("span", {class : "muted"},
+		       "Deleting " + row.name + " removes its containers, domains and revisions."),
+		     button("Delete", () => remove(row.name), {class : "risky"})));
 }
 
 const revisions = ({name, revision : current}) => whenRead(

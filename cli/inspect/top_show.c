@@ -3,10 +3,13 @@
  * top_show.c - jaco top: shows the load live on a terminal, and prints it once otherwise. */
 #include <stdio.h>
 
+#include "cli/command/deployment_view.h"
 #include "cli/commands.h"
 #include "cli/inspect/top.h"
+#include "cli/inspect/top_paths.h"
 #include "cli/terminal/out.h"
 #include "cli/terminal/screen.h"
+#include "libjaco/status/report/report.h"
 
 #define LIVE_MS 2000
 #define ONCE_MS 1000
@@ -149,6 +152,88 @@ static int live_run(struct live *live, bool is_live, struct jaco_err *err)
 	return rc;
 }
 
+/* --- the paths of a deployment --- */
+
+static void top_add_ranking(struct jaco_buf *out, const struct cli *cli, const char *title,
+			    const struct wire_top_path *rows, size_t n)
+{
+	const struct out_column columns[] = {
+		{title, "path"},        {"ROUTE", "route"},        {"REQUESTS", "requests"},
+		{"FAILED", "failures"}, {"AVERAGE", "average_us"}, {"LONGEST", "longest_us"},
+		{NULL, NULL},
+	};
+
+	table_add_section(out, cli, &wire_top_path_desc, rows, n, columns);
+}
+
+static void top_add_paths(struct jaco_buf *out, const struct cli *cli,
+			  const struct wire_top_paths *report, struct jaco_arena *arena)
+{
+	jaco_buf_printf(out, "%s %s in the last 5 to 10 minutes%s\n",
+			report->slowest.n ? "Requests to" : "No requests to", cli_arg(cli, 0),
+			report->slowest.n && !report->failing.n ? "; none failed" : "");
+	for (size_t i = 0; i < report->problems.n; i++)
+		jaco_buf_printf(out, "warning: %s is not counted: %s\n",
+				out_printable(arena, report->problems.v[i].key),
+				out_printable(arena, report->problems.v[i].value));
+	top_add_ranking(out, cli, "SLOWEST", report->slowest.v, report->slowest.n);
+	top_add_ranking(out, cli, "FAILING", report->failing.v, report->failing.n);
+}
+
+static int top_show_paths(struct live *live, const struct wire_deployment_ref *req,
+			  struct jaco_err *err)
+{
+	jaco_auto(jaco_buf) struct jaco_buf out = JACO_BUF_INIT;
+	struct top_paths paths = {.problems.n = 0};
+	int rc =
+		cli_stream(live->cli, &wire_proxyd_load_paths, req, top_paths_on_load, &paths, err);
+	struct wire_top_paths report = top_paths_rank(&paths);
+
+	top_add_paths(&out, live->cli, &report, &paths.arena);
+	if (rc >= 0 && live->screen.cli)
+		screen_show(&live->screen, &out);
+	else if (rc >= 0 && !out_message(live->cli, &wire_top_paths_desc, &report))
+		fwrite(out.data, 1, out.n, stdout);
+	top_paths_fini(&paths);
+	if (rc < 0 && err->code == JACO_UNKNOWN_METHOD)
+		return jaco_err_set(err, JACO_UNKNOWN_METHOD,
+				    "the cluster runs an older version of JACO, which counts no "
+				    "paths. Upgrade it, or run jaco top without a deployment");
+	return rc;
+}
+
+static int top_find_deployment(struct cli *cli, struct wire_deployment_ref *out,
+			       struct jaco_err *err)
+{
+	static const char *const prefixes[] = {"/deployment/", NULL};
+	jaco_auto(jaco_view) struct jaco_view view = {.n = 0};
+
+	if (cli_split_ref(cli, cli_arg(cli, 0), &out->deployment, &out->service, err) < 0 ||
+	    deployment_view_load(cli, &view, prefixes, out->deployment, err) < 0)
+		return jaco_err_pass(err);
+	return jaco_report_find(&view, out->deployment, out->service, err);
+}
+
+static void top_ignore_key(void *ctx, char key)
+{
+}
+
+static int top_run_paths(struct cli *cli, bool is_live, struct jaco_err *err)
+{
+	struct live live = {.cli = cli, .screen = {.keys = "", .on_key = top_ignore_key}};
+	struct wire_deployment_ref req = {.deployment = NULL};
+	int rc = top_find_deployment(cli, &req, err);
+
+	if (rc < 0)
+		return rc;
+	if (is_live)
+		screen_open(&live.screen, cli);
+	while (!live.screen.is_done && (rc = top_show_paths(&live, &req, err)) >= 0 && is_live)
+		live_wait(&live, LIVE_MS);
+	screen_close(&live.screen);
+	return rc;
+}
+
 int top_run(struct cli *cli, struct jaco_err *err)
 {
 	bool is_live = cli->is_tty && cli->format == CLI_TABLE;
@@ -157,6 +242,8 @@ int top_run(struct cli *cli, struct jaco_err *err)
 
 	if (rc < 0)
 		return rc;
+	if (cli->n_args > 0)
+		return top_run_paths(cli, is_live, err);
 	live.screen = (struct screen){.keys = "s sort", .on_key = live_on_key, .ctx = &live};
 	if (is_live)
 		screen_open(&live.screen, cli);

@@ -9,7 +9,7 @@ libproxyd_pure = static_library('proxyd-pure',
           'decide/chunked.c', 'decide/cors.c', 'decide/encoding.c', 'decide/forward.c', 'decide/forwarded.c',
           'decide/grammar.c', 'decide/http1.c', 'decide/http2.c', 'decide/page.c', 'decide/proxyproto.c',
           'decide/route.c', 'decide/sample.c', 'decide/slots.c', 'decide/tally.c'),
-    files('decide/paths.c', 'decide/protection.c', 'decide/readings.c', 'decide/symptoms.c'),
+    files('decide/paths.c', 'decide/protection.c', 'decide/ranking.c', 'decide/readings.c', 'decide/symptoms.c'),
     files('pass/encoder.c', 'pass/relay.c'),
     files('worker/iobuf.c', 'worker/wheel.c'),
     dependencies: [dep_model, dep_jansson, dep_nghttp2, dep_isal, dep_zstd], c_args: proxyd_args, implicit_include_directories: false)

@@ -84,6 +84,7 @@ static void attach_stats(struct alone *a, struct route_table *table)
 
 		route->stats = stats_route(a->proxy.stats, route->domain, route->path,
 					   table->generation);
+		stats_set_service(a->proxy.stats, route->stats, route->service);
 	}
 	stats_prune(a->proxy.stats, proxy_oldest_generation(&a->proxy));
 }

@@ -3,6 +3,7 @@
  * observe.c - see observe.h. */
 #include "daemons/proxyd/pass/observe.h"
 
+#include "daemons/proxyd/pass/stats.h"
 #include "daemons/proxyd/replica/upstream.h"
 #include "libjaco/base/mem.h"
 
@@ -112,6 +113,36 @@ void observe_failure(const struct stream *s, enum outcome_kind kind, unsigned st
 	}
 	symptoms_note_bad(symptoms, SYMPTOMS_FAILED, s->sample.client, is_general, now_ms);
 	observe_unlock(outcome, now_ms);
+}
+
+__attribute__((noinline)) static void observe_rank(const struct stream *s, bool is_failure,
+						   uint64_t us, uint64_t weight)
+{
+	struct paths_pattern pattern;
+
+	paths_read(s->out->data, s->head_n, s->sample.is_asset, &pattern);
+	stats_note_path(s->route->stats, s->route->service, &pattern,
+			&(struct ranking_counts){.requests = weight,
+						 .failures = is_failure ? weight : 0,
+						 .total_us = us * weight,
+						 .longest_us = us},
+			s->part.worker->now_ms);
+}
+
+/* Scanners try thousands of paths that do not exist, so a quick 404 does not count. */
+void observe_path(const struct stream *s, bool is_failure)
+{
+	const struct worker *w = s->part.worker;
+	bool is_upload = !s->up.is_done || s->up.bytes > UPLOAD_BYTES;
+	uint64_t us = is_upload ? 0 : ((uint64_t)w->now_ns - s->start_ns) / 1000;
+	bool is_bad = is_failure || us >= RANKING_SLOW_US;
+	unsigned weight;
+
+	if (!s->route->stats || s->route->guarded || (s->status == 404 && !is_bad))
+		return;
+	weight = stats_weigh(s->route->stats, w->index, is_bad, w->now_ms);
+	if (JACO_UNLIKELY(weight))
+		observe_rank(s, is_failure, us, weight);
 }
 
 bool observe_departure(const struct stream *s)

@@ -22,6 +22,10 @@ void observe_refusal(const struct stream *stream, const struct iobuf *request);
 
 void observe_failure(const struct stream *stream, enum outcome_kind kind, unsigned status);
 
+/* Count the request for the ranking of its route's paths: its response begins, or it has ended
+ * without one from a replica.  stream->out must still be the request. */
+void observe_path(const struct stream *stream, bool is_failure);
+
 /* The client has left after a long wait.  Returns whether its path is known to answer sooner. */
 bool observe_departure(const struct stream *stream);
 

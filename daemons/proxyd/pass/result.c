@@ -83,6 +83,7 @@ void result_response(struct stream *s)
 		result_route_failed(s, kind, s->status);
 	}
 	outcome_count(replica, worker, kind, s->status);
+	observe_path(s, kind != OUTCOME_OK);
 	result_sample(s, kind != OUTCOME_OK);
 	if (replica && kind == OUTCOME_OK)
 		atomic_store_explicit(&replica->lanes[worker].ok_ms, s->part.worker->now_ms,
@@ -133,6 +134,8 @@ void result_own_response(const struct stream *s)
 {
 	if (s->status < 500) /* the client's own error */
 		return;
+	if (s->out)
+		observe_path(s, true);
 	if (result_has_outlasted_replica(s)) {
 		if (s->route->stats)
 			stats_failure(s->route->stats, s->part.worker->index);
@@ -160,6 +163,8 @@ void result_abandoned(const struct stream *s)
 {
 	if (!result_is_late(s))
 		return;
+	if (s->out)
+		observe_path(s, false);
 	if (!s->uconn || s->uconn->is_connecting) {
 		result_route_failed(s, OUTCOME_REFUSED, 0);
 	} else if (outcome_is_hung(s->upstream->endpoint.outcome) || result_is_overdue(s)) {

@@ -3,6 +3,7 @@
  * stats.c - see stats.h. */
 #include "daemons/proxyd/pass/stats.h"
 
+#include <pthread.h>
 #include <string.h>
 
 #include "libjaco/base/hash.h"
@@ -22,6 +23,8 @@ struct route_stats {
 	char *service; /* NULL: none */
 	uint64_t generation;
 	uint64_t taken_errors, taken[STATS_BUCKETS]; /* totals at the last stats_take() */
+	pthread_mutex_t lock;                        /* for @ranking, and for changes of @service */
+	struct ranking *ranking;                     /* NULL: it has had no request */
 	struct stats_lane lanes[];
 };
 
@@ -46,6 +49,8 @@ static void free_route(struct route_stats *route)
 	jaco_free(route->domain);
 	jaco_free(route->path);
 	jaco_free(route->service);
+	jaco_free(route->ranking);
+	(void)pthread_mutex_destroy(&route->lock);
 	jaco_free(route);
 }
 
@@ -97,6 +102,7 @@ struct route_stats *stats_route(struct stats *stats, const char *domain, const c
 			return route;
 		}
 	route = jaco_alloc(bytes);
+	(void)pthread_mutex_init(&route->lock, NULL);
 	route->domain = jaco_strdup(domain);
 	route->path = jaco_strdup(path);
 	route->generation = generation;
@@ -147,6 +153,66 @@ void stats_ejection(struct route_stats *route, unsigned worker)
 _Atomic uint64_t *stats_waiting(struct route_stats *route, unsigned worker)
 {
 	return &route->lanes[worker].waiting;
+}
+
+/* --- paths --- */
+
+unsigned stats_weigh(struct route_stats *route, unsigned worker, bool is_bad, int64_t now_ms)
+{
+	return ranking_weigh(&route->lanes[worker].samplers[is_bad], now_ms);
+}
+
+void stats_note_path(struct route_stats *route, const char *service,
+		     const struct paths_pattern *pattern, const struct ranking_counts *more,
+		     int64_t now_ms)
+{
+	(void)pthread_mutex_lock(&route->lock);
+	if (jaco_str_eq(route->service, service)) {
+		if (!route->ranking)
+			route->ranking = jaco_alloc(sizeof(*route->ranking));
+		ranking_note(route->ranking, pattern, more, now_ms);
+	}
+	(void)pthread_mutex_unlock(&route->lock);
+}
+
+static bool stats_leads_to(const struct route_stats *route, const char *deployment,
+			   const char *service)
+{
+	size_t n = strlen(deployment);
+
+	return route->service && strncmp(route->service, deployment, n) == 0 &&
+	       route->service[n] == '/' &&
+	       (!service || jaco_str_eq(route->service + n + 1, service));
+}
+
+static void stats_list_route(struct route_stats *route, int64_t now_ms, stats_path_fn *each,
+			     void *ctx)
+{
+	struct ranking copy = {.half = 0};
+
+	(void)pthread_mutex_lock(&route->lock);
+	if (route->ranking)
+		copy = *route->ranking;
+	(void)pthread_mutex_unlock(&route->lock);
+	ranking_expire(&copy, now_ms);
+	for (size_t i = 0; i < RANKING_PATHS; i++) {
+		struct stats_path path = {.domain = route->domain,
+					  .prefix = route->path,
+					  .counts = ranking_sum(&copy.paths[i])};
+
+		memcpy(path.name, copy.paths[i].name, sizeof(path.name));
+		if (path.counts.requests)
+			each(ctx, &path);
+	}
+}
+
+void stats_list_paths(struct stats *stats, const char *deployment, const char *service,
+		      int64_t now_ms, stats_path_fn *each, void *ctx)
+{
+	for (size_t i = 0; i < stats->n_slots; i++)
+		for (struct route_stats *route = stats->slots[i]; route; route = route->next)
+			if (stats_leads_to(route, deployment, service))
+				stats_list_route(route, now_ms, each, ctx);
 }
 
 /* --- text --- */
@@ -308,8 +374,12 @@ void stats_set_service(struct stats *stats, struct route_stats *route, const cha
 	if (jaco_str_eq(route->service, service))
 		return;
 	(void)stats_take_route(stats, route); /* they were another service's requests */
+	(void)pthread_mutex_lock(&route->lock);
+	jaco_free(route->ranking);
+	route->ranking = NULL;
 	jaco_free(route->service);
 	route->service = service ? jaco_strdup(service) : NULL;
+	(void)pthread_mutex_unlock(&route->lock);
 }
 
 void stats_take(struct stats *stats, stats_load_fn *each, void *ctx)

@@ -10,6 +10,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "daemons/proxyd/decide/ranking.h"
 #include "libjaco/base/buf.h"
 
 /* Upper bounds of the latency histogram, microseconds; the last bucket has none. */
@@ -23,6 +24,7 @@ struct stats_lane {
 	_Atomic uint64_t bytes_in, bytes_out;
 	_Atomic uint64_t retries, ejections, failures;
 	_Atomic uint64_t waiting;   /* for a replica, now */
+	struct ranking_sampler samplers[2]; /* for usual requests, and for slow or failed ones */
 	char apart[64]; /* the next lane begins on another cache line */
 };
 
@@ -56,12 +58,31 @@ void stats_set_service(struct stats *stats, struct route_stats *route, const cha
 /* Pass on the requests since the last call, for each route that had some. */
 void stats_take(struct stats *stats, stats_load_fn *each, void *ctx);
 
+struct stats_path {
+	const char *domain, *prefix; /* of the route; borrowed until the next stats_prune() */
+	char name[PATHS_NAME_BYTES];
+	struct ranking_counts counts;
+};
+typedef void stats_path_fn(void *ctx, const struct stats_path *path);
+
+/* Pass on the ranked paths of the routes to @deployment, or only to its @service. */
+void stats_list_paths(struct stats *stats, const char *deployment, const char *service,
+		      int64_t now_ms, stats_path_fn *each, void *ctx);
+
 /* On a worker's thread. */
 void stats_request(struct route_stats *route, unsigned worker, unsigned status, uint64_t ns,
 		   uint64_t bytes_in, uint64_t bytes_out);
 void stats_failure(struct route_stats *route, unsigned worker); /* as result.h defines it */
 void stats_retry(struct route_stats *route, unsigned worker);
 void stats_ejection(struct route_stats *route, unsigned worker);
+
+/* As ranking_weigh().  Slow and failed requests are sampled apart, so that rare ones all count. */
+unsigned stats_weigh(struct route_stats *route, unsigned worker, bool is_bad, int64_t now_ms);
+
+/* As ranking_note(), unless @route no longer leads to @service. */
+void stats_note_path(struct route_stats *route, const char *service,
+		     const struct paths_pattern *pattern, const struct ranking_counts *more,
+		     int64_t now_ms);
 
 /* Where the requests of that route that wait for a replica are counted. */
 _Atomic uint64_t *stats_waiting(struct route_stats *route, unsigned worker);

@@ -85,6 +85,7 @@ static const struct {
 	       {"volume.look", "runtimed", SPREAD_ROWS, 0},
 	       {"volume.sizes", "runtimed", SPREAD_ROWS, 0},
 	       {"load.history", "hookd", SPREAD_ROWS, 0},
+	       {"load.paths", "proxyd", SPREAD_ROWS, 0},
 	       {"image.list", "runtimed", SPREAD_ROWS, 0},
 	       {"image.pull", "runtimed", SPREAD_ONE, 0},
 	       {"image.prune", "runtimed", SPREAD_ROWS, 0},

@@ -3,6 +3,7 @@
  * From two texts of numbers to what happened between them. */
 #include "cli/inspect/top.h"
 
+#include "cli/inspect/top_paths.h"
 #include "tests/lib/test.h"
 
 #define NODE(cpu)                                                                                  \
@@ -215,10 +216,44 @@ JT_CASE(rollout_traffic_takes_the_failures_that_the_ingress_has_counted)
 	top_scrape_fini(&scrapes[1]);
 }
 
-JT_MAIN(JT_RUN(node_row_shows_cpu_share_and_silent_daemons),
+static void add_path(struct top_paths *paths, const char *path, uint64_t requests,
+		     uint64_t failures, uint64_t us)
+{
+	top_paths_on_load(paths, &(struct wire_path_load){.node = "n1",
+							  .route = "shop.example.com",
+							  .path = path,
+							  .requests = requests,
+							  .failures = failures,
+							  .total_us = requests * us,
+							  .longest_us = us});
+}
+
+JT_CASE(paths_are_summed_over_nodes_and_ten_are_shown)
+{
+	struct top_paths paths = {.problems.n = 0};
+	struct wire_top_paths report;
+
+	for (int i = 0; i < 30; i++)
+		add_path(&paths, jaco_arena_printf(&paths.arena, "GET /%d", i), 1, 0, 100);
+	add_path(&paths, "GET /report", 1, 1, 5000);
+	add_path(&paths, "GET /report", 3, 0, 1000);
+	add_path(&paths, "POST /pay", 9, 2, 10);
+	add_path(&paths, "GET /none", 0, 0, 0);
+	top_paths_on_load(&paths, &(struct wire_path_load){.node = "n2", .problem = "is away"});
+	report = top_paths_rank(&paths);
+	JT_EQ(report.slowest.n, 10);
+	JT_EQ(report.slowest.v[0].average_us, 2000);
+	JT_EQ(report.slowest.v[0].longest_us, 5000);
+	JT_EQ(report.failing.n, 2);
+	assert_string_equal(report.failing.v[0].path, "POST /pay");
+	assert_string_equal(wire_dict_get(&report.problems, "n2"), "is away");
+	top_paths_fini(&paths);
+}
+
+JT_MAIN(JT_RUN(paths_are_summed_over_nodes_and_ten_are_shown),
+	JT_RUN(node_row_shows_cpu_share_and_silent_daemons),
 	JT_RUN(restarted_replica_counts_from_zero), JT_RUN(stale_sample_causes_no_cpu_spike),
 	JT_RUN(route_metrics_are_summed_over_nodes), JT_RUN(missed_scrape_does_not_distort_rates),
-	JT_RUN(nodes_with_different_buckets_add_up),
-	JT_RUN(malformed_lines_are_skipped),
+	JT_RUN(nodes_with_different_buckets_add_up), JT_RUN(malformed_lines_are_skipped),
 	JT_RUN(rollout_traffic_takes_the_failures_that_the_ingress_has_counted),
 	JT_RUN(rollout_traffic_is_the_difference_between_two_scrapes))
