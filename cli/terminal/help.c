@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "cli/command/cli.h"
+#include "cli/command/project.h"
 #include "cli/terminal/out.h"
 #include "libjaco/base/str.h"
 
@@ -86,6 +87,8 @@ static void help_print_usage(const struct cli *cli)
 {
 	printf("usage: jaco %s%s%s\n%s\n\n", cli->command->words, *cli->command->args ? " " : "",
 	       cli->command->args, cli->command->doc);
+	if (project_applies_to(cli->command) || strstr(cli->command->doc, "/SERVICE"))
+		puts("In the directory of its jaco.yaml, a service needs no DEPLOYMENT/.\n");
 	help_print_options(cli, cli->command->options);
 	printf("%sFor global options such as -v, -o json and --context, run: jaco help\n",
 	       cli->command->options ? "\n" : "");
