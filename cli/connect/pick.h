@@ -12,3 +12,8 @@
  * running, with the reason; and any error of a call to the cluster. */
 int pick_container(struct cli *cli, const char *ref, bool may_be_down, struct wire_replica_row *out,
 		   struct jaco_err *err);
+
+/* Set the target of @open for `jaco run`: a replica as above, or else the service itself, if it is
+ * stopped, asleep or scaled to 0.  Errors: as above, and those of jaco_oneoff_place(). */
+int pick_for_run(struct cli *cli, const char *ref, struct wire_exec_open *open,
+		 struct jaco_err *err);

@@ -11,14 +11,19 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "cli/command/project.h"
 #include "cli/commands.h"
 #include "cli/connect/pick.h"
+#include "cli/connect/ssh.h"
+#include "cli/container/owner.h"
 #include "cli/stream/pack.h"
 #include "cli/stream/stream.h"
 #include "cli/stream/unpack.h"
 #include "cli/terminal/out.h"
 #include "libjaco/base/str.h"
 #include "libjaco/io/sock.h"
+
+#define ACCOUNTS_MAX (1u << 20) /* bytes of /etc/passwd or /etc/group */
 
 /* The source or destination of the copy. */
 struct endpoint {
@@ -137,20 +142,184 @@ static int cp_download(struct channel *channel, const struct endpoint *from,
 
 /* --- to the container --- */
 
-static int cp_upload(struct channel *channel, const struct endpoint *from,
-		     const struct endpoint *to, struct jaco_err *err)
+struct upload {
+	struct channel *channel;
+	const struct owner *owner; /* of all entries; NULL: they keep theirs */
+	bool is_locked_out;        /* the container's program cannot write some entry */
+	uint64_t n_left_out;
+};
+
+static void cp_on_entry(void *ctx, struct tar_entry *entry)
 {
-	struct cli *cli = channel->cli;
-	struct pack_options options = {.has_owners = cli_opt(cli, "archive"),
-				       .is_followed = cli_opt(cli, "follow-link")};
-	uint64_t n_left_out = 0;
+	struct upload *upload = ctx;
+	struct owner user = {upload->channel->uid, upload->channel->gid};
+
+	if (upload->owner) {
+		entry->uid = upload->owner->uid;
+		entry->gid = upload->owner->gid;
+	}
+	upload->is_locked_out |= owner_is_locked_out(user, entry);
+}
+
+static int cp_rewrite_entry(struct upload *upload, struct tar_reader *reader, struct jaco_err *err)
+{
+	char data[32768];
+	int64_t n;
+
+	if (reader->entry.kind == TAR_OTHER) {
+		upload->n_left_out++;
+		return 0;
+	}
+	if (tar_put(stream_write_channel, upload->channel, &reader->entry, err) < 0)
+		return jaco_err_pass(err);
+	while ((n = tar_content(reader, data, sizeof(data), err)) > 0)
+		if (channel_write(upload->channel, data, (size_t)n, err) < 0)
+			return jaco_err_pass(err);
+	return n < 0 ? jaco_err_pass(err)
+		     : tar_pad(stream_write_channel, upload->channel, reader->entry.size, err);
+}
+
+/* Without a new owner the archive passes unchanged, with attributes that tar.h does not know. */
+static int cp_send_stdin(struct upload *upload, struct jaco_err *err)
+{
+	struct channel *channel = upload->channel;
+	struct tar_pass pass = {
+		.read = stream_read_stdin, .write = stream_write_channel, .to = channel};
+	struct tar_reader *reader = jaco_arena_alloc(&channel->cli->arena, sizeof(*reader));
+	int rc;
+
+	*reader = (struct tar_reader){.read = upload->owner ? stream_read_stdin : tar_pass,
+				      .ctx = &pass};
+	while ((rc = tar_next(reader, err)) > 0) {
+		cp_on_entry(upload, &reader->entry);
+		if (upload->owner && cp_rewrite_entry(upload, reader, err) < 0)
+			return jaco_err_pass(err);
+	}
+	return rc < 0 || !upload->owner ? rc : tar_finish(stream_write_channel, channel, err);
+}
+
+static int cp_send_files(struct upload *upload, const struct endpoint *from,
+			 const struct endpoint *to, struct jaco_err *err)
+{
+	struct channel *channel = upload->channel;
+	struct pack_options options = {.has_owners = cli_opt(channel->cli, "archive"),
+				       .is_followed = cli_opt(channel->cli, "follow-link"),
+				       .on_entry = cp_on_entry,
+				       .ctx = upload};
 
 	options.as = !channel->is_dir ? to->base : from->is_contents ? "." : from->base;
-	if (pack(from->path, &options, stream_write_channel, channel, &n_left_out, err) < 0 ||
-	    channel_finish(channel, err) < 0)
-		return -(int)err->code;
-	cp_print_summary(cli, channel, n_left_out);
+	return pack(from->path, &options, stream_write_channel, channel, &upload->n_left_out, err);
+}
+
+static void cp_add_word(struct jaco_buf *out, const char *word)
+{
+	static const char plain[] =
+		"abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-+.,:/@";
+
+	jaco_buf_add_char(out, ' ');
+	if (word[strspn(word, plain)])
+		ssh_add_quoted(out, word);
+	else
+		jaco_buf_add_str(out, word);
+}
+
+/* The same copy again needs no program in the image.  But if it has created a directory, it would
+ * now put the files below that one. */
+static void cp_warn_of_owner(const struct channel *channel, const struct endpoint *from,
+			     const struct endpoint *to)
+{
+	jaco_auto(jaco_buf) struct jaco_buf cure = JACO_BUF_INIT;
+	struct cli *cli = channel->cli;
+	const char *user = jaco_arena_printf(&cli->arena, "%u:%u", channel->uid, channel->gid);
+	struct stat st;
+
+	if (!channel->is_dir && stat(from->path, &st) == 0 && S_ISDIR(st.st_mode)) {
+		jaco_buf_printf(&cure, "jaco exec -u 0 %s -- chown -R %s", channel->replica, user);
+		cp_add_word(&cure, to->path);
+	} else {
+		jaco_buf_printf(&cure, "jaco cp%s --chown %s",
+				cli_opt(cli, "follow-link") ? " -L" : "", user);
+		cp_add_word(&cure, cli_arg(cli, 0));
+		cp_add_word(&cure, cli_arg(cli, 1));
+	}
+	fprintf(stderr, "warning: %s runs as user %u, who cannot write the copied files. %s: %s\n",
+		channel->replica, channel->uid,
+		cp_is_stdio(from) ? "Send the archive again with" : "Run",
+		out_printable(&cli->arena, jaco_buf_str(&cure)));
+}
+
+static int cp_upload(struct channel *channel, const struct endpoint *from,
+		     const struct endpoint *to, const struct owner *owner, struct jaco_err *err)
+{
+	struct upload upload = {.channel = channel, .owner = owner};
+	int rc = cp_is_stdio(from) ? cp_send_stdin(&upload, err)
+				   : cp_send_files(&upload, from, to, err);
+
+	if (rc < 0 || channel_finish(channel, err) < 0)
+		return jaco_err_pass(err);
+	if (!cp_is_stdio(from) || upload.n_left_out > 0)
+		cp_print_summary(channel->cli, channel, upload.n_left_out);
+	if (upload.is_locked_out)
+		cp_warn_of_owner(channel, from, to);
 	return 0;
+}
+
+/* --- --chown --- */
+
+/* The text of the container's file @path; NULL: @err. */
+static const char *cp_read_accounts(struct cli *cli, const struct wire_replica_row *row,
+				    const char *path, struct jaco_err *err)
+{
+	struct wire_exec_open open = {
+		.node = row->node, .replica = row->id, .path = path, .follow = true};
+	struct tar_reader *reader = jaco_arena_alloc(&cli->arena, sizeof(*reader));
+	char *text = jaco_arena_alloc(&cli->arena, ACCOUNTS_MAX + 1);
+	struct channel channel;
+	int64_t rc = channel_open_separate(&channel, cli, &open, err);
+
+	*reader = (struct tar_reader){.read = stream_read_channel, .ctx = &channel};
+	if (rc >= 0)
+		rc = tar_next(reader, err);
+	for (size_t n = 0; rc > 0 && n < ACCOUNTS_MAX; n += (size_t)rc)
+		rc = tar_content(reader, text + n, ACCOUNTS_MAX - n, err);
+	channel_close(&channel);
+	return rc < 0 ? NULL : text;
+}
+
+/* Look up @name in @path, as owner_find() does.  A number is its own group. */
+static int cp_find_account(struct cli *cli, const struct wire_replica_row *row, const char *path,
+			   const char *name, uint32_t *out_id, uint32_t *out_group,
+			   struct jaco_err *err)
+{
+	const char *text;
+
+	if (owner_parse_id(name, out_id)) {
+		if (out_group)
+			*out_group = *out_id;
+		return 0;
+	}
+	text = cp_read_accounts(cli, row, path, err);
+	if (!text && err->code != JACO_PATH_NOT_FOUND)
+		return jaco_err_wrap(err, "%s:%s", row->id, path);
+	if (text && owner_find(text, name, out_id, out_group))
+		return 0;
+	return jaco_err_set(err, JACO_VALIDATION_FAILED,
+			    "--chown: %s has no %.64s in %s. Use a number instead", row->id, name,
+			    path);
+}
+
+static int cp_find_owner(struct cli *cli, const struct wire_replica_row *row, const char *text,
+			 struct owner *out, struct jaco_err *err)
+{
+	const char *colon = strchr(text, ':');
+	const char *user = jaco_arena_strndup(&cli->arena, text, strcspn(text, ":"));
+
+	if (!*user || (colon && (!colon[1] || strchr(colon + 1, ':'))))
+		return jaco_err_set(err, JACO_VALIDATION_FAILED,
+				    "--chown %.130s is not USER or USER:GROUP", text);
+	if (cp_find_account(cli, row, "/etc/passwd", user, &out->uid, &out->gid, err) < 0)
+		return jaco_err_pass(err);
+	return colon ? cp_find_account(cli, row, "/etc/group", colon + 1, &out->gid, NULL, err) : 0;
 }
 
 /* --- command line --- */
@@ -177,7 +346,7 @@ static int cp_check_endpoints(const struct endpoint *from, const struct endpoint
 }
 
 static int cp_transfer(struct channel *channel, const struct endpoint *from,
-		       const struct endpoint *to, struct jaco_err *err)
+		       const struct endpoint *to, const struct owner *owner, struct jaco_err *err)
 {
 	if (from->container)
 		return cp_is_stdio(to) ? stream_copy_out(channel, err)
@@ -185,7 +354,7 @@ static int cp_transfer(struct channel *channel, const struct endpoint *from,
 	if (!channel->is_dir && (to->has_slash || to->is_contents || cp_is_stdio(from)))
 		return jaco_err_set(err, JACO_PATH_NOT_FOUND,
 				    "%s is not a directory in the container", to->path);
-	return cp_is_stdio(from) ? stream_copy_in(channel, err) : cp_upload(channel, from, to, err);
+	return cp_upload(channel, from, to, owner, err);
 }
 
 int cp_run(struct cli *cli, struct jaco_err *err)
@@ -196,17 +365,23 @@ int cp_run(struct cli *cli, struct jaco_err *err)
 	struct wire_replica_row row;
 	struct wire_exec_open open = {
 		.path = remote->path, .into = to->container, .follow = cli_opt(cli, "follow-link")};
+	const char *new_owner = cli_opt(cli, "chown");
+	struct owner owner = {0, 0};
 	struct channel channel;
 	int rc;
 
+	if (new_owner && (from->container || cli_opt(cli, "archive")))
+		return jaco_err_set(err, JACO_VALIDATION_FAILED,
+				    "--chown is only for a copy to a container, without --archive");
 	if (cp_check_endpoints(from, to, err) < 0 ||
-	    pick_container(cli, remote->container, false, &row, err) < 0)
+	    pick_container(cli, project_qualify(cli, remote->container), false, &row, err) < 0 ||
+	    (new_owner && cp_find_owner(cli, &row, new_owner, &owner, err) < 0))
 		return -(int)err->code;
 	open.node = row.node;
 	open.replica = row.id;
 	rc = channel_open(&channel, cli, &open, err);
 	if (rc >= 0)
-		rc = cp_transfer(&channel, from, to, err);
+		rc = cp_transfer(&channel, from, to, new_owner ? &owner : NULL, err);
 	channel_close(&channel);
 	return rc < 0 ? jaco_err_wrap(err, "%s:%s", row.id, remote->path) : 0;
 }

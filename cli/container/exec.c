@@ -275,20 +275,45 @@ static void exec_stop_watchers(struct exec *exec)
 	jaco_signal_stop(&exec->ended[1]);
 }
 
+static int exec_pick(struct exec *exec, struct jaco_err *err)
+{
+	struct cli *cli = exec->cli;
+	struct wire_replica_row row;
+
+	if (exec->open.once)
+		return pick_for_run(cli, cli_arg(cli, 0), &exec->open, err);
+	if (pick_container(cli, cli_arg(cli, 0), false, &row, err) < 0)
+		return jaco_err_pass(err);
+	exec->open.node = row.node;
+	exec->open.replica = row.id;
+	return 0;
+}
+
+/* An older node ignores the service in the request, and looks for the replica "-". */
+static int exec_explain_failure(const struct exec *exec, struct jaco_err *err)
+{
+	const struct wire_exec_open *open = &exec->open;
+
+	if (!open->service || exec->is_started)
+		return jaco_err_pass(err);
+	if (err->code == JACO_REPLICA_NOT_FOUND)
+		jaco_err_set(
+			err, JACO_REPLICA_NOT_FOUND,
+			"it has no replica, and a node runs an older version of JACO that needs "
+			"one. Start the service, or upgrade the cluster");
+	return jaco_err_wrap(err, "cannot run a command in %s/%s", open->deployment, open->service);
+}
+
 int exec_run(struct cli *cli, struct jaco_err *err)
 {
 	struct exec exec = {.cli = cli, .err = err};
-	struct wire_replica_row row;
 
 	exec.open.once = jaco_str_eq(cli->command->words, "run");
 	if (exec.open.once && cli->n_args == 1)
 		return job_run(cli, cli_arg(cli, 0), err);
-	if (exec_parse_tty_options(&exec, err) < 0 ||
-	    pick_container(cli, cli_arg(cli, 0), exec.open.once, &row, err) < 0)
+	if (exec_parse_tty_options(&exec, err) < 0 || exec_pick(&exec, err) < 0)
 		return -(int)err->code;
 	jaco_random_hex(exec.session, SESSION_BYTES);
-	exec.open.node = row.node;
-	exec.open.replica = row.id;
 	exec.open.session = exec.session;
 	exec.open.command = (struct wire_strs){.v = cli->args + 1, .n = cli->n_args - 1};
 	exec.open.user = cli_opt(cli, "user");
@@ -302,5 +327,5 @@ int exec_run(struct cli *cli, struct jaco_err *err)
 	exec_stop_watchers(&exec);
 	jaco_client_close(&cli->client); /* no callback may run after we return */
 	cli->is_connected = false;
-	return exec.rc < 0 ? exec.rc : exec.status;
+	return exec.rc < 0 ? exec_explain_failure(&exec, err) : exec.status;
 }

@@ -56,8 +56,11 @@ static void channel_on_output(void *ctx, const void *event)
 	if (output->status > 0)
 		jaco_err_set(&channel->err, JACO_CONTAINER_EXITED, "%s",
 			     *channel->last_stderr ? channel->last_stderr : "the command failed");
-	if (!channel->is_started)
+	if (!channel->is_started) {
 		channel->is_dir = output->is_dir;
+		channel->uid = output->uid;
+		channel->gid = output->gid;
+	}
 	channel->is_started = true;
 	jaco_buf_add(&channel->in, output->data.data, output->data.n);
 	if (channel->in.n - channel->n_read > PAUSE_BYTES)

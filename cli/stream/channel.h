@@ -13,6 +13,8 @@ struct channel {
 	const char *node, *replica;
 	char session[33];
 	bool is_dir;      /* the path is a directory; valid once open */
+	uint32_t uid,
+		gid;      /* of the container's program, once a path is open for writing; 0: root */
 	uint64_t n_moved; /* bytes sent or received */
 
 	uint64_t number; /* sequence number of the next chunk */

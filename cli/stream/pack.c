@@ -23,6 +23,13 @@ struct packing {
 	struct tar_entry entry;
 };
 
+static int pack_write_header(struct packing *p, struct jaco_err *err)
+{
+	if (p->options->on_entry)
+		p->options->on_entry(p->options->ctx, &p->entry);
+	return tar_put(p->write, p->ctx, &p->entry, err);
+}
+
 /* Write exactly as many bytes as the entry's header declares. */
 static int pack_write_content(struct packing *p, const char *path, struct jaco_err *err)
 {
@@ -56,7 +63,7 @@ static int pack_write_symlink(struct packing *p, const char *path, struct jaco_e
 	if (n < 0)
 		return jaco_err_errno(err, "%s", path);
 	p->entry.link[n] = '\0';
-	return tar_put(p->write, p->ctx, &p->entry, err);
+	return pack_write_header(p, err);
 }
 
 static int pack_write_entry(struct packing *p, const FTSENT *at, struct jaco_err *err)
@@ -75,7 +82,7 @@ static int pack_write_entry(struct packing *p, const FTSENT *at, struct jaco_err
 				    at->fts_path);
 	if (S_ISDIR(st->st_mode)) {
 		entry->kind = TAR_DIR;
-		return tar_put(p->write, p->ctx, entry, err);
+		return pack_write_header(p, err);
 	}
 	if (S_ISLNK(st->st_mode)) {
 		entry->kind = TAR_SYMLINK;
@@ -87,9 +94,8 @@ static int pack_write_entry(struct packing *p, const FTSENT *at, struct jaco_err
 	}
 	entry->kind = TAR_FILE;
 	entry->size = (uint64_t)st->st_size;
-	return tar_put(p->write, p->ctx, entry, err) < 0
-		       ? -(int)err->code
-		       : pack_write_content(p, at->fts_accpath, err);
+	return pack_write_header(p, err) < 0 ? -(int)err->code
+					     : pack_write_content(p, at->fts_accpath, err);
 }
 
 static int pack_write_tree(struct packing *p, FTS *fts, struct jaco_err *err)

@@ -9,6 +9,9 @@ struct pack_options {
 	const char *as;   /* the name of @path in the archive; ".": its contents */
 	bool has_owners;  /* otherwise root owns every entry */
 	bool is_followed; /* follow @path itself if it is a symlink */
+	/* Sees each entry before it is written, and may change its owner; NULL: none. */
+	void (*on_entry)(void *ctx, struct tar_entry *entry);
+	void *ctx;
 };
 
 /* Symlinks below @path are archived as symlinks; sockets, devices and pipes are skipped and

@@ -75,16 +75,6 @@ int stream_copy_out(struct channel *channel, struct jaco_err *err)
 	return tar_skip_all(reader, err) < 0 ? -(int)err->code : stream_drain(channel, err);
 }
 
-int stream_copy_in(struct channel *channel, struct jaco_err *err)
-{
-	struct tar_pass pass = {
-		.read = stream_read_stdin, .write = stream_write_channel, .to = channel};
-	struct tar_reader *reader = jaco_arena_alloc(&channel->cli->arena, sizeof(*reader));
-
-	*reader = (struct tar_reader){.read = tar_pass, .ctx = &pass};
-	return tar_skip_all(reader, err) < 0 ? -(int)err->code : channel_finish(channel, err);
-}
-
 int stream_create_output(const char *path, struct jaco_err *err)
 {
 	int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);

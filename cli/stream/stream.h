@@ -14,10 +14,8 @@ int stream_write_channel(void *ctx, const void *data, size_t n, struct jaco_err 
 /* Discard the padding after an archive; only the end of the stream confirms success. */
 int stream_drain(struct channel *channel, struct jaco_err *err);
 
-/* Copy a whole archive from @channel to stdout, or from stdin to @channel.  The channel gets EOF
- * only if the archive was complete. */
+/* Copy a whole archive from @channel to stdout. */
 int stream_copy_out(struct channel *channel, struct jaco_err *err);
-int stream_copy_in(struct channel *channel, struct jaco_err *err);
 
 /* Create the private file that --output names, and return its descriptor.  It must not exist. */
 int stream_create_output(const char *path, struct jaco_err *err);

@@ -48,6 +48,7 @@ fuzz_deps = {
     'index': [dep_runtimed],
     'snapshots': [dep_runtimed],
     'restored': [dep_cli],
+    'owner': [dep_cli],
     'when': [dep_cli],
 }
 

@@ -2,10 +2,12 @@
 #include "daemons/raftd/access/exec.h"
 
 #include "daemons/raftd/access/scope.h"
+#include "daemons/raftd/forward/relay.h"
 #include "daemons/raftd/forward/submit.h"
 #include "daemons/raftd/request/deployment.h"
 #include "daemons/raftd/request/network_members.h"
 #include "libjaco/base/str.h"
+#include "libjaco/rules/oneoff.h"
 #include "libjaco/wire/records.h"
 
 static int exec_find_replica(struct raftd *raftd, struct jaco_call *call, const char *id,
@@ -147,6 +149,35 @@ static int exec_check_privilege(struct raftd *raftd, struct jaco_call *call,
 	return 0;
 }
 
+/* A service without replicas always needs a majority: this node may not know that the service has
+ * been started elsewhere, or that its data has moved. */
+static int exec_admit_service(struct raftd *raftd, struct jaco_call *call,
+			      const struct wire_exec_open *open, api_committed_fn *then,
+			      struct jaco_err *err)
+{
+	struct wire_replica_gen gen = {.revision = open->revision};
+	struct wire_replica like = {
+		.deployment = open->deployment, .service = open->service, .generations = {&gen, 1}};
+	const char *key = jaco_keys_deployment(call->arena, open->deployment);
+	const struct api_facts *facts = api_facts_read(raftd, NULL, call->arena, err);
+	const struct wire_deployment *deployment = facts ? jaco_view_get(facts->view, key) : NULL;
+	struct draft txn = api_begin(raftd, call);
+
+	if (!facts ||
+	    jaco_oneoff_check(deployment, jaco_records_service(deployment, open->service), err) < 0)
+		return jaco_err_pass(err);
+	if (deployment->revision != open->revision)
+		return jaco_err_set(err, JACO_CONFLICT, "%s has just changed. Try again",
+				    open->deployment);
+	draft_compare(&txn, key, api_facts_get_version(facts, key));
+	if (exec_check_privilege(raftd, call, &like, err) < 0)
+		return jaco_err_pass(err);
+	draft_audit(&txn, JACO_AUDIT_EXEC, call->identity,
+		    (const char *const[]){"deployment", open->deployment, "service", open->service,
+					  "node", open->node, "run", open->command.v[0], NULL});
+	return api_commit(&txn, call, NULL, then, NULL, err);
+}
+
 int exec_admit(struct raftd *raftd, struct jaco_call *call, const struct wire_exec_open *open,
 	       api_committed_fn *then, struct jaco_err *err)
 {
@@ -154,6 +185,9 @@ int exec_admit(struct raftd *raftd, struct jaco_call *call, const struct wire_ex
 	struct wire_replica replica;
 	const char *what;
 
+	if (jaco_str_eq(open->replica, "-") && open->deployment && open->service && open->once &&
+	    open->command.n > 0)
+		return exec_admit_service(raftd, call, open, then, err);
 	if (exec_find_replica(raftd, call, open->replica, &replica, err) < 0 ||
 	    exec_check_privilege(raftd, call, &replica, err) < 0)
 		return -(int)err->code;
@@ -178,4 +212,9 @@ int exec_admit(struct raftd *raftd, struct jaco_call *call, const struct wire_ex
 							    : "",
 					  NULL});
 	return api_commit(&txn, call, NULL, then, NULL, err);
+}
+
+bool exec_is_running_here(const struct raftd *raftd, const struct wire_secrets_query *query)
+{
+	return relay_has_run(raftd->relay, query);
 }

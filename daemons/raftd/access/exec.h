@@ -27,3 +27,7 @@ int exec_check_networks(struct raftd *raftd, struct jaco_call *call,
  * Errors: PERMISSION_DENIED, REPLICA_NOT_FOUND, and those of a write. */
 int exec_admit(struct raftd *raftd, struct jaco_call *call, const struct wire_exec_open *open,
 	       api_committed_fn *then, struct jaco_err *err);
+
+/* Is a `jaco run` that was admitted for the service and revision of @query open on this node?  The
+ * node needs its secrets for that long, although it has no replica. */
+bool exec_is_running_here(const struct raftd *raftd, const struct wire_secrets_query *query);

@@ -95,8 +95,8 @@ static bool rights_has_replica(const struct rights *rights, const struct jaco_vi
 	return false;
 }
 
-/* The input for a volume names no replica, but "-".  runtimed accepts it only from the caller that
- * opened the session. */
+/* The input for a volume, or for a service without replicas, names the replica "-".  runtimed
+ * accepts it only from the caller that opened the session. */
 static int rights_rule_replica(struct rights *rights, const char *value, struct jaco_err *err)
 {
 	const struct wire_strs *scope = rights->call->scope;

@@ -4,6 +4,7 @@
  *
  * It reads only the records of that deployment, so that a damaged record of another one keeps no
  * container from starting. */
+#include "daemons/raftd/access/exec.h"
 #include "daemons/raftd/admission/secret.h"
 #include "daemons/raftd/deploy/certificate.h"
 #include "daemons/raftd/request/api.h"
@@ -68,6 +69,8 @@ static int secret_check_host(struct raftd *raftd, struct jaco_call *call,
 	int rc = secret_has_replica_here(raftd, call->arena, req->deployment, req->service, true,
 					 err);
 
+	if (rc == 0)
+		rc = exec_is_running_here(raftd, req);
 	if (rc == 0)
 		rc = secret_is_restored_here(raftd, call->arena, req, err);
 	if (rc == 0)

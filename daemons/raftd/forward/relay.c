@@ -228,6 +228,22 @@ int relay_pass(struct relay *relay, struct jaco_call *call, struct jaco_err *err
 			 (struct wire_bin){.data = params, .n = n}, relay_on_reply, err);
 }
 
+bool relay_has_run(const struct relay *relay, const struct wire_secrets_query *query)
+{
+	const struct relay_stream *stream;
+
+	TAILQ_FOREACH(stream, &relay->streams, link) {
+		const struct jaco_call *call = stream->call;
+
+		if (call &&
+		    spread_is_run(call->method_name,
+				  (struct wire_bin){call->raw_params, call->raw_params_bytes},
+				  query))
+			return true;
+	}
+	return spread_has_run(relay->spread, query);
+}
+
 struct relay *relay_new(struct node *node, struct link *link, struct spread *spread)
 {
 	struct relay *relay = jaco_alloc(sizeof(*relay));

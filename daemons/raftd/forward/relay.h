@@ -29,6 +29,9 @@ int relay_pass(struct relay *relay, struct jaco_call *call, struct jaco_err *err
 int relay_ask(struct relay *relay, struct jaco_call *call, const char *name, const char *method,
 	      struct wire_bin params, jaco_raw_fn *on_reply, struct jaco_err *err);
 
+/* Is a call for which spread_is_run() holds open on this node, from here or from another member? */
+bool relay_has_run(const struct relay *relay, const struct wire_secrets_query *query);
+
 /* The connection to daemon @name, opened on demand; NULL if the daemon is not running.  Borrowed
  * until the next call. */
 struct jaco_client *relay_client(struct relay *relay, const char *name);

@@ -52,6 +52,7 @@ struct errand {
 	uint64_t raft_id; /* who asked */
 	uint64_t id;
 	uint64_t under_way, window;
+	struct jaco_buf exec; /* the parameters, if it is an exec.open */
 	struct jaco_client client;
 };
 
@@ -463,6 +464,7 @@ static void on_errand_over(struct jaco_life *life)
 	TAILQ_REMOVE(&errand->spread->errands, errand, next);
 	link_asker_end(&errand->asker);
 	jaco_client_close(&errand->client);
+	jaco_buf_fini(&errand->exec);
 	jaco_free(errand);
 }
 
@@ -539,6 +541,8 @@ void spread_on_ask(struct spread *spread, struct link_peer *peer, struct link_co
 				  .id = msg->id,
 				  .window = spreads[which].window ? spreads[which].window
 								  : SPREAD_WINDOW};
+	if (jaco_str_eq(msg->method, wire_runtimed_exec_open.name))
+		jaco_buf_add(&errand->exec, msg->params.data, msg->params.n);
 	TAILQ_INSERT_TAIL(&spread->errands, errand, next);
 	link_asker_begin(&errand->asker, conn, on_asker_gone, errand);
 	jaco_life_begin(&errand->life, &spread->node->daemon->loop, on_errand_over);
@@ -577,6 +581,31 @@ void spread_on_taken(struct spread *spread, struct link_peer *peer,
 	errand->under_way -= JACO_MIN(errand->under_way, msg->bytes);
 	if (errand->under_way <= errand->window)
 		jaco_client_listen(&errand->client, true);
+}
+
+bool spread_is_run(const char *method, struct wire_bin params,
+		   const struct wire_secrets_query *query)
+{
+	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
+	struct wire_exec_open open;
+
+	return params.n > 0 && jaco_str_eq(method, wire_runtimed_exec_open.name) &&
+	       jaco_unpack(&wire_exec_open_desc, params.data, params.n, &arena, &open, NULL) >= 0 &&
+	       jaco_str_eq(open.replica, "-") && open.revision == query->revision &&
+	       jaco_str_eq(open.deployment, query->deployment) &&
+	       jaco_str_eq(open.service, query->service);
+}
+
+bool spread_has_run(const struct spread *spread, const struct wire_secrets_query *query)
+{
+	const struct errand *errand;
+
+	TAILQ_FOREACH(errand, &spread->errands, next)
+		if (!jaco_life_is_over(&errand->life) &&
+		    spread_is_run(wire_runtimed_exec_open.name,
+				  (struct wire_bin){errand->exec.data, errand->exec.n}, query))
+			return true;
+	return false;
 }
 
 /* --- both --- */

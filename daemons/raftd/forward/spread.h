@@ -29,6 +29,13 @@ bool spread_takes_one(const char *method);
 int spread_call(struct spread *spread, struct jaco_call *call, const char *daemon,
 		const void *params, size_t n, struct jaco_err *err);
 
+/* Is this call a `jaco run` in the service of @query, without a replica? */
+bool spread_is_run(const char *method, struct wire_bin params,
+		   const struct wire_secrets_query *query);
+
+/* Is such a call of another member open on this node? */
+bool spread_has_run(const struct spread *spread, const struct wire_secrets_query *query);
+
 /* Link event handlers.  @spread is NULL during shutdown. */
 void spread_on_ask(struct spread *spread, struct link_peer *peer, struct link_conn *conn,
 		   const struct wire_raft_ask *msg);

@@ -26,7 +26,7 @@ struct once {
 	struct jaco_argv command;
 	struct jaco_pairs env;
 	const char *user, *workdir;
-	bool has_terminal, is_patient, is_idle, is_offline;
+	bool has_terminal, is_patient, is_idle, is_offline, is_stand_in;
 	bool is_copy;                    /* an isolated copy of the service */
 	struct jaco_pairs places;        /* of its data; empty: that is dropped */
 	int64_t stuck_ms;                /* monotonic: first seen without its image; 0: never */
@@ -367,6 +367,17 @@ void once_be_idle_offline(struct once *once)
 	once->is_offline = true;
 }
 
+void once_stand_in(struct once *once, const char *replica)
+{
+	once->is_stand_in = true;
+	(void)jaco_str_copy(once->of, sizeof(once->of), replica);
+}
+
+bool once_is_stand_in(const struct once *once)
+{
+	return once && once->is_stand_in;
+}
+
 void once_be_patient(struct once *once)
 {
 	once->is_patient = true;
@@ -564,6 +575,8 @@ const struct jaco_service *once_service(struct once *once, const struct jaco_ser
 	own->probe = (struct jaco_probe){.kind = JACO_PROBE_NONE};
 	own->post_start = own->pre_stop = (struct jaco_hooks){.n = 0};
 	own->n_depends_on = 0;
+	if (once->is_stand_in)
+		own->stop_grace_ms = (struct jaco_opt_i64){.is_set = true, .value = ONCE_GRACE_MS};
 	if (service->backup) { /* only reads the backup storage for its caller */
 		own->mounts = &once->filled;
 		own->n_mounts = once->filled.target ? 1 : 0;

@@ -55,6 +55,15 @@ void once_be_idle_offline(struct once *once);
 enum jaco_mounts_role once_mount_role(const struct once *once, const struct jaco_service *service,
 				      const struct jaco_mount *mount);
 
+/* Make the command stand in for a service that has no replica: it must find the service's data as
+ * a replica would, and has the anonymous volumes of @replica, which may be "".  It is killed
+ * ONCE_GRACE_MS after its end at the latest.  Only right after once_begin(). */
+#define ONCE_GRACE_MS 5000
+void once_stand_in(struct once *once, const char *replica);
+
+/* Accepts NULL. */
+bool once_is_stand_in(const struct once *once);
+
 /* Keep trying to create or adopt the container while a daemon or the engine is away. */
 void once_be_patient(struct once *once);
 

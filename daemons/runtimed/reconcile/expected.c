@@ -5,6 +5,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "daemons/runtimed/oneoff/once.h"
 #include "daemons/runtimed/operation/operation.h"
 #include "daemons/runtimed/reconcile/outcome.h"
 #include "daemons/runtimed/volume/survey.h"
@@ -32,16 +33,17 @@ static struct jaco_copies expected_read(const struct slot *slot, struct jaco_are
 /* Is @place one of its anonymous volumes, and not hidden by another mount now? */
 static bool expected_is_own_anonymous(const struct slot *slot, const char *place)
 {
+	const char *id = slot->once ? once_volume_owner(slot->once) : slot->id;
 	char name[JACO_REPLICA_VOLUME_BYTES];
 
 	for (size_t i = 0; i < slot->service->n_mounts; i++) {
 		const struct jaco_mount *mount = &slot->service->mounts[i];
 
-		jaco_replica_volume_render(name, slot->deployment, slot->id, mount->target);
+		jaco_replica_volume_render(name, slot->deployment, id, mount->target);
 		if (jaco_str_eq(name, place))
 			return mount->type == JACO_MOUNT_VOLUME && !mount->source;
 	}
-	(void)jaco_str_format(name, sizeof(name), JACO_REPLICA_VOLUME_PREFIX "%s.", slot->id);
+	(void)jaco_str_format(name, sizeof(name), JACO_REPLICA_VOLUME_PREFIX "%s.", id);
 	return jaco_str_starts(place, name);
 }
 
@@ -119,15 +121,15 @@ static void expected_reset(struct slot *slot, bool is_found)
 						.surveyed_ms = slot->expected.surveyed_ms};
 }
 
-/* One-off containers are exempt: a restore fills the data in one. */
+/* Most one-off containers are exempt: a restore fills the data in one. */
 void expected_add_facts(struct slot *slot, struct plan_facts *facts)
 {
 	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
 	struct slot_expected *state = &slot->expected;
 	struct jaco_copies copies = {.n = 0};
 
-	if (slot_may_run(slot) || slot->is_once || slot->intent != PLAN_RUN ||
-	    slot->r.state == JACO_REPLICA_COMPLETED) {
+	if (slot_may_run(slot) || (slot->is_once && !once_is_stand_in(slot->once)) ||
+	    slot->intent != PLAN_RUN || slot->r.state == JACO_REPLICA_COMPLETED) {
 		expected_reset(slot, false);
 		return;
 	}
@@ -163,6 +165,16 @@ static bool expected_is_half_restored(const struct slot *slot)
 	return false;
 }
 
+/* A replica waits for its data, but the user of a command would not learn why. */
+static void expected_fail_command(struct slot *slot)
+{
+	struct jaco_err err = JACO_ERR_INIT;
+
+	jaco_err_set(&err, JACO_CONFLICT, "its data is missing on %s: %.400s. See jaco status %s",
+		     slot->rt->daemon->host, slot->expected.missing, slot->deployment);
+	once_fail(slot->once, &err);
+}
+
 /* Judge the current place.  False: the step has ended. */
 static bool expected_judge(struct slot *slot, struct jaco_copies_found found)
 {
@@ -180,6 +192,8 @@ static bool expected_judge(struct slot *slot, struct jaco_copies_found found)
 			volumes_refresh(slot->rt);
 		(void)jaco_str_copy(state->missing, sizeof(state->missing), state->place);
 		state->since_ms = 0;
+		if (slot->once)
+			expected_fail_command(slot);
 	}
 	outcome_good(slot);
 	return false;

@@ -12,6 +12,8 @@
 
 #include "daemons/runtimed/volume/transfer.h"
 #include "daemons/runtimed/oneoff/once.h"
+#include "daemons/runtimed/session/program_user.h"
+#include "daemons/runtimed/session/service_run.h"
 #include "daemons/runtimed/slot/slot.h"
 #include "libjaco/base/log.h"
 #include "libjaco/base/mem.h"
@@ -42,6 +44,7 @@ struct exec_session {
 	uint32_t rows, columns;
 	struct engine_attach *attach;
 	struct once *once;         /* its one-off container; NULL: none */
+	struct service_run run;    /* of that container, if it has no replica */
 	struct transfer *transfer; /* the volume being copied; NULL: none */
 	struct engine_call *flush; /* of that volume, once it is filled */
 	bool is_filling, is_inside, is_holding;
@@ -50,7 +53,7 @@ struct exec_session {
 	const struct wire_backup_open *backup; /* owned by the call */
 	const struct slot *job;                /* the backup job; in the call's arena */
 	bool is_started, is_paused;
-	bool is_dir; /* the requested path is a directory */
+	struct wire_exec_said first; /* the event that reports the start */
 	struct jaco_timer poll;
 	uint64_t next; /* sequence number of the next exec.send */
 	size_t n_sends;
@@ -76,6 +79,7 @@ static void session_end(struct exec_session *session)
 	}
 	if (!session->once) /* else @once owns the attachment */
 		engine_attach_cancel(session->attach);
+	service_run_stop(&session->run);
 	once_end(session->once);
 	engine_cancel(session->flush);
 	transfer_end(session->transfer, false, NULL, NULL);
@@ -223,7 +227,7 @@ static void session_on_output(void *ctx, bool is_stderr, const void *data, size_
 
 static void session_on_kind(void *ctx, bool is_dir)
 {
-	((struct exec_session *)ctx)->is_dir = is_dir;
+	((struct exec_session *)ctx)->first.is_dir = is_dir;
 }
 
 static void session_on_start(void *ctx)
@@ -234,7 +238,7 @@ static void session_on_start(void *ctx)
 	if (session->once)
 		session->attach = once_attached(session->once);
 	engine_attach_resize(session->attach, session->rows, session->columns);
-	session_emit(session, &(struct wire_exec_said){.is_dir = session->is_dir});
+	session_emit(session, &session->first);
 	session_drain_sends(session);
 }
 
@@ -286,6 +290,12 @@ static const struct engine_attach_ops ops = {
 	.on_output = session_on_output, .on_start = session_on_start, .on_end = session_on_end};
 
 /* --- opening a session --- */
+
+/* raftd has checked the caller for the replica, unless that is "-". */
+static bool exec_is_for_service(const struct wire_exec_open *req)
+{
+	return jaco_str_eq(req->replica, "-") && req->once && req->deployment && req->service;
+}
 
 /* The newest running generation.  Skip those without a record: they may have more privileges than
  * raftd checked the caller for. */
@@ -348,6 +358,8 @@ static struct engine_attach *session_attach_command(struct runtimed *rt, const s
 	if (!req->once)
 		return engine_attach(rt->engine, slot->c.id, &spec, &ops, session);
 	session->once = once_begin(slot, &spec, &ops, session);
+	if (exec_is_for_service(req))
+		service_run_start(&session->run, session->once, req);
 	return NULL; /* attached later */
 }
 
@@ -368,6 +380,16 @@ static struct engine_attach *session_attach(struct runtimed *rt, const struct sl
 	return session_attach_command(rt, slot, req, session);
 }
 
+static void session_report_user(struct exec_session *session, const struct slot *slot)
+{
+	uint32_t uid, gid;
+
+	if (!program_user_find(slot, &uid, &gid))
+		return;
+	JACO_SET(&session->first, exec_said, uid, uid);
+	JACO_SET(&session->first, exec_said, gid, gid);
+}
+
 static int exec_check_request(const struct wire_exec_open *req, struct jaco_err *err)
 {
 	if ((req->command.n > 0) + (req->port > 0) + (req->path != NULL) != 1 ||
@@ -385,9 +407,13 @@ static int exec_check_request(const struct wire_exec_open *req, struct jaco_err 
 int runtimed_on_exec_open(struct runtimed *rt, struct jaco_call *call,
 			  const struct wire_exec_open *req, struct jaco_err *err)
 {
-	const struct slot *slot = exec_find_slot(rt, req->replica, req->once);
+	const struct slot *slot = exec_is_for_service(req)
+					  ? service_run_find(rt, req, call->arena, err)
+					  : exec_find_slot(rt, req->replica, req->once);
 	struct exec_session *session;
 
+	if (!slot && exec_is_for_service(req))
+		return jaco_err_pass(err);
 	if (!slot)
 		return jaco_err_set(err, JACO_REPLICA_NOT_FOUND,
 				    "no container of %s runs on this node", req->replica);
@@ -410,6 +436,8 @@ int runtimed_on_exec_open(struct runtimed *rt, struct jaco_call *call,
 	session = session_new(rt, call, req->session);
 	session->rows = req->rows;
 	session->columns = req->columns;
+	if (req->path && req->into)
+		session_report_user(session, slot);
 	if (!req->port)
 		jaco_log_notice(req->path ? "copying files" : "running a command in a container",
 				KV_STR(replica, slot->id), KV_STR(identity, call->identity),

@@ -3,6 +3,7 @@
 import io
 import json
 import os
+import shlex
 import subprocess
 import tarfile
 
@@ -16,6 +17,16 @@ APP = """services:
     image: jaco/test:1
     volumes: ["data:/data"]
 volumes: {data: {}}
+"""
+# It starts as root, and its worker is another user.
+WORKER = """services:
+  own:
+    image: jaco/test:1
+    stop_signal: SIGKILL
+    entrypoint: [sh, -c]
+    command:
+      - echo app:x:33:34::/:/bin/sh >>/etc/passwd; echo staff:x:50:app >>/etc/group; busybox ln -s busybox /bin/chown;
+        busybox su app -c 'echo up; exec kit pause' & wait
 """
 HOSTS = """deployment: app
 acme: off
@@ -78,6 +89,31 @@ def test_cp_renames_files_and_streams_tar_archives(cluster, tmp_path):
     assert inside(host, "cat /data/g") == "one\n"
 
 
+def test_cp_warns_if_the_program_cannot_write_the_files_and_sets_their_owner(cluster, tmp_path):
+    host = cluster.n1
+    path = write_manifest(host, "own", WORKER, "deployment: own\nservices: [{name: own, rollout: {monitor: 0s}}]\n")
+    host.apply(path)
+    wait_for("the worker", lambda: "up" in host.do("logs", "own"))
+
+    def copy(*argv, stdin=b""):
+        r = jaco(host, *argv, stdin=stdin, cwd=os.path.dirname(path))
+        assert r.returncode == 0, r.stderr
+        return r.stderr.decode()
+
+    def owner(name):
+        return host.do("exec", "own/own", "stat", "-c", "%u:%g", name).strip()
+    (tmp_path / "a b").write_text("one\n")
+    for source, target, file in (tmp_path / "a b", "own:/tmp", "/tmp/a b"), (tmp_path, "own:/new", "/new/a b"):
+        cure = shlex.split(copy("cp", str(source), target).partition("Run: jaco ")[2])
+        assert owner(file) == "0:0"
+        assert copy(*cure) == "" and owner(file) == "33:34"
+    archive = jaco(host, "cp", "own/own:/new", "-").stdout
+    assert "--chown 33:34 - own:/tmp" in copy("cp", "--chown", "5", "-", "own:/tmp", stdin=archive)
+    assert copy("cp", "--chown", "app:staff", "-", "own:/tmp", stdin=archive) == ""
+    assert owner("/tmp/new/a b") == "33:50" and host.do("exec", "own/own", "cat", "/tmp/new/a b") == "one\n"
+    host.delete("own")
+
+
 @pytest.mark.parametrize("argv,code,text", [
     (("app/box:/no/such", "."), 66, "/no/such does not exist in the container"),
     (("no-such", "app/box:/data"), 66, "no-such does not exist on this machine"),
@@ -85,6 +121,9 @@ def test_cp_renames_files_and_streams_tar_archives(cluster, tmp_path):
     (("/etc/hostname", "app/box:/data/nowhere/"), 66, "is not a directory in the container"),
     (("app/box:/bin", "/no/such/dir/"), 66, "no such directory on this machine"),
     (("/etc", "."), 65, "write one of the two as DEPLOYMENT/SERVICE:PATH"),
+    (("--chown", "nobody-here", "/etc/hostname", "app/box:/data"), 65, "has no nobody-here in /etc/passwd"),
+    (("--chown", "1:", "/etc/hostname", "app/box:/data"), 65, "is not USER or USER:GROUP"),
+    (("--chown", "1", "app/box:/data", "."), 65, "only for a copy to a container"),
     (("-", "app/box:/data"), 65, "not a tar archive"),
     (("app/box:/bin/busybox", "/dev/null"), 1, "neither a file nor a directory"),
 ])

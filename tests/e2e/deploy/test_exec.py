@@ -27,6 +27,18 @@ APP = """services:
 TALK = """services:
   web: {image: "jaco/test:1", stop_signal: SIGKILL, entrypoint: [sh, -c, "echo release %d; exec kit pause"]}
 """
+KEPT = """services:
+  db:
+    image: jaco/test:1
+    stop_signal: SIGKILL
+    entrypoint: [sh, -c]
+    command: ["echo first >/data/f; echo own >/scratch/f; echo ready; exec kit pause"]
+    environment: {NAME: kept}
+    volumes: ["data:/data", /scratch]
+    secrets: [key]
+volumes: {data: {}}
+secrets: {key: {content: "hidden\\n"}}
+"""
 HOSTS = """deployment: app
 acme: off
 services:
@@ -126,6 +138,38 @@ def test_run_executes_a_command_in_a_one_off_container(cluster):
     refused = once(cluster.n1, ["/no/such"])
     assert refused.returncode and b"no such file" in refused.stderr, refused.stderr
     wait_for("it to be removed", lambda: {c["Id"] for c in cluster.n2.containers()} == made)
+
+
+def test_run_finds_the_data_of_a_service_without_replicas_in_its_project_directory(cluster):
+    host = cluster.n1
+    host.do("node", "cordon", "n1")
+    path = write_manifest(host, "kept", KEPT, "deployment: kept\nservices: [{name: db, rollout: {monitor: 0s}}]\n")
+    host.apply(path)
+    host.do("node", "uncordon", "n1")
+    token = host.get("token", "issue", "--name", "kept", "--deployment", "kept")["token"]
+
+    def confined(*argv):
+        return subprocess.run(host.enter(JACO, "--server", host.address + ":7000", "--ca-cert",
+                                         host.root + "/lib/raftd/ca.crt", *argv), capture_output=True, text=True,
+                              timeout=120, input="piped\n", env=dict(os.environ, JACO_TOKEN=token),
+                              cwd=os.path.dirname(path))
+    wait_for("its line", lambda: "ready" in confined("logs", "db").stdout)
+    assert confined("exec", "db", "cat", "/data/f").stdout == "first\n"
+    assert "there is no deployment or replica box" in confined("logs", "box").stderr
+    wait_for("the record of its anonymous volume", lambda: b"jaco.kept-db-0." in
+             host.call("kv.get", key="/expected/kept/-").get("entry", {}).get("value", b""))
+    assert confined("scale", "db", "0", "--wait").returncode == 0
+    r = confined("run", "db", "cat - /data/f /scratch/f /run/secrets/key; echo $NAME | tee /data/g; hostname -i")
+    assert re.fullmatch(r"piped\nfirst\nown\nhidden\nkept\n10\.[\d.]+\n", r.stdout), r
+    host.do("stop", "kept", "--wait")
+    r = once(cluster.n2, ["cat /data/g /run/secrets/key; exit 7"], ref="kept/db")
+    assert (r.returncode, r.stdout) == (7, b"kept\nhidden\n"), r
+    wait_for("it to be removed", lambda: not cluster.n2.containers(jaco__deployment="kept"))
+    cluster.n2.api.call("DELETE", "/volumes/jaco_kept_data")
+    r = confined("run", "db", "echo ran")
+    assert r.returncode and "its data is missing" in r.stderr and not r.stdout, r
+    assert not any("jaco_kept_data" in str(node.api.call("GET", "/volumes")) for node in (cluster.n1, cluster.n2))
+    host.delete("kept")
 
 
 def test_one_off_container_is_removed_when_the_client_is_killed(cluster):

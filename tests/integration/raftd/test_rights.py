@@ -110,8 +110,8 @@ FILES = Values([COMPOSE, mounting("'d:/d'", "{d: {external: true, name: jaco_min
 
 NAMES = {
     **{message + ".deployment": DEPLOYMENTS for message in (
-        "backup_open deploy_report deployment_ref load_query logs_query operation_ref operation_submit part_ref "
-        "env_set rollback scale secret_set status_query volume_former volume_query volume_remove").split()},
+        "backup_open deploy_report deployment_ref exec_open load_query logs_query operation_ref operation_submit "
+        "env_set part_ref rollback scale secret_set status_query volume_former volume_query volume_remove").split()},
     "delete.deployment": DEPLOYMENTS._replace(own=["pr-1"]),
     "volume_open.deployment": Values(["mine"], ["pr-1", *DEPLOYMENTS.foreign]),
     "apply.secrets_of": DEPLOYMENTS,
@@ -345,6 +345,23 @@ def test_path_in_a_container_leads_to_no_path_of_a_node(lab, more):
     assert is_admitted(lab.confined, "exec.open", dict(AT, replica="mine-web-0", **more))
     assert not is_admitted(lab.confined, "exec.open", dict(AT, replica="pr-host-web-0", **more))
     assert not is_admitted(lab.reader, "exec.open", dict(AT, replica="mine-web-0", **more))
+
+
+def test_command_in_a_service_without_replicas_needs_the_rights_for_that_service(lab):
+    def run(rpc, deployment, service="web", revision=1):
+        return rpc.call("exec.open", **AT, replica="-", once=True, command=["id"], deployment=deployment,
+                        service=service, revision=revision)
+    for code, rpc, *target in (("unavailable", lab.confined, "mine"),    # it is passed on, but there is no runtimed
+                               ("unavailable", lab.privileged, "pr-host"),
+                               ("permission_denied", lab.confined, "theirs"),
+                               ("permission_denied", lab.confined, "pr-host"),
+                               ("permission_denied", lab.reader, "mine"),
+                               ("conflict", lab.confined, "mine", "backup-data"),
+                               ("conflict", lab.confined, "mine", "web", 7),
+                               ("unknown_service", lab.confined, "mine", "none")):
+        with pytest.raises(RpcError) as refused:
+            run(rpc, *target)
+        assert refused.value.code == code, target
 
 
 @tries("operation_submit.part")

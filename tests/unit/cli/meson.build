@@ -1,4 +1,4 @@
-foreach t : ['allowlist', 'amend', 'load_table', 'moment', 'primaries', 'restored', 'summary', 'when']
+foreach t : ['allowlist', 'amend', 'load_table', 'moment', 'owner', 'primaries', 'restored', 'summary', 'when']
     test('cli ' + t, executable('test_cli_' + t, 'test_' + t + '.c',
          dependencies: [dep_cli, dep_cmocka]), suite: 'unit')
 endforeach

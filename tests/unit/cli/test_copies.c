@@ -10,6 +10,7 @@
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"
 #include "libjaco/model/ids.h"
+#include "libjaco/rules/oneoff.h"
 #include "libjaco/status/report/report_operation.h"
 #include "libjaco/wire/records.h"
 #include "tests/unit/cli/conditions.h"
@@ -445,7 +446,46 @@ JT_CASE(name_of_a_service_means_all_its_data_unless_a_volume_has_that_name)
 	JT_TRUE(jaco_copies_is_meant(&copies, &v[1], "db"));
 }
 
-JT_MAIN(JT_RUN(single_writer_requires_the_original_volume),
+/* The node for `jaco run` in @service, or the code of the refusal. */
+static const char *place_command(struct world *world, const char *service)
+{
+	const struct wire_deployment *shop = jaco_keys_find_deployment(&world->view, "shop");
+	struct jaco_err err = JACO_ERR_INIT;
+	struct jaco_oneoff out;
+
+	return jaco_oneoff_place(&world->view, shop, jaco_records_service(shop, service),
+				 &world->arena, &out, &err) < 0
+		       ? jaco_code_name(err.code)
+		       : out.node;
+}
+
+JT_CASE(command_in_a_stopped_service_runs_with_its_data_or_not_at_all)
+{
+	static const char *const mounts[] = {"data", PATH};
+
+	for (size_t i = 0; i < JACO_ARRAY_SIZE(mounts); i++) {
+		struct world world;
+
+		set_up(&world, "", mounts[i]);
+		jaco_view_remove(&world.view, "/replica/shop/db/shop-db-0");
+		add_node(&world, "n0", 3);
+		list_volume(&world, "n0", CREATED + 1); /* other data of that name */
+		report_path(&world, "n0", JACO_CONTENT_FILLED, CREATED + 1);
+		assert_string_equal(place_command(&world, "db"), "n1");
+		assert_string_equal(place_command(&world, "backup-db"), "conflict");
+		put(&world, "/obs/node/n1/liveness", &wire_obs_liveness_desc,
+		    &(struct wire_obs_liveness){.state = JACO_LIVENESS_UNREACHABLE, .since = 1});
+		assert_string_equal(place_command(&world, "db"), "unavailable");
+		jaco_view_remove(&world.view, "/obs/node/n1/liveness");
+		list_volume(&world, "n1", 0);
+		report_path(&world, "n1", JACO_CONTENT_MISSING, 0);
+		assert_string_equal(place_command(&world, "db"), "conflict");
+		end(&world);
+	}
+}
+
+JT_MAIN(JT_RUN(command_in_a_stopped_service_runs_with_its_data_or_not_at_all),
+	JT_RUN(single_writer_requires_the_original_volume),
 	JT_RUN(another_replica_starts_empty_while_some_node_has_the_data),
 	JT_RUN(data_is_expected_once_a_container_has_it),
 	JT_RUN(disposable_or_remote_data_is_not_expected),
