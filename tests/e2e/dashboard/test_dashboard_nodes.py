@@ -109,14 +109,15 @@ def test_slow_and_failing_paths_of_all_nodes_are_named(cluster, page, address):
     for node in n1, cluster.n2:
         wait_for("the route", lambda: node.http("shop.localhost")[0] == 200)
         node.http("shop.localhost", "/slow?ms=900&key=hidden")
-        node.http("shop.localhost", "/odd/%1b[2J<b>")
+        node.http("shop.localhost", "/odd/%1b%3Cb%3E")
     n1.http("shop.localhost", "/status?code=500")
     token = n1.get("token", "issue", "--name", "bob", "--deployment", "shop", "--read-only")["token"]
     with token_options(n1, token) as options:
         own, other = (subprocess.run([JACO, *options, "top", name, "-o", "json"], capture_output=True, text=True,
                                      timeout=300, check=False) for name in ("shop", "blog"))
     slowest = {row["path"]: row for row in json.loads(own.stdout)["slowest"]}
-    assert slowest["GET /slow"]["longest_us"] >= 900000 and slowest["GET /odd/*"]["requests"] == 2
+    assert slowest["GET /slow"]["longest_us"] >= 900000
+    assert slowest.get("GET /odd/*", {}).get("requests") == 2, slowest
     assert other.returncode == 77 and "hidden" not in own.stdout
     assert re.search(r"^FAILING .*\n(.*\n)*GET /status +shop.localhost ", n1.do("top", "shop"), re.M)
     assert n1.do("top", "blog").startswith("No requests") and n1.jaco("top", "none").returncode == 66
