@@ -5,10 +5,11 @@
 
 #include "cli/commands.h"
 #include "cli/deploy/mounted.h"
-#include "cli/deploy/provenance.h"
 #include "cli/deploy/plan.h"
+#include "cli/deploy/provenance.h"
 #include "cli/deploy/release.h"
 #include "cli/deploy/upgrade.h"
+#include "cli/deploy/variables.h"
 #include "cli/follow/revision.h"
 #include "cli/follow/traffic.h"
 #include "cli/follow/wait.h"
@@ -117,12 +118,14 @@ int deploy_rollback(struct cli *cli, struct jaco_err *err)
 			"choose a later one, run jaco history %s, and add --to N\n",
 			got.deployment, got.deployment);
 	choice = rollback_print_choice(cli, &got);
-	if (got.same && !got.resumed)
+	if (got.same && !got.resumed) {
 		out_say(cli, "%s: nothing to roll back; revision %llu stays", got.deployment,
 			(unsigned long long)got.revision);
-	else
+		variables_print_staying(cli, got.deployment);
+	} else {
 		out_say(cli, "%s: revision %llu %s%s", got.deployment,
 			(unsigned long long)got.revision,
 			got.same ? plan_describe_result(&got) : "applied", choice);
+	}
 	return release_finish(cli, &got, NULL, ms, &traffic, err);
 }

@@ -69,7 +69,9 @@ def test_value_wins_over_files_and_rollbacks_but_not_over_set(shop):
 
 def test_rollback_of_the_set_itself_keeps_the_value(shop):
     change(shop, "env", "set", "gen", "KEY=new")
-    assert change(shop, "rollback", "gen")[1] == set() and value(shop, "web", "KEY") == "new"
+    said, started = change(shop, "rollback", "gen")
+    assert not started and value(shop, "web", "KEY") == "new"
+    assert "a rollback keeps KEY" in said and "--to" in said
 
 
 def test_bad_release_goes_back_with_the_value_and_bad_value_goes_back_itself(gen):
