@@ -2,7 +2,7 @@
 fuzz_deps = {
     'amend': [dep_cli],
     'compose': [dep_model],
-    'dotenv': [dep_model],
+    'dotenv': [dep_rules, dep_model],
     'interpolate': [dep_model],
     'overlay': [dep_model],
     'yaml': [dep_model],
