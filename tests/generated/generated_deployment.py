@@ -28,7 +28,7 @@ class Deployment:
 
     def save(self, services, overlay=""):
         volumes = {mount.split(":")[0]: {} for keys in services.values() for mount in keys.get("volumes", ())
-                   if mount[0] != "/"}
+                   if mount[0] not in "./"}
         named = {name: {**keys, "environment": {"SERVICE": name, **keys["environment"]}}
                  for name, keys in services.items()}
         directory = pathlib.Path(self.cluster.directory)

@@ -138,9 +138,9 @@ def test_files_that_another_checkout_lacks_do_not_become_directories(cluster):
     assert project.apply() == {}
     for name in "Caddyfile", "site.conf":
         (project.files / name).unlink()
-    plan = project.jaco("apply", "--no-wait").stdout
-    assert plan.count("which must have it") == 2 and "file ./state" in plan, plan
-    wait_for("the reason", lambda: "the file is missing on this node" in json.dumps(cluster.n1.replicas("proxy")))
+    said = project.jaco("apply", status=65).stderr
+    assert said.count("is missing here, so the service would lose it") == 2, said
+    assert cluster.n1.running("proxy", 1)
     assert [path.name for path in project.on_node.iterdir()] == ["state"]
     cluster.n1.delete("proxy")
 

@@ -80,7 +80,7 @@ static enum jaco_mounted project_mounted(void *ctx, const char *deployment, cons
 					 : JACO_MOUNTED_NOTHING;
 }
 
-/* Returns what the container gets. */
+/* Returns what the container gets, or the remedy of a refusal. */
 static const char *project_apply(struct project *project, const char *content,
 				 enum jaco_holders holders)
 {
@@ -97,11 +97,14 @@ static const char *project_apply(struct project *project, const char *content,
 						.read_ctx = project};
 	struct jaco_resolved resolved = {.manifest = NULL};
 	struct jaco_use use;
+	int rc;
 
 	project->content = content;
 	project->holders = holders;
-	JT_EQ(jaco_manifest_resolve(&options, &findings, &resolved, &JACO_ERR_INIT), 0);
+	rc = jaco_manifest_resolve(&options, &findings, &resolved, &JACO_ERR_INIT);
 	project->said = findings.n ? findings.items[0].message : "";
+	if (rc < 0)
+		return findings.n ? findings.items[0].remedy : "an error";
 	project->deployed = resolved.manifest;
 	use = project_get_use(project);
 	if (use.kind == JACO_USE_COPY)
@@ -124,7 +127,9 @@ JT_CASE(missing_file_is_not_mounted_until_it_exists)
 		APPLIES(NULL, NONE, "nothing");
 		assert_string_equal(project.said, "./app.yml does not exist, so it is not mounted");
 		APPLIES("title: shop", NONE, "copy");
-		APPLIES(NULL, NONE, "required");
+		APPLIES(NULL, NONE, "get the file from whoever applied last, or remove the mount");
+		assert_string_equal(project.said,
+				    "./app.yml is missing here, so the service would lose it");
 	}
 }
 
@@ -136,6 +141,8 @@ JT_CASE(missing_source_stays_mounted_if_it_may_be_data)
 	APPLIES(NULL, SOME, "path");
 	APPLIES(NULL, NONE, "path"); /* an unchanged project restarts nothing */
 	project = (struct project){&arena, "example.com"};
+	APPLIES(NULL, NONE, "path");
+	project = (struct project){&arena, ".config"};
 	APPLIES(NULL, NONE, "path");
 	project = (struct project){&arena, "app.sqlite"};
 	APPLIES(NULL, NONE, "created");
@@ -165,7 +172,7 @@ JT_CASE(binary_file_is_sent_read_only_unless_it_may_be_data)
 
 	APPLIES(BINARY, NONE, "read-only");
 	APPLIES(BINARY, SOME, "read-only");
-	APPLIES(NULL, NONE, "required");
+	APPLIES(NULL, NONE, "get the file from whoever applied last, or remove the mount");
 	project = (struct project){&arena, "store.bin"};
 	APPLIES(BINARY, SOME, "required");
 	APPLIES(BINARY, NONE, "read-only");

@@ -235,6 +235,10 @@ enum jaco_holders jaco_client_find_holders(const struct jaco_client *client, con
 bool jaco_client_is_absent_file(const struct jaco_client *client, const char *service,
 				const char *path, const char *target);
 
+/* Is the file @path missing here, while the deployed @service has a copy of it at @target? */
+bool jaco_client_is_lost_copy(const struct jaco_client *client, const char *service,
+			      const char *path, const char *target);
+
 /* Has @path the name of a database, such as app.sqlite?  A copy of one would lose its writes. */
 bool jaco_client_is_database(const char *path);
 

@@ -586,6 +586,14 @@ static void fold_drop_absent(struct folding *folding, const struct jaco_yaml_ent
 		    !creates_source(item))
 			continue;
 		source = read_source(client, item);
+		if (jaco_client_is_lost_copy(client, service->key, source.path, source.target))
+			jaco_findings_error(
+				client->findings, JACO_VALIDATION_FAILED, item->pos,
+				jaco_arena_printf(client->arena, "services.%.63s.volumes",
+						  service->key),
+				"get the file from whoever applied last, or remove the mount",
+				"%.200s is missing here, so the service would lose it",
+				jaco_client_relative(client, source.path));
 		if ((!source.is_read_only && jaco_client_is_database(source.path)) ||
 		    is_inside_written(folding, source.path) ||
 		    !jaco_client_is_absent_file(client, service->key, source.path, source.target))

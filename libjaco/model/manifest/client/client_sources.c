@@ -140,15 +140,15 @@ bool jaco_client_is_database(const char *path)
 static bool sources_is_surely_file(const char *path)
 {
 	static const char *const suffixes[] = {
-		".cfg", ".cnf",  ".conf",     ".config", ".crt",      ".css",      ".csv",
-		".env", ".hcl",  ".htaccess", ".html",   ".htpasswd", ".ico",      ".ini",
-		".jar", ".jks",  ".jpg",      ".js",     ".json",     ".key",      ".log",
-		".lua", ".mmdb", ".p12",      ".pem",    ".php",      ".png",      ".properties",
-		".py",  ".rb",   ".sh",       ".sql",    ".svg",      ".template", ".toml",
-		".txt", ".vcl",  ".xml",      ".yaml",   ".yml",      "Caddyfile", "Corefile"};
+		".cfg",  ".cnf",      ".conf", ".crt",      ".css",      ".csv",        ".env",
+		".hcl",  ".htaccess", ".html", ".htpasswd", ".ico",      ".ini",        ".jar",
+		".jks",  ".jpg",      ".js",   ".json",     ".key",      ".log",        ".lua",
+		".mmdb", ".p12",      ".pem",  ".php",      ".png",      ".properties", ".py",
+		".rb",   ".sh",       ".sql",  ".svg",      ".template", ".toml",       ".txt",
+		".vcl",  ".xml",      ".yaml", ".yml",      "Caddyfile", "Corefile"};
 
 	return sources_has_suffix(path, suffixes, JACO_ARRAY_SIZE(suffixes)) ||
-	       jaco_client_is_database(path);
+	       jaco_client_is_database(path) || jaco_str_starts(jaco_path_name(path), ".env.");
 }
 
 static struct jaco_use sources_get_deployed(const struct jaco_client *client, const char *service,
@@ -197,6 +197,17 @@ bool jaco_client_is_absent_file(const struct jaco_client *client, const char *se
 		return false;
 	holders = jaco_client_find_holders(client, service, path, target);
 	return holders == JACO_HOLDERS_NONE || holders == JACO_HOLDERS_UNKNOWN;
+}
+
+bool jaco_client_is_lost_copy(const struct jaco_client *client, const char *service,
+			      const char *path, const char *target)
+{
+	const struct jaco_manifest_options *options = client->options;
+	struct jaco_file_info info;
+
+	return options->look && !options->has_no_directory && sources_is_surely_file(path) &&
+	       sources_look(client, path, &info) < 0 &&
+	       sources_get_deployed(client, service, target).kind == JACO_USE_COPY;
 }
 
 /* --- sources that a node creates --- */
