@@ -2,6 +2,7 @@
  *
  * env_list.c - jaco env list and export: show the variables that are in force. */
 #include <stdio.h>
+#include <string.h>
 
 #include "cli/commands.h"
 #include "cli/deploy/pushed.h"
@@ -9,6 +10,8 @@
 #include "cli/terminal/out.h"
 #include "libjaco/base/str.h"
 #include "libjaco/model/manifest/variables/dotenv.h"
+
+#define ROUNDS 6 /* bounds the chains of references that an export keeps */
 
 static const struct out_column env_columns[] = {
 	{"NAME", "name"}, {"FROM", "file"},     {"CHANGED BY", "author"},
@@ -131,6 +134,33 @@ int env_list(struct cli *cli, struct jaco_err *err)
 	return 0;
 }
 
+static bool env_has_reference(const struct wire_variable *one)
+{
+	for (const char *at = one->text; at && (at = strchr(at, '$')); at += 2)
+		if (at[1] != '$')
+			return true;
+	return false;
+}
+
+/* A URL keeps its ${PASSWORD}, or the next jaco env set would miss it.  So it follows that line. */
+static void env_add_lines(struct cli *cli, const struct wire_variable *rows, size_t n,
+			  struct jaco_buf *out)
+{
+	jaco_auto(jaco_vars) struct jaco_vars done = JACO_VARS_INIT(&cli->arena);
+
+	for (int round = 0; round <= ROUNDS; round++)
+		for (const struct wire_variable *row = rows; row < rows + n; row++) {
+			if (jaco_vars_get(&done, row->name))
+				continue;
+			if (!env_has_reference(row) || round == ROUNDS)
+				jaco_dotenv_add_line(out, row->name, row->value);
+			else if (round == 0 || !jaco_dotenv_add_written(out, row->name, row->text,
+									row->value, &done))
+				continue;
+			jaco_vars_set(&done, row->name, row->value);
+		}
+}
+
 int env_export(struct cli *cli, struct jaco_err *err)
 {
 	jaco_auto(jaco_buf) struct jaco_buf text = JACO_BUF_SECRET(0);
@@ -138,7 +168,7 @@ int env_export(struct cli *cli, struct jaco_err *err)
 	json_auto_t *object = json_object();
 	struct wire_variable *rows = NULL;
 	struct wire_variables all;
-	size_t n;
+	size_t n, n_own = 0;
 
 	if (env_read(cli, &all, err) < 0)
 		return jaco_err_pass(err);
@@ -153,9 +183,10 @@ int env_export(struct cli *cli, struct jaco_err *err)
 					    cli_arg(cli, 0));
 		if (rows[i].passed && !rows[i].project)
 			continue;
-		jaco_dotenv_add_line(&text, rows[i].name, rows[i].value);
 		json_object_set_new(object, rows[i].name, json_string(rows[i].value));
+		rows[n_own++] = rows[i];
 	}
+	env_add_lines(cli, rows, n_own, &text);
 	if (!is_text)
 		out_json(cli, json_incref(object), false);
 	else if (fwrite(jaco_buf_str(&text), 1, text.n, stdout) != text.n || fflush(stdout) != 0)

@@ -351,6 +351,18 @@ int jaco_dotenv_parse_raw(const char *name, const char *text, size_t n, struct j
 }
 
 /* Shells and all versions of docker compose agree on single quotes, but not on escapes in them. */
+static void dotenv_add_quoted(struct jaco_buf *out, const char *name, const char *text,
+			      const char *escaped)
+{
+	jaco_buf_printf(out, "%s=\"", name);
+	for (; *text; text++) {
+		if (strchr(escaped, *text))
+			jaco_buf_add_char(out, '\\');
+		jaco_buf_add_char(out, *text == '\n' ? 'n' : *text == '\r' ? 'r' : *text);
+	}
+	jaco_buf_add_str(out, "\"\n");
+}
+
 void jaco_dotenv_add_line(struct jaco_buf *out, const char *name, const char *value)
 {
 	size_t n = 0;
@@ -361,11 +373,20 @@ void jaco_dotenv_add_line(struct jaco_buf *out, const char *name, const char *va
 		jaco_buf_printf(out, value[n] ? "%s='%s'\n" : "%s=%s\n", name, value);
 		return;
 	}
-	jaco_buf_printf(out, "%s=\"", name);
-	for (; *value; value++) {
-		if (strchr("\\\"$\n\r", *value))
-			jaco_buf_add_char(out, '\\');
-		jaco_buf_add_char(out, *value == '\n' ? 'n' : *value == '\r' ? 'r' : *value);
-	}
-	jaco_buf_add_str(out, "\"\n");
+	dotenv_add_quoted(out, name, value, "\\\"$\n\r");
+}
+
+bool jaco_dotenv_add_written(struct jaco_buf *out, const char *name, const char *written,
+			     const char *value, struct jaco_vars *earlier)
+{
+	jaco_auto(jaco_buf) struct jaco_buf line = JACO_BUF_SECRET(0);
+	jaco_auto(jaco_vars) struct jaco_vars read = JACO_VARS_INIT(earlier->arena);
+
+	read.outer = earlier;
+	dotenv_add_quoted(&line, name, written, "\\\"\n\r");
+	if (jaco_dotenv_parse(name, jaco_buf_str(&line), line.n, &read, &JACO_ERR_INIT) < 0 ||
+	    !jaco_str_eq(jaco_vars_get(&read, name), value))
+		return false;
+	jaco_buf_add(out, line.data, line.n);
+	return true;
 }

@@ -31,3 +31,7 @@ int jaco_dotenv_parse_raw(const char *name, const char *text, size_t n, struct j
 
 /* Append a line from which docker compose, and these readers, get exactly @value. */
 void jaco_dotenv_add_line(struct jaco_buf *out, const char *name, const char *value);
+
+/* Append a line that keeps the references in @written, if @earlier lines make @value of it. */
+bool jaco_dotenv_add_written(struct jaco_buf *out, const char *name, const char *written,
+			     const char *value, struct jaco_vars *earlier);
