@@ -147,3 +147,24 @@ def test_new_password_of_a_database_gets_its_command(gen):
     gen.apply({"db": server(image="postgres:17", env_file=".env", volumes=["db:/var/lib/postgresql/data"])})
     said = change(gen, "env", "set", "gen", "POSTGRES_PASSWORD=second")[0]
     assert "jaco exec gen/db -- psql" in said and "second" not in said
+
+
+def test_rollback_that_would_blank_a_value_is_refused_with_its_cure(gen):
+    for name in "FIRST", "SECOND":
+        gen.run("env", "set", "gen", name + "=secret")
+        gen.apply({"web": given(server(), PASSWORD="${%s}" % name, NAME=name)}, ROUTE)
+    change(gen, "env", "unset", "gen", "FIRST")
+    assert "revision 1 needs FIRST, which is no longer set" in gen.refuse("rollback", "gen")
+    change(gen, "env", "set", "gen", "FIRST=again")
+    change(gen, "rollback", "gen", "--to", "1")
+    assert value(gen, "web", "PASSWORD") == "again"
+
+
+@pytest.mark.parametrize("mode", [":ro", ""])
+def test_clone_without_a_file_that_is_mounted_is_refused(gen, mode):
+    write_env(gen, ENV)
+    gen.apply({"web": server(volumes=["./.env:/app/.env" + mode])}, ROUTE)
+    write_env(gen, None)
+    said = gen.refuse("apply")
+    assert ".env is missing here, so the service would lose it" in said
+    assert "get the file from whoever applied last, or remove the mount" in said

@@ -78,6 +78,16 @@ static int variables_reveal(struct filling *filling, const struct wire_revision 
 	return 0;
 }
 
+/* Rule 1 for a revision of an older version: the uses of the current one are the best guess. */
+static bool variables_lacks_uses(const struct apply *apply)
+{
+	const struct deploy_cause *cause = apply->cause;
+
+	return cause->restored && cause->restored->variables.n == 0 &&
+	       apply->env.record.list.n > 0 &&
+	       !(cause->undoes && apply->old_variables.changed.n > 0);
+}
+
 /* A copy of a database needs its password, but gets none of the other deployment's variables. */
 static int variables_read(struct filling *filling, struct jaco_err *err)
 {
@@ -93,6 +103,11 @@ static int variables_read(struct filling *filling, struct jaco_err *err)
 		return jaco_err_pass(err);
 	if (!base || !jaco_str_eq(base->deployment, name))
 		return 0;
+	if (variables_lacks_uses(apply)) {
+		filling->base = apply->old_variables;
+		filling->base.complete = false;
+		return 0;
+	}
 	return masked_open(key, name, &wire_variables_desc, base->variables, apply->arena,
 			   &filling->base, err);
 }
@@ -294,6 +309,15 @@ static int variables_fill_one(struct filling *filling, struct jaco_values *value
 	    (!filling->base.complete ||
 	     jaco_variables_find(values, &(struct wire_variable){.name = now.blank})))
 		return variables_refuse_blank(filling, now.blank, use->keys, err);
+	if (now.blank && apply->cause->restored && !apply->cause->undoes && !is_same &&
+	    !jaco_variables_is_current(&now, node))
+		return jaco_err_set(
+			err, JACO_VALIDATION_FAILED,
+			"revision %llu needs %.100s, which is no longer set. Run jaco env "
+			"set %s %.100s, and then: jaco rollback %s --to %llu",
+			(unsigned long long)apply->cause->restored->number, now.blank,
+			apply->files.deployment, now.blank, apply->files.deployment,
+			(unsigned long long)apply->cause->restored->number);
 	if (apply->call->read_only && !is_same)
 		return 1;
 	(void)jaco_strmap_remove(&filling->masks, use->keys);
@@ -423,7 +447,9 @@ int variables_fill(struct apply *apply, struct jaco_err *err)
 		.apply = apply, .arena = apply->arena, .table = &apply->variables};
 	struct jaco_yaml_node *before = NULL;
 
-	if (!feature_gate_is_open(apply->facts, JACO_FEATURE_VARIABLES))
+	/* a member may have been downgraded after a value was set */
+	if (!feature_gate_is_open(apply->facts, JACO_FEATURE_VARIABLES) &&
+	    !api_facts_get_version(apply->facts, env_key(apply->files.deployment, apply->arena)))
 		return 0;
 	filling.scalars = jaco_variables_list_scalars(apply->files.compose_tree, apply->arena);
 	filling.old = jaco_variables_list_scalars(apply->old_files.compose_tree, apply->arena);

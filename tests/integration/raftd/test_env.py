@@ -157,3 +157,39 @@ def test_history_has_the_commit_and_the_person_but_the_audit_only_trusts_its_ide
     assert "by debian (local:" in ann.ok("status", "shop")
     entry = json.loads(ann.ok("audit", "--type", "apply", "-o", "json").splitlines()[-1])["event"]
     assert entry["identity"].startswith("local:") and entry["payload"]["claimed_login"] == "debian"
+
+
+def test_export_keeps_references_so_that_a_later_value_reaches_them(node, hire):
+    ann = hire("ann", "KEY=old\nURL=db://me:${KEY}@db/$$x\nALL=${URL}?a=\\b\n")
+    ann.ok("apply")
+    ann.ok("env", "set", "shop", "KEY=" + VALUE)
+    pathlib.Path(ann.home, ".env").write_text(ann.ok("env", "export", "shop"))
+    assert "is up to date" in ann.ok("apply")
+    assert subprocess.run(["grep", "-rq", VALUE, node.root], check=False).returncode == 1
+    ann.ok("env", "set", "shop", "KEY=next")
+    assert VALUE not in compose_for_nodes(node) and exported(ann)["ALL"] == "db://me:next@db/$x?a=\\b"
+
+
+def test_value_survives_a_rollback_to_a_revision_of_an_older_version(node, hire):
+    for tag in 1, 2:
+        node.rpc().call("deploy.apply", jaco=b"deployment: shop\n",
+                        compose=b"services: {web: {image: 'x:%d', environment: {KEY: leaked}}}" % tag)
+    ann = hire("ann", "KEY=leaked\n")
+    ann.ok("apply")
+    ann.ok("env", "set", "shop", "KEY=" + VALUE)
+    ann.ok("rollback", "shop", "--to", "1")
+    assert "x:1" in compose_for_nodes(node) and VALUE in compose_for_nodes(node)
+    assert "leaked" not in compose_for_nodes(node)
+
+
+def test_value_survives_the_downgrade_of_a_member(cluster, node, hire):  # noqa: F811
+    for older in cluster.add(), cluster.add():
+        older.join(node.token())
+    ann = hire("ann", "KEY=old\n")
+    ann.ok("apply")
+    ann.ok("env", "set", "shop", "KEY=" + VALUE)
+    older.stop()
+    older.start({"JACO_FAULT": "set38:abilities"})
+    wait(lambda: ann.run("env", "set", "shop", "KEY=" + VALUE).returncode != 0, 20)
+    said(ann.run("secret", "set", "shop/key", stdin="other"))
+    assert compose_for_nodes(node).count(VALUE) == 2
