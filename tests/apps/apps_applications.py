@@ -191,10 +191,11 @@ class Notes(Application):
         self.versions.append(self.VERSION.format(number, len(list(migrations.glob("0*")))))
 
     def deploy(self, developer=None):
-        """A teammate first gets the administrator's files, with the .env."""
+        """A teammate first gets the administrator's files, without the .env."""
         developer = developer or self.cluster.admin
         if developer is not self.cluster.admin:
-            shutil.copytree(self.directory, developer.home + "/" + self.name, dirs_exist_ok=True)
+            shutil.copytree(self.directory, developer.home + "/" + self.name, dirs_exist_ok=True,
+                            ignore=shutil.ignore_patterns(".env"))
         developer.start_engine()
         return developer.jaco("apply --build --wait", self.name)
 

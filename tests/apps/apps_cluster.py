@@ -53,10 +53,10 @@ class Cluster:
         os.mkdir(self.home + "/dist")
         sh("dpkg-deb", "-R", package(self.home + "/dist", "1.0+1"), self.laptop.dir + "/package")
 
-    def invite_teammate(self):
-        """With a token, so she needs no login on the servers."""
-        said = self.shell("jaco token issue --name ann --context")
-        self.teammate.shell(next(line for line in said.splitlines() if line.startswith("jaco context import")))
+    def invite(self, developer, name):
+        """With a token, so they need no login on the servers."""
+        said = self.shell("jaco token issue --context --name " + name)
+        developer.shell(next(line for line in said.splitlines() if line.startswith("jaco context import")))
 
     def get(self, line):
         return wait_for("an answer to " + line, lambda: [json.loads(self.shell("jaco -o json " + line))])[0]

@@ -247,7 +247,7 @@ def slow_upgrade(application):
 @only(Notes)
 def release_from_second_laptop(application):
     """After upgrade, the migration only adds a column, so the old release can serve meanwhile."""
-    application.cluster.invite_teammate()
+    application.cluster.invite(application.cluster.teammate, "teammate")
     application.prepare_upgrade()
     with no_failed_request(application, "the release"):
         application.deploy(application.cluster.teammate)
@@ -576,7 +576,10 @@ def lose_data_server(cluster, applications):
 @only(Notes)
 def lose_all_servers(application):
     """Two minutes after a release with a migration, under writes, and without a backup by hand."""
+    def read_variables():
+        return cluster.shell("jaco env export notes; jaco exec notes/web -- printenv | grep _KEY= | sort")
     cluster = application.cluster
+    variables = read_variables()
     with author(application) as (_, times):
         before = len(application.entries) - len(times)
         application.prepare_upgrade()
@@ -590,6 +593,7 @@ def lose_all_servers(application):
     cluster.jaco("context use " + re.search(r"jaco --context (\S+) status", said)[1])
     cluster.use(servers)
     application.shows(application.versions[-1])
+    require(read_variables() == variables, "the variables have changed: " + cluster.jaco("env list notes"))
     application.pictures.clear()        # files are saved once an hour
     cluster.dismiss_losses()
     found = application.read()["notes"]
