@@ -284,10 +284,21 @@ static int variables_refuse_blank(const struct filling *filling, const char *nam
 {
 	return jaco_err_set(
 		err, JACO_VALIDATION_FAILED,
-		"%.100s is not set, so %.63s would lose its value. Apply where the "
-		".env is, or run: jaco env set %s %.100s. To empty it, add --set %.100s=",
+		"%.100s is not set, so %.63s would lose its value. Apply with the "
+		"whole .env, or run: jaco env set %s %.100s. To empty it, add --set %.100s=",
 		name, jaco_variables_get_part(path, 1, filling->arena),
 		filling->apply->files.deployment, name, name);
+}
+
+/* Is @name unset by mistake?  A .env that lacks other names may have dropped them on purpose. */
+static bool variables_is_missed(const struct filling *filling, const struct jaco_values *values,
+				const char *name)
+{
+	bool was_known = jaco_variables_find(values, &(struct wire_variable){.name = name});
+
+	if (filling->apply->req->variables->lacks_file)
+		return was_known || !filling->base.complete;
+	return was_known && (strcasestr(name, "PASSW") || strcasestr(name, "SECRET"));
 }
 
 /* Rules 3 and 4.  Returns 1 if @use still has a scalar. */
@@ -305,9 +316,8 @@ static int variables_fill_one(struct filling *filling, struct jaco_values *value
 		return 0;
 	if (now.error)
 		return jaco_err_set(err, JACO_VALIDATION_FAILED, "%s", now.error);
-	if (now.blank && sent && sent->lacks_file && old && !is_same && !jaco_yaml_is_null(old) &&
-	    (!filling->base.complete ||
-	     jaco_variables_find(values, &(struct wire_variable){.name = now.blank})))
+	if (now.blank && sent && old && !is_same && !jaco_yaml_is_null(old) &&
+	    variables_is_missed(filling, values, now.blank))
 		return variables_refuse_blank(filling, now.blank, use->keys, err);
 	if (now.blank && apply->cause->restored && !apply->cause->undoes && !is_same &&
 	    !jaco_variables_is_current(&now, node))
