@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "cli/command/ask.h"
+#include "cli/command/project.h"
 #include "cli/commands.h"
 #include "cli/deploy/manifest.h"
 #include "cli/deploy/plan.h"
@@ -263,6 +264,31 @@ static int env_release(struct cli *cli, struct wire_env_set *req,
 	return rc;
 }
 
+/* A new deployment may get its values first.  But a key that is replaced in "shpo" stays in use. */
+static int env_refuse_typo(struct cli *cli, const char *name, struct jaco_err *err)
+{
+	static const char *const prefixes[] = {"/deployment/", NULL};
+	jaco_auto(jaco_view) struct jaco_view view = {.n = 0};
+	const char *service = project_qualify(cli, name), *meant;
+	const char **names = NULL;
+	size_t n = 0;
+
+	if (cli_opt(cli, "yes") || pushed_checkout(cli) ||
+	    revision_find(cli, name, true, NULL, NULL) != 0 ||
+	    cli_view(cli, &view, prefixes, NULL) < 0)
+		return 0;
+	JACO_VIEW_FOREACH_RECORD(&view, "/deployment/", wire_deployment, one)
+		*JACO_ARENA_APPEND(&cli->arena, names, n) = one->name;
+	*JACO_ARENA_APPEND(&cli->arena, names, n) = NULL;
+	meant = service != name ? service : jaco_str_nearest(name, names);
+	if (!meant)
+		return 0;
+	return jaco_err_set(
+		err, JACO_DEPLOYMENT_NOT_FOUND,
+		"there is no deployment %s; did you mean %.*s? For a new one, add --yes", name,
+		(int)strcspn(meant, "/"), meant);
+}
+
 int env_set(struct cli *cli, struct jaco_err *err)
 {
 	struct wire_env_set req = {.deployment = cli_arg(cli, 0)};
@@ -275,7 +301,8 @@ int env_set(struct cli *cli, struct jaco_err *err)
 			"name the deployment first: jaco env set DEPLOYMENT NAME=VALUE");
 	if (wait_asked(cli, &wait_ms, err) < 0 ||
 	    jaco_name_check_deployment(req.deployment, err) < 0 ||
-	    env_read_values(cli, &req, err) < 0 || env_fetch(cli, req.deployment, &before, err) < 0)
+	    env_refuse_typo(cli, req.deployment, err) < 0 || env_read_values(cli, &req, err) < 0 ||
+	    env_fetch(cli, req.deployment, &before, err) < 0)
 		return jaco_err_pass(err);
 	return env_release(cli, &req, &before, wait_ms, err);
 }

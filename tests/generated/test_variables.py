@@ -168,3 +168,18 @@ def test_clone_without_a_file_that_is_mounted_is_refused(gen, mode):
     said = gen.refuse("apply")
     assert ".env is missing here, so the service would lose it" in said
     assert "get the file from whoever applied last, or remove the mount" in said
+
+
+def test_env_file_that_lacks_a_password_is_refused(gen):
+    write_env(gen, "DB_PASSWORD=first\nGREETING=hi\n")
+    gen.apply({"web": given(server(), A="${DB_PASSWORD}", B="${GREETING}")}, ROUTE)
+    write_env(gen, "NEW=1\n")
+    assert "DB_PASSWORD is not set, so web would lose its value" in gen.refuse("apply")
+    change(gen, "apply", "--set", "DB_PASSWORD=")
+    assert (value(gen, "web", "A"), value(gen, "web", "B")) == ("", "")
+
+
+@pytest.mark.parametrize("name", ["gen2", "web"])
+def test_mistyped_deployment_gets_no_variables(shop, name):
+    assert "did you mean gen?" in shop.refuse("env", "set", name, "KEY=new")
+    assert "its first apply gets" in shop.run("env", "set", name, "KEY=new", "--yes")
