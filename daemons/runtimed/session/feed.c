@@ -25,6 +25,7 @@
 
 #define STATE_MAX (1u << 30)
 #define POLL_MS   50
+#define BUSY_MS   2000 /* before a node that sends too many images is asked again */
 #define RESTARTED "jaco-runtimed was restarted in the meantime"
 
 struct feed {
@@ -36,7 +37,7 @@ struct feed {
 	void (*run)(struct feed *feed);
 	int fd;       /* of the pipe; -1: not open yet, or everything is written */
 	bool is_read; /* a drill reads from the pipe */
-	struct jaco_timer poll;
+	struct jaco_timer poll, busy;
 	struct jaco_io io;
 	struct jaco_buf waiting; /* output buffer; the first @n_sent bytes are written */
 	size_t n_sent;
@@ -432,10 +433,22 @@ static void feed_on_image_end(void *ctx, const void *reply, const struct jaco_er
 	struct feed *feed = ctx;
 
 	feed->rpc = NULL;
-	if (err)
+	if (err && err->code == JACO_TOO_MANY_REQUESTS) /* nothing was sent */
+		jaco_timer_arm(&feed->busy, BUSY_MS);
+	else if (err)
 		feed_close(feed, err->text);
 	else
 		feed_flush(feed);
+}
+
+static void feed_on_image_due(struct jaco_timer *timer, void *ctx)
+{
+	struct feed *feed = ctx;
+
+	feed->rpc = jaco_client_stream(
+		&feed->client, &wire_runtimed_image_get,
+		&(struct wire_image_get){.node = feed->image.node, .image = feed->image.id},
+		feed_on_image_piece, feed_on_image_end, feed);
 }
 
 /* Stream the image from the node that has it, which may be this one. */
@@ -445,10 +458,8 @@ static void feed_run_image(struct feed *feed)
 			 NULL, NULL);
 	feed->client.once = feed->has_client = true;
 	jaco_timer_disarm(&feed->client.retry);
-	feed->rpc = jaco_client_stream(
-		&feed->client, &wire_runtimed_image_get,
-		&(struct wire_image_get){.node = feed->image.node, .image = feed->image.id},
-		feed_on_image_piece, feed_on_image_end, feed);
+	jaco_life_timer(&feed->life, &feed->busy, feed_on_image_due, feed);
+	feed_on_image_due(&feed->busy, feed);
 }
 
 static void feed_name_image(char out[static BACKUP_PIPE_BYTES], unsigned number)
