@@ -82,3 +82,4 @@ def share_variables(application):
         require(re.search(r"\bann\b|\bbob\b", said) and "$page" not in said, "jaco %s names nobody" % line)
     chat = read_chat(world)
     require('"Count the words", by ci' in chat and not re.search(r"of-the-command|\$page", chat), chat)
+    cluster.jaco("backup run notes")        # a restore of the cluster may follow before the first hourly backup
