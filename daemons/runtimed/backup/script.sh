@@ -66,6 +66,7 @@ explain() {
 		s/: write \/[^ ]*: /: /
 		/^lock was created at /d
 		/^storage ID /d
+		/^Load(<lock.* does not exist$/d
 		/^the .unlock. command can be used/d
 		/^subprocess .*: Terminated$/d
 		/cannot dump file: context canceled$/d
