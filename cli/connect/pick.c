@@ -181,7 +181,7 @@ int pick_for_run(struct cli *cli, const char *ref, struct wire_exec_open *open,
 		return jaco_err_pass(err);
 	deployment = wanted.replica ? NULL : jaco_keys_find_deployment(&view, wanted.deployment);
 	service = jaco_records_service(deployment, wanted.service);
-	if (service && pick_is_down(cli, &view, deployment, service))
+	if (deployment && service && pick_is_down(cli, &view, deployment, service))
 		return pick_service(cli, &view, deployment, service, open, err);
 	if (pick_best(cli, &view, &wanted, ref, true, &row, err) < 0)
 		return jaco_err_pass(err);

@@ -83,6 +83,7 @@ static int env_read(struct cli *cli, struct wire_variables *out, struct jaco_err
 	struct wire_deployment_ref req = {.deployment = cli_arg(cli, 0)};
 	int exists = revision_find(cli, req.deployment, true, NULL, err);
 
+	*out = (struct wire_variables){.complete = false};
 	if (exists < 0 || cli_call(cli, &wire_raftd_env_get, &req, out, err) < 0)
 		return jaco_err_pass(err);
 	if (pushed_checkout(cli))

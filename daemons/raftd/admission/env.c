@@ -34,7 +34,7 @@ void env_replace(struct env *env, const char *name, const struct wire_variable *
 	struct wire_variables *record = &env->record;
 	struct wire_variable *all = JACO_FIND(record->list.v, record->list.n, .name, name);
 
-	if (jaco_str_eq(all ? all->text : NULL, variable ? variable->text : NULL))
+	if (all ? variable && jaco_str_eq(all->text, variable->text) : !variable)
 		return;
 	env->is_changed = true;
 	if (all) {
