@@ -139,7 +139,7 @@ def rollback(act):
     is_done = act.attempt("jaco rollback shop" + WAIT, may_fail=company.was_rolled_back_in_trouble)
     assert is_done or act.is_disturbed or "no_previous_revision" in act.output, act.output
     company.was_rolled_back_in_trouble |= act.is_disturbed  # no rollback returns to a release that had an alarm
-    if is_done and "jaco env" not in act.output:  # a revision that only changed variables has no other release
+    if is_done and "nothing to roll back" not in act.output:  # as after a change of variables alone
         act.expect("a change from %s" % before, lambda: not company.serving() & before)
         expect_own_site(act)
 
@@ -155,7 +155,7 @@ def set_secret(act):
 @step(applies=is_running)
 def set_variable(act):
     def expect_level(level):
-        act.expect("LEVEL=" + level, lambda: act.company.do("exec shop/front -- printenv LEVEL").strip() == level)
+        act.expect("LEVEL=" + level, lambda: act.company.do("exec shop/front -- sh -c 'echo $LEVEL'").strip() == level)
     value = "level%d" % next(act.company.release_numbers)
     if act.attempt("jaco env set shop LEVEL=" + value + WAIT):
         expect_level(value)
