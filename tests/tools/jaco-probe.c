@@ -359,6 +359,8 @@ static void op_envres(struct ask *ask)
 				     .arena = ask->arena,
 				     .findings = &ask->findings,
 				     .vars = &vars,
+				     .variables.seen = JACO_VARS_INIT(ask->arena),
+				     .variables.asked = JACO_VARS_INIT(ask->arena),
 				     .warned = JACO_VARS_INIT(ask->arena)};
 	struct jaco_document compose = document_of(ask, "compose", "compose.yaml");
 	struct jaco_yaml_node *root =
@@ -367,6 +369,8 @@ static void op_envres(struct ask *ask)
 	if (root)
 		jaco_client_fold(&client, root);
 	set_environment(ask, root);
+	jaco_vars_fini(&client.variables.seen);
+	jaco_vars_fini(&client.variables.asked);
 }
 
 /* What the documents become; whether somebody forgot to name a .env is not asked here. */
