@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""Two old idioms may only become rarer: keys of the store as string literals, and errors passed up by hand."""
+"""Two old idioms may only become rarer: keys of the store as string literals, and errors passed up by hand.
+The names in gone-names may not occur at all."""
 import re
 
 import source
@@ -14,9 +15,18 @@ FORMS = (  # pattern, limit, the form to use
 )
 
 
+def check_gone(verdict, files):
+    gone = {line for line in source.text("tests/source/gone-names").splitlines() if line and not line.startswith("#")}
+    for name, text in files.items():
+        for word in sorted(gone & {name, *re.findall(r"\w+", text)}):
+            verdict.wrong(name, f"{word} is listed in tests/source/gone-names")
+
+
 def main():
     verdict = source.Verdict()
-    texts = [source.text(name) for name in source.tracked(".c", ".h") if not name.startswith("tests/")]
+    files = {name: source.text(name) for name in source.tracked(".c", ".h") if not name.startswith("tests/")}
+    texts = files.values()
+    check_gone(verdict, files)
     for pattern, limit, better in FORMS:
         count = sum(len(re.findall(pattern, text)) for text in texts)
         verdict.checked += count
