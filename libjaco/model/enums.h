@@ -106,7 +106,8 @@ int jaco_enum_find(const struct jaco_enum *set, const char *word);
 	W(RUN, STOPPED, "stopped") W(RUN, SKIPPED, "skipped")
 #define JACO_WORDS_operation_kind(W)                                                               \
 	W(OPERATION, RESTORE, "restore") W(OPERATION, MOVE, "move")                                \
-	W(OPERATION, PROMOTE, "promotion") W(OPERATION, UPGRADE, "upgrade")
+	W(OPERATION, PROMOTE, "promotion") W(OPERATION, UPGRADE, "upgrade")                        \
+	W(OPERATION, IMPORT, "import") W(OPERATION, RESET, "reset") W(OPERATION, UNDO, "undo")
 #define JACO_WORDS_standby_kind(W) W(STANDBY, COPY, "copy") W(STANDBY, POSTGRES, "postgres")
 #define JACO_WORDS_content(W)                                                                      \
 	W(CONTENT, UNKNOWN, "unknown") W(CONTENT, MISSING, "missing") W(CONTENT, EMPTY, "empty")   \
@@ -116,11 +117,12 @@ int jaco_enum_find(const struct jaco_enum *set, const char *word);
 	W(NEED, FILES, "files") W(NEED, CPUS, "cpus") W(NEED, ENGINE, "engine")
 #define JACO_WORDS_operation_source(W)                                                             \
 	W(SOURCE, FILES, "files") W(SOURCE, DUMP, "dump") W(SOURCE, NODE, "node")                  \
-	W(SOURCE, STANDBY, "standby") W(SOURCE, SERVER, "server")
+	W(SOURCE, STANDBY, "standby") W(SOURCE, SERVER, "server") W(SOURCE, ARCHIVE, "archive")    \
+	W(SOURCE, EMPTY, "empty") W(SOURCE, KEPT, "kept")
 #define JACO_WORDS_operation_phase(W)                                                              \
 	W(PHASE, FILL, "fill") W(PHASE, HOLD, "hold") W(PHASE, CHECK, "check")                     \
-	W(PHASE, SWITCH, "switch") W(PHASE, WATCH, "watch") W(PHASE, DONE, "done")                 \
-	W(PHASE, FAILED, "failed")
+	W(PHASE, SWITCH, "switch") W(PHASE, WATCH, "watch") W(PHASE, REVERT, "revert")             \
+	W(PHASE, DONE, "done") W(PHASE, FAILED, "failed")
 #define JACO_WORDS_audit_type(W)                                                                   \
 	W(AUDIT, CLUSTER_INIT, "cluster_init") W(AUDIT, APPLY, "apply")                            \
 	W(AUDIT, DELETE, "delete") W(AUDIT, ROLLBACK, "rollback") W(AUDIT, SCALE, "scale")         \

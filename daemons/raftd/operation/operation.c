@@ -120,7 +120,7 @@ int raftd_on_operation_submit(struct raftd *raftd, struct jaco_call *call,
 	if (call->role == ROLE_SCHEDD && req->kind != JACO_OPERATION_PROMOTE)
 		return jaco_err_set(err, JACO_PERMISSION_DENIED,
 				    "schedd may only promote standbys");
-	if (req->kind == JACO_OPERATION_UPGRADE)
+	if (req->kind >= JACO_OPERATION_UPGRADE)
 		return jaco_err_set(err, JACO_VALIDATION_FAILED, "only an apply starts an upgrade");
 	if (!facts || feature_gate_require(facts, JACO_FEATURE_OPERATIONS, err) < 0 ||
 	    deploy_read(facts, req->deployment, &deployment, &revision, err) < 0 ||
