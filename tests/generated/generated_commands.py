@@ -154,11 +154,8 @@ def delete_and_apply(life, dice):
 
 def choose_volume(life, dice):
     """One that can be moved, or None."""
-    pieces = sorted({piece for s in life.project.active for piece in s.writes} & {"v1", "v2", "relative"})
-    if not pieces:
-        return None
-    piece = dice.choice(pieces)
-    return "%s/%s" % (NAME, piece if piece == "relative" else generated_project.volume_name(life.project, piece))
+    parts = life.project.parts
+    return "%s/%s" % (NAME, generated_project.part_name(life.project, dice.choice(parts))) if parts else None
 
 
 @step(4)

@@ -69,7 +69,7 @@ def partition(life, dice):
 def list_promised(life, node):
     """The servers that would continue on another node."""
     return [row for row in life.get("status", "--without", node).get("replicas", ())
-            if row.get("to") and life.project.find(row["service"]).role == "server"]
+            if row.get("to") and (life.project.find(row["service"]) or life.guest).role == "server"]
 
 
 def lose(life, dice):
@@ -119,6 +119,19 @@ def fill_standby(life, dice):
         life.wait(10)
         life.say("# %s has room again" % row["node"])
         life.cluster.fill_disk(row["node"], False)
+
+
+def stall_standby(life, dice):
+    """Its copy gets old, although its node has no fault.  Then the server of its primary restarts."""
+    rows = list_standbys(life)
+    if rows:
+        row = dice.choice(rows)
+        life.say("# copies to %s stand still" % row["node"])
+        life.cluster.stall_copies(row["node"], True)
+        life.wait(dice.choice((10, 40, 100)))
+        restart_node(life, row["primary"], RESTART_S)
+        life.say("# they continue")
+        life.cluster.stall_copies(row["node"], False)
 
 
 def reboot_as_planned(life, dice):

@@ -5,6 +5,7 @@ import contextlib
 import random
 
 import generated_commands
+import generated_data
 import generated_failures
 import generated_project
 from generated_life import Impossible, Life
@@ -15,11 +16,13 @@ from generated_rules import Violation
 Step = collections.namedtuple("Step", "name seed")
 History = collections.namedtuple("History", "project steps")
 WEIGHTS = {**generated_commands.WEIGHTS, **generated_failures.WEIGHTS}
-STEPS = {step.__name__: step for step in (*WEIGHTS, generated_commands.move_tags, generated_failures.join,
+# The chances of the steps that need data.  They are put between the others.
+DATA_STEPS = {generated_data.restore: 0.2, generated_data.share: 0.25, generated_failures.stall_standby: 0.1}
+STEPS = {step.__name__: step for step in (*WEIGHTS, *DATA_STEPS, generated_commands.move_tags, generated_failures.join,
                                           generated_commands.restart_after_pause, fail_meanwhile)}
 
 
-def generate(seed):
+def generate(seed, data_steps=DATA_STEPS):
     dice = random.Random(seed)
     names = ["join"] * (dice.random() < 0.05)
     for step in dice.choices(list(WEIGHTS), WEIGHTS.values(), k=dice.randint(2, 6)):
@@ -27,7 +30,11 @@ def generate(seed):
     project, steps = generated_project.generate(dice), [Step(name, dice.randrange(1000)) for name in names]
     steps += [Step("fail_meanwhile", dice.randrange(1000))] * (dice.random() < 0.3)
     steps += [Step("restart_after_pause", dice.randrange(1000))] * (dice.random() < 0.1)
-    return History(generated_project.add_habits(dice, project), steps)
+    project = generated_project.add_habits(dice, project)
+    for step, chance in data_steps.items():
+        if dice.random() < chance and project.parts:
+            steps.insert(dice.randint(names[0] == "join", len(steps)), Step(step.__name__, dice.randrange(1000)))
+    return History(project, steps)
 
 
 def play_steps(life, history):
@@ -72,7 +79,7 @@ def shrink(history, fails):
         history = smaller
 
 
-def explain(seed, life, violation):
+def explain(seed, life, violation, data_steps=DATA_STEPS):
     """The smallest files and commands that break the same rule as the history of @seed did in @life."""
     def fails(history):
         nonlocal life, violation
@@ -80,6 +87,6 @@ def explain(seed, life, violation):
         if other and (other.rule, other.facts.get("piece")) == (violation.rule, violation.facts.get("piece")):
             life, violation = other_life, other
         return violation is other
-    history = generate(seed)
+    history = generate(seed, data_steps)
     shrink(history._replace(steps=history.steps[:len(life.happened)]), fails)
     return "\n".join(["# seed %d, shrunk" % seed, *life.transcript, "# %s" % violation])

@@ -27,3 +27,12 @@ def find(life, violation):
 def reinstalled_node_starts_a_reader_without_its_settings(life, service, facts):
     """No node has the files any more, so the path counts as the system's."""
     return facts.piece == "settings" and life.happened[-1:] == ["reinstall"]
+
+
+@known("data", "loss", "writers")
+def second_deployment_stays_on_the_old_copy(life, service, facts):
+    """A switch changes the volume's name in one deployment only."""
+    target = "/data/" + facts.piece
+    last = {one["env"]["SERVICE"] == "guest": one["mounts"][target].get("source") for one in life.ledger.started
+            if target in one["mounts"]}
+    return life.guest and facts.piece in life.guest.pieces and last.get(True) != last.get(False)

@@ -8,7 +8,7 @@ import shlex
 
 import generated_known
 from generated_outage import HOLD_S, Availability
-from generated_project import (ABSOLUTE, BOUND, DEVICE, NAME, REAL_SETTINGS, SETTINGS, SHARED, image_name,
+from generated_project import (ABSOLUTE, BOUND, DEVICE, NAME, REAL_SETTINGS, SETTINGS, SHARED, Project, image_name,
                                write_files)
 from generated_rules import Ledger, Violation
 
@@ -51,6 +51,8 @@ class Life:
         self.ledger, self.availability = Ledger(self.report), Availability()
         self.project, self.applied, self.files = None, [], {}
         self.ended = {}             # the marks of the volumes that are no longer mounted
+        self.saved = {}             # by part: the marks of its last backup
+        self.guest = None           # the service of a second deployment
         self.newest_version = 1     # of the tags in the registry
         self.failed_nodes = []      # once for each failure so far
         self.happened = []          # the names of the steps so far
@@ -72,6 +74,10 @@ class Life:
 
     def read_events(self):
         for event in self.cluster.take_events():
+            if event["event"] == "saved":
+                self.saved[event["part"]] = set(event["marks"])
+            if "env" in event and "SERVICE" not in event["env"]:    # one of JACO's own containers
+                continue
             self.availability.take(event)
             if event["event"] != "routes":
                 self.ledger.take(event)
@@ -243,7 +249,7 @@ class Life:
         return tells_of_loss(condition) and (bool(self.ledger.losses) or not has_old_copy)  # else JACO cannot tell
 
     def check_well(self):
-        self.ledger.check_state(self.project)
+        self.ledger.check_state(Project(self.project.services + (self.guest,) * bool(self.guest)))
         status, output, _ = self.cluster.jaco("status", "--exit-code")
         if status != 0:
             alarms = self.list_alarms()
@@ -292,6 +298,10 @@ class Life:
 
     def begin_step(self, name):
         self.happened.append(name)
+        self.begin_part()
+
+    def begin_part(self):
+        """Of a step.  Each is judged alone."""
         self.ledger.starts.clear()
         self.ledger.may_lose.clear()
         self.has_moved_data = False

@@ -8,6 +8,7 @@ import json
 from dataclasses import replace
 
 NAME = "gen"
+GUEST = "guest"     # a second deployment, and its only service
 NAMES = "db", "init", "web", "api", "front", "cron", "cache", "admin", "queue", "search", "mail"
 SERVICES_MAX = 5
 PORT, OTHER_PORT = 8080, 3000
@@ -93,6 +94,12 @@ class Project:
     services: tuple
     generation: int = 0     # of the names of v1 and v2, which change when they are renamed
     is_protected: bool = False
+    has_backups: bool = False
+
+    @property
+    def parts(self):
+        """The data that can be moved, saved and restored by its name."""
+        return sorted({piece for s in self.active for piece in s.writes} & {"v1", "v2", "relative"})
 
     @property
     def active(self):
@@ -288,6 +295,10 @@ def volume_name(project, piece):
     return piece + "_" * project.generation
 
 
+def part_name(project, piece):
+    return piece if piece == "relative" else volume_name(project, piece)
+
+
 def write_mounts(project, s, judge):
     sources = {"relative": "./relative:", "absolute": ABSOLUTE + ":", "anonymous": "", "bound": "bound:",
                "settings": (REAL_SETTINGS if judge else SETTINGS) + ":"}
@@ -332,7 +343,7 @@ def write_service(project, s, files, judge):
         healthcheck=s.has_check and {"test": ["CMD", "/bin/test", "-e", "/tmp/up"], "interval": "3s", "retries": 40},
         networks={"both": ["default", "back"], "back": ["back"]}.get(s.network),
         expose=[str(s.listens)] * (s.port == "expose"), deploy={key: value for key, value in deploy.items() if value},
-        ports=["%d:%d" % (9000 + NAMES.index(s.name), s.listens)] * (s.port == "publish"))
+        ports=s.port == "publish" and ["%d:%d" % (9000 + NAMES.index(s.name), s.listens)])
     if s.file:
         files["%s.txt" % s.name] = "%s of %s\n" % (s.file, s.name)
         body[s.file + "s"] = [{"source": s.name, "target": "/files/" + s.file}]
@@ -350,7 +361,9 @@ def write_yaml(document):
 
 def write_overlay(project):
     failover = {"failover": {"failover": "reschedule"}, "manual": {"failover": "stay"} if project.is_protected else {}}
-    return {"deployment": NAME, "acme": "off", **({"protect": "true", "backup": "off"} if project.is_protected else {}),
+    parts = [part_name(project, piece) for piece in project.parts if project.has_backups]
+    backup = {"volumes": parts, "drill": "off", "schedule": "0 0 29 2 *"} if parts else project.is_protected and "off"
+    return {"deployment": NAME, "acme": "off", "protect": project.is_protected and "true", "backup": backup,
             "routes": [{"domain": s.domain, "service": s.name, "port": s.listens + (s.fault == "route")}
                        for s in project.active if s.domain],
             "services": [{"name": s.name, "standby": True, **failover[s.standby]} for s in project.active if s.standby]}

@@ -56,7 +56,8 @@ class Reference:
 
 
 class Real:
-    lacks = "move_tags", "fill_standby", "boot_without_disk", "rename_host"    # these steps are left out
+    # These steps are left out.
+    lacks = "move_tags", "fill_standby", "stall_standby", "boot_without_disk", "rename_host", "restore", "share"
 
     def __init__(self):
         with contextlib.ExitStack() as stack:

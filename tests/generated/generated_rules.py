@@ -40,6 +40,8 @@ class Ledger:
         self.writers = collections.defaultdict(list)    # by piece: the starts of those that have written to it
         self.may_lose = {}                              # by piece: the seconds that a takeover may lose now
         self.losses = []                                # the pieces that have lost writes in a takeover
+        self.expected = {}                              # by piece: the marks that a restore in progress brings
+        self.undone = collections.defaultdict(set)      # by piece: the marks that restores have taken back
         self.running = {}                               # by container: its start
         self.started, self.starts, self.completed = [], collections.Counter(), set()
 
@@ -57,6 +59,23 @@ class Ledger:
         for one in self.running.values():
             one["forgotten"] = one.get("forgotten", set()) - set(marks)
 
+    def list_marks(self, piece):
+        return set(self.marks[piece]) - {LAST}
+
+    def expect(self, piece, marks):
+        """The data is being replaced.  Once a container has found just @marks, none may find the previous data."""
+        self.expected[piece] = marks
+
+    def rewind(self, piece, but=None):
+        if (marks := self.expected.pop(piece, None)) is not None:
+            self.undone[piece] = (self.undone[piece] | self.list_marks(piece)) - marks
+            times = self.forget(piece, but)
+            self.marks[piece] = {mark: times.get(mark, 0) for mark in marks}
+
+    def find_source(self, piece):
+        """The volume of the last writer that has started."""
+        return self.writers[piece][-1]["mounts"]["/data/" + piece]["source"]
+
     def allow_takeover(self, pieces, seconds):
         self.may_lose.update(dict.fromkeys(pieces, seconds))
 
@@ -68,6 +87,11 @@ class Ledger:
     def check_piece(self, event, target):
         """Afterwards the ledger has what the container found, so one loss is one violation."""
         piece, found = piece_of(event, target), set(event["found"][target])
+        if event["event"] == "start" and found == self.expected.get(piece):
+            self.rewind(piece, but=event["id"])
+        if found & self.undone[piece]:
+            raise Violation("data", "%s runs on %s with the copy of %s that was replaced" % (
+                event["env"]["SERVICE"], event["node"], piece), service=event["env"]["SERVICE"], piece=piece)
         marks, newest = self.marks[piece], event.get("until", {}).get(target)
         lost = [time for mark, time in marks.items()
                 if (mark not in found if mark != LAST else newest is not None and time > newest + ROUNDING_S)]

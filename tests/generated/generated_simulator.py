@@ -75,6 +75,9 @@ class Simulated:
     def fill_disk(self, node, is_full):
         self.ask("fill" if is_full else "free", node)
 
+    def stall_copies(self, node, is_stalled):
+        self.ask("stall" if is_stalled else "flow", node)
+
     def unmount(self, node, disk):
         self.ask("unmount", node, disk)
 

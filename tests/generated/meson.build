@@ -5,7 +5,7 @@ simulator_command = static_library('simulator-command', files('../../cli/main.c'
 simulator = executable('simulator', build_version,
     files('simulator/control.c', 'simulator/disk.c', 'simulator/engine.c', 'simulator/image.c', 'simulator/ingress.c',
           'simulator/loop.c', 'simulator/main.c', 'simulator/network.c', 'simulator/node.c', 'simulator/program.c',
-          'simulator/request.c', '../../daemons/proxyd/control/backends.c'),
+          'simulator/request.c', 'simulator/storage.c', '../../daemons/proxyd/control/backends.c'),
     link_with: simulator_command,
     link_args: '-Wl,--allow-multiple-definition',
     dependencies: [dep_cli, dep_raftd, dep_schedd, dep_runtimed, dep_memspace])

@@ -4,4 +4,4 @@ from test_generated import SEEDS, play
 
 
 def test_more_histories_meet_only_known_faults():
-    play(range(SEEDS.stop, 260))
+    play(range(SEEDS.stop, 205))

@@ -23,7 +23,6 @@
 
 #define FIRST_PASS_MS 20000 /* of a standby; the later ones take no time */
 #define OLDER_MS      86400000
-#define FULL          "no space left on device"
 
 json_t *disk_ensure(struct sim_node *node, const char *name, const char *deployment)
 {
@@ -110,7 +109,7 @@ const char *disk_full(const struct runtimed *rt)
 
 /* --- copies --- */
 
-static void disk_rename(struct sim_node *node, const char *from, const char *to)
+void disk_rename(struct sim_node *node, const char *from, const char *to)
 {
 	json_t *entry = json_object_get(node->disk, from);
 
@@ -120,9 +119,19 @@ static void disk_rename(struct sim_node *node, const char *from, const char *to)
 	}
 }
 
+void disk_copy_files(json_t *copy, const json_t *original)
+{
+	json_object_set_new(copy, "marks",
+			    original ? json_copy(json_object_get(original, "marks"))
+				     : json_array());
+	json_object_set_new(copy, "until",
+			    json_real(json_real_value(json_object_get(original, "until"))));
+}
+
 static bool disk_can_copy(const char *from, const struct sim_node *to)
 {
-	return network_reaches(node_find(from)) && network_reaches(to) && !to->is_full;
+	return network_reaches(node_find(from)) && network_reaches(to) && !to->is_full &&
+	       !to->is_stalled;
 }
 
 static bool disk_copy(const struct wire_operation_volume *volumes, size_t n, const char *from,
@@ -133,16 +142,9 @@ static bool disk_copy(const struct wire_operation_volume *volumes, size_t n, con
 	if (!disk_can_copy(from, to))
 		return false;
 	program_flush_all(source);
-	for (size_t i = 0; i < n; i++) {
-		const json_t *original = disk_find(source, volumes[i].from);
-		json_t *copy = disk_ensure(to, volumes[i].to, NULL);
-
-		json_object_set_new(copy, "marks",
-				    original ? json_copy(json_object_get(original, "marks"))
-					     : json_array());
-		json_object_set_new(copy, "until",
-				    json_real(json_real_value(json_object_get(original, "until"))));
-	}
+	for (size_t i = 0; i < n; i++)
+		disk_copy_files(disk_ensure(to, volumes[i].to, NULL),
+				disk_find(source, volumes[i].from));
 	return true;
 }
 
@@ -363,7 +365,7 @@ static bool standby_copy(struct standby *standby, json_t *state)
 					   "created");
 
 	(void)jaco_str_copy(standby->problem, sizeof(standby->problem),
-			    node_of(standby->rt)->is_full ? FULL : "");
+			    node_of(standby->rt)->is_full ? SIM_FULL : "");
 	if (!disk_can_copy(source->name, node_of(standby->rt)))
 		return false;
 	if (primary)

@@ -94,6 +94,7 @@ static void container_on_create(struct request *request)
 			  json_object_get(body, "Healthcheck") != NULL, "env", "mounts", "devices");
 	sim_set(container, "version", image_model_version(image));
 	container_read_request(request->node, container, body);
+	json_object_set(container, "command", json_object_get(body, "Cmd"));
 	if (json_array_size(json_object_get(body, "Cmd")) == 1) /* a job names its own role */
 		json_object_set(json_object_get(container, "env"), "ROLE",
 				json_array_get(json_object_get(body, "Cmd"), 0));

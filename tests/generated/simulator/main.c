@@ -11,6 +11,7 @@
  *   ["off", NODE], ["on", NODE]
  *   ["cut", NODE], ["connect", NODE]
  *   ["fill", NODE], ["free", NODE]
+ *   ["stall", NODE], ["flow", NODE]   copies to that node stand still, or continue
  *   ["files", NODE, PATH]     the user puts the mark 0 into that directory, or plugs in that device
  *
  * These are for a node that is off:
@@ -137,6 +138,8 @@ static bool sim_change_running(const char *verb, struct sim_node *node)
 		network_set_cut(node, jaco_str_eq(verb, "cut"));
 	else if (jaco_str_eq(verb, "fill") || jaco_str_eq(verb, "free"))
 		disk_set_full(node, jaco_str_eq(verb, "fill"));
+	else if (jaco_str_eq(verb, "stall") || jaco_str_eq(verb, "flow"))
+		node->is_stalled = jaco_str_eq(verb, "stall");
 	else
 		return false;
 	return true;

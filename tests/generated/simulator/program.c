@@ -75,6 +75,17 @@ void probe_send(struct slot *slot)
 
 /* --- data --- */
 
+static bool program_is_backup(const json_t *container)
+{
+	return jaco_str_starts(sim_text(json_object_get(container, "labels"), "jaco.service"),
+			       JACO_BACKUP_JOB);
+}
+
+static bool program_writes(const json_t *container, const json_t *mount)
+{
+	return json_is_true(json_object_get(mount, "is_writable")) && !program_is_backup(container);
+}
+
 static void program_flush(struct sim_node *node, json_t *container)
 {
 	const char *target;
@@ -82,7 +93,7 @@ static void program_flush(struct sim_node *node, json_t *container)
 
 	json_object_foreach(json_object_get(container, "mounts"), target, mount)
 	{
-		if (json_is_true(json_object_get(mount, "is_writable")))
+		if (program_writes(container, mount))
 			json_object_set_new(disk_find(node, sim_text(mount, "source")), "until",
 					    json_real(sim_now_s()));
 	}
@@ -117,7 +128,7 @@ static void program_write(struct sim_node *node, json_t *container, const char *
 		marks = json_object_get(entry, "marks");
 		json_object_set_new(found, target, json_copy(marks));
 		json_object_set(until, target, json_object_get(entry, "until"));
-		if (!json_is_true(json_object_get(mount, "is_writable")))
+		if (!program_writes(container, mount))
 			continue;
 		json_array_append_new(marks, json_integer(n_marks));
 		if (!program_setting(container, "ONLY_LOGS"))
@@ -218,8 +229,12 @@ void program_set_backups(int64_t status, int64_t ms)
 static void program_on_saved(struct request *request)
 {
 	json_t *container = request_container(request);
+	int status = (int)sim_number(container, "result");
 
-	program_end(request->node, container, (int)sim_number(container, "result"));
+	if (!program_is_running(container))
+		return;
+	status = status ? status : storage_run_script(request->node, container);
+	program_end(request->node, container, status);
 }
 
 /* The shortest time that it runs; 0: until it is stopped. */
@@ -277,8 +292,7 @@ void program_start(struct sim_node *node, json_t *container)
 	if (delay_ms)
 		jaco_timer_arm(&program_schedule(node, container, 1, program_on_ready)->timer,
 			       delay_ms);
-	if (jaco_str_starts(sim_text(json_object_get(container, "labels"), "jaco.service"),
-			    JACO_BACKUP_JOB))
+	if (program_is_backup(container))
 		program_start_backup(node, container);
 	else if (!program_has_role(container, "server"))
 		(void)program_schedule(node, container, life_ms, program_on_done);

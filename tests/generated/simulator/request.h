@@ -3,6 +3,7 @@
  * request.h - a request to the modelled engine, which answers after a random delay. */
 #pragma once
 
+#include "daemons/runtimed/engine/attach.h"
 #include "daemons/runtimed/engine/call.h"
 #include "daemons/runtimed/image/fetch.h"
 #include "daemons/runtimed/image/tag.h"
@@ -24,7 +25,10 @@ struct request {
 	union {
 		tag_fn *tag;
 		image_fetch_fn *fetch;
-	} done; /* of a query that the product sends to a registry or to another node */
+		const struct engine_attach_ops *attach;
+	} done; /* of what is no plain call to the engine in the product */
+	struct jaco_timer poll; /* of an attachment */
+	bool is_attached;
 };
 
 /* Calls @answer after @ms to twice that.  With NULL, the request stays open. */

@@ -14,6 +14,7 @@
 #include "libjaco/daemon/daemon.h"
 
 #define SIM_NODES 3
+#define SIM_FULL  "no space left on device"
 #define SIM_MUST(call)                                                                             \
 	do {                                                                                       \
 		struct jaco_err err = JACO_ERR_INIT;                                               \
@@ -25,6 +26,7 @@ struct sim_node {
 	char name[8], root[200];
 	char hostname[64]; /* what gethostname(2) returns there */
 	bool is_on, is_cut, is_full;
+	bool is_stalled; /* copies to it make no progress, and report no fault */
 	struct jaco_daemon daemon;
 	struct runtimed rt;
 	struct jaco_server ipamd;
@@ -133,3 +135,11 @@ json_t *disk_find(const struct sim_node *node, const char *name);
 void disk_unmount(struct sim_node *node, bool is_of_engine);
 void disk_remount(struct sim_node *node);
 void disk_set_full(struct sim_node *node, bool is_full);
+void disk_rename(struct sim_node *node, const char *from, const char *to);
+/* @original may be NULL. */
+void disk_copy_files(json_t *copy, const json_t *original);
+
+/* --- storage.c --- */
+
+/* Do what the command of a backup job's @container asks for.  Returns its exit status. */
+int storage_run_script(struct sim_node *node, json_t *container);

@@ -1,0 +1,37 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Two deployments that mount one volume find the same data after each kind of switch."""
+import contextlib
+import random
+
+import pytest
+
+from generated_data import add_guest, release_and_roll_back, restore_piece
+from generated_failures import lose
+from generated_life import NODES, Life
+from generated_project import Project, Service
+from generated_rules import Violation
+from generated_simulator import Simulated
+
+SWITCHES = {
+    "restore": lambda life: restore_piece(life, "v1"),
+    "move": lambda life: life.must("volume", "move", "gen/v1", min(set(NODES) - life.ledger.nodes_of("db")), "--yes"),
+    "promotion": lambda life: life.must("promote", "gen/db", "--yes"),
+    "takeover": lambda life: lose(life, random.Random(0))}
+
+
+@pytest.mark.parametrize("is_writer", [False, True])
+@pytest.mark.parametrize("switch", SWITCHES)
+def test_both_follow_a_switch(switch, is_writer):
+    with contextlib.closing(Simulated()) as cluster:
+        life = Life(cluster)
+        life.apply(Project((Service("db", writes=("v1",), standby="failover"),)))
+        volume = add_guest(life, "v1", is_writer)
+        life.recover()
+        try:
+            SWITCHES[switch](life)
+            life.recover()
+            release_and_roll_back(life, volume)
+            life.recover()
+        except Violation as violation:
+            assert life.known or life.excuse(violation), "\n".join(life.transcript)
+        assert life.ledger.find_source("v1") != volume or life.known
