@@ -6,10 +6,11 @@
 #include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 
 #include "cli/connect/target.h"
 #include "cli/follow/revision.h"
-#include "cli/image/tree.h"
+#include "libjaco/base/path.h"
 #include "libjaco/base/str.h"
 #include "libjaco/io/proc.h"
 #include "libjaco/io/sock.h"
@@ -117,7 +118,7 @@ bool mounted_has_files(const char *path)
 		return errno == EACCES || (stat(path, &st) == 0 && st.st_size > 0);
 	while (!has_any && (file = readdir(dir)))
 		has_any = !jaco_str_eq(file->d_name, ".") && !jaco_str_eq(file->d_name, "..") &&
-			  !tree_is_placeholder(file->d_name);
+			  !jaco_path_is_placeholder(file->d_name);
 	(void)closedir(dir);
 	return has_any;
 }
@@ -146,7 +147,7 @@ static int mounted_list_git(struct cli *cli, const char *path, const char *which
 			  NULL) != 0)
 		return -1;
 	for (size_t at = 0; at < names.n; at += strlen(names.data + at) + 1)
-		if (!tree_is_placeholder(names.data + at))
+		if (!jaco_path_is_placeholder(names.data + at))
 			return 1;
 	return 0;
 }

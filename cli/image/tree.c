@@ -31,14 +31,6 @@ struct scan {
 	bool has_content; /* more than directories and placeholders */
 };
 
-/* A database would refuse to start next to them. */
-bool tree_is_placeholder(const char *path)
-{
-	static const char *const names[] = {".gitkeep", ".keep", ".gitignore"};
-
-	return jaco_str_is_in(jaco_path_name(path), names, JACO_ARRAY_SIZE(names));
-}
-
 static void tree_list_tracked(struct scan *scan)
 {
 	const char *const argv[] = {
@@ -51,7 +43,7 @@ static void tree_list_tracked(struct scan *scan)
 			  NULL) != 0)
 		return;
 	for (size_t at = 0; at < names.n; at += strlen(names.data + at) + 1)
-		is_any |= !tree_is_placeholder(names.data + at);
+		is_any |= !jaco_path_is_placeholder(names.data + at);
 	for (size_t at = 0; is_any && at < names.n; at += strlen(names.data + at) + 1) {
 		const char *name = names.data + at;
 
@@ -162,8 +154,9 @@ static const char *tree_look(struct scan *scan, const char *relative, struct tre
 		tree_refuse(scan, local, "is a socket, a pipe or a device");
 	else if (access(local, R_OK) < 0)
 		tree_refuse(scan, local, "cannot be read");
-	scan->has_content |=
-		!S_ISDIR(st.st_mode) && !(scan->parcel->is_seed && tree_is_placeholder(relative));
+	/* a database would refuse to start next to a placeholder */
+	scan->has_content |= !S_ISDIR(st.st_mode) &&
+			     !(scan->parcel->is_seed && jaco_path_is_placeholder(relative));
 	return local;
 }
 

@@ -37,9 +37,6 @@ struct tree {
 int tree_scan(const struct jaco_parcel *parcel, struct jaco_arena *arena, struct tree *out,
 	      struct jaco_packed *packed, struct jaco_err *err);
 
-/* Does the file at @path only keep an empty directory in Git? */
-bool tree_is_placeholder(const char *path);
-
 /* Set the digests.  They ignore times, and the owners of what everyone may read, so that another
  * checkout of the same files has the same ones. */
 int tree_hash(struct tree *tree, struct jaco_err *err);

@@ -34,3 +34,12 @@ static inline const char *jaco_path_name(const char *path)
 
 	return slash ? slash + 1 : path;
 }
+
+/* Does the file at @path only keep an empty directory in Git? */
+static inline bool jaco_path_is_placeholder(const char *path)
+{
+	const char *name = jaco_path_name(path);
+
+	return strcmp(name, ".gitkeep") == 0 || strcmp(name, ".keep") == 0 ||
+	       strcmp(name, ".gitignore") == 0;
+}

@@ -136,6 +136,11 @@ static void docker_finish_data_dir(struct engine_call *call, const struct jaco_h
 	engine_call_complete_id(call, path, err);
 }
 
+const char *engine_get_data_dir(const struct engine *engine)
+{
+	return engine->data_dir;
+}
+
 struct engine_call *engine_data_dir(struct engine *engine, engine_id_fn *done, void *ctx)
 {
 	struct engine_call *call = engine_call_new(engine, docker_finish_data_dir, ctx);

@@ -60,6 +60,9 @@ struct engine_call *engine_hello(struct engine *engine, engine_done_fn *done, vo
  * userns-remap settings in engine_info(). */
 struct engine_call *engine_data_dir(struct engine *engine, engine_id_fn *done, void *ctx);
 
+/* Its last result; "" before the first. */
+const char *engine_get_data_dir(const struct engine *engine);
+
 /* Call @each for every container whose jaco.cluster_id is @cluster_id, then @done. */
 struct engine_call *engine_container_list(struct engine *engine, const char *cluster_id,
 					  void (*each)(void *ctx, const struct engine_container *c),

@@ -11,6 +11,9 @@ struct runtimed;
 
 struct peek *peek_begin(struct runtimed *rt, const char *path);
 
+/* For volume.peek; @query has a valid volume or an absolute path.  It finds only the content. */
+struct peek *peek_begin_inside(struct runtimed *rt, const struct wire_volume_peek *query);
+
 /* False while it runs.  Otherwise sets all but the place in @out. */
 bool peek_read(const struct peek *peek, struct wire_obs_place *out);
 

@@ -9,6 +9,7 @@
 #include "libjaco/base/log.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
+#include "libjaco/model/name.h"
 #include "libjaco/rules/needs.h"
 
 #define PEEKS_MAX   4 /* at once, not counting those that hang */
@@ -29,12 +30,13 @@ struct look {
 	int64_t due_ms, wanted_ms, watched_ms;
 };
 
-/* A volume.look; allocated in the call's arena. */
+/* A volume.look or volume.peek; allocated in the call's arena. */
 struct survey_request {
 	TAILQ_ENTRY(survey_request) entry;
 	struct runtimed *rt;
 	struct jaco_call *call;
 	struct wire_strs paths;
+	struct peek *peek; /* instead of @paths */
 	int64_t since_ms;
 };
 
@@ -142,6 +144,24 @@ static void survey_publish(struct runtimed *rt)
 static void survey_end_request(struct survey_request *request)
 {
 	TAILQ_REMOVE(&request->rt->survey->requests, request, entry);
+	peek_end(request->peek);
+}
+
+static void survey_answer_peek(struct survey_request *request)
+{
+	struct wire_obs_place seen = {.place = "-", .content = JACO_CONTENT_UNKNOWN};
+	struct jaco_err err = JACO_ERR_INIT;
+
+	if (!peek_read(request->peek, &seen) &&
+	    runtimed_now(request->rt) < request->since_ms + PATIENCE_MS) {
+		jaco_timer_arm(&request->rt->survey->timer, POLL_MS);
+		return;
+	}
+	survey_end_request(request);
+	if (jaco_call_event(request->call, runtimed_volume_peek, &seen, &err) < 0)
+		jaco_call_fail(request->call, &err);
+	else
+		jaco_call_end(request->call);
 }
 
 static void survey_answer(struct survey_request *request)
@@ -201,7 +221,10 @@ static void survey_on_timer(struct jaco_timer *timer, void *ctx)
 		survey_publish(rt);
 	for (request = TAILQ_FIRST(&survey->requests); request; request = later) {
 		later = TAILQ_NEXT(request, entry);
-		survey_answer(request);
+		if (request->peek)
+			survey_answer_peek(request);
+		else
+			survey_answer(request);
 	}
 }
 
@@ -304,21 +327,36 @@ static void survey_on_cancel(struct jaco_call *call, void *request)
 	survey_end_request(request);
 }
 
-int runtimed_on_volume_look(struct runtimed *rt, struct jaco_call *call,
-			    const struct wire_places_query *req, struct jaco_err *err)
+static struct survey_request *survey_begin_request(struct runtimed *rt, struct jaco_call *call)
 {
 	struct survey_request *request = jaco_arena_alloc(call->arena, sizeof(*request));
 
+	*request = (struct survey_request){.rt = rt, .call = call, .since_ms = runtimed_now(rt)};
+	TAILQ_INSERT_TAIL(&survey_get(rt)->requests, request, entry);
+	jaco_call_on_cancel(call, survey_on_cancel, request);
+	jaco_timer_arm(&rt->survey->timer, 0);
+	return request;
+}
+
+int runtimed_on_volume_look(struct runtimed *rt, struct jaco_call *call,
+			    const struct wire_places_query *req, struct jaco_err *err)
+{
 	for (size_t i = 0; i < req->paths.n; i++)
 		if (*req->paths.v[i] != '/' || strlen(req->paths.v[i]) > JACO_PLACE_MAX)
 			return jaco_err_set(err, JACO_VALIDATION_FAILED,
 					    "%.100s is not an absolute path of at most %d bytes",
 					    req->paths.v[i], JACO_PLACE_MAX);
-	*request = (struct survey_request){
-		.rt = rt, .call = call, .paths = req->paths, .since_ms = runtimed_now(rt)};
-	TAILQ_INSERT_TAIL(&survey_get(rt)->requests, request, entry);
-	jaco_call_on_cancel(call, survey_on_cancel, request);
-	jaco_timer_arm(&rt->survey->timer, 0);
+	survey_begin_request(rt, call)->paths = req->paths;
+	return 0;
+}
+
+int runtimed_on_volume_peek(struct runtimed *rt, struct jaco_call *call,
+			    const struct wire_volume_peek *req, struct jaco_err *err)
+{
+	if (req->volume ? !jaco_name_is_engine_volume(req->volume) : !req->path || *req->path != '/')
+		return jaco_err_set(err, JACO_VALIDATION_FAILED,
+				    "the name of a volume or an absolute path is required");
+	survey_begin_request(rt, call)->peek = peek_begin_inside(rt, req);
 	return 0;
 }
 

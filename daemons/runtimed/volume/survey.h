@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * survey.h - reports what this node has at the paths that deployments mount, and in the anonymous
- * volumes of its containers.  Also serves volume.look. */
+ * volumes of its containers.  Also serves volume.look and volume.peek. */
 #pragma once
 
 #include "daemons/runtimed/slot/slot.h"

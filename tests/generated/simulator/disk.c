@@ -236,6 +236,21 @@ struct peek *peek_begin(struct runtimed *rt, const char *path)
 	return peek;
 }
 
+/* Marks are in every directory of their data.  A file that matches a pattern is an entry of its
+ * own, PLACE/PATTERN. */
+struct peek *peek_begin_inside(struct runtimed *rt, const struct wire_volume_peek *query)
+{
+	const char *place = query->volume ? query->volume : query->path;
+	struct peek *peek = peek_begin(rt, place);
+	char name[PATH_MAX];
+
+	if (query->pattern && disk_find_path(rt, place) &&
+	    jaco_str_format(name, sizeof(name), "%s/%s", place, query->pattern))
+		peek->seen.content =
+			disk_find_path(rt, name) ? JACO_CONTENT_FILLED : JACO_CONTENT_EMPTY;
+	return peek;
+}
+
 bool peek_read(const struct peek *peek, struct wire_obs_place *out)
 {
 	out->content = peek->seen.content;

@@ -59,6 +59,7 @@ REQUESTS = {
     "token_issue": {"identity": "heir"},
     "volume_former": {"node": "n1", "deployment": "mine", "id": 1},
     "volume_open": dict(AT, deployment="mine", volume="jaco_mine_data"),
+    "volume_peek": {"node": "n1"},
     "volume_remove": {"node": "n1", "deployment": "mine", "volume": "jaco_mine_data"},
     "volume_send": {"node": "n1", "deployment": "mine", "id": 1, "attempt": 1},
     "volume_users": {"node": "n1", "volume": "jaco_mine_data"},
@@ -131,6 +132,11 @@ NAMES = {
     "volume_open.volume": VOLUMES,
     "volume_remove.volume": Values(["jaco_mine_data", "jaco.mine-web-0.0123456789ab", "ledger", *BOUND],
                                    ["jaco_theirs_data", "jaco_mine-2_data", *PATHS]),
+    "volume_peek.volume": nothing("jaco_mine_data", "jaco_theirs_data"),
+    "volume_peek.path": nothing("/srv/mine", "/etc"),
+    "volume_peek.inner": nothing("uploads"),
+    "apply.original": anything("mine", "theirs"),
+    "apply.committed": anything("/srv/git/mine/files"),
     "volume_users.volume": nothing("jaco_mine_data", "jaco_theirs_data"),
     "apply.volumes": Values([{"data": "jaco_mine_data.2"}],
                             [{"data": name} for name in ("jaco_theirs_data", "ledger", *BOUND)]),
@@ -270,7 +276,8 @@ def test_read_only_token_reads_the_same_and_changes_nothing(lab, row):
 
 @pytest.mark.parametrize("row, allowed, refused", [
     *((row, ["jaco_theirs_data", "ledger", "jaco_mine_srv"], [*PATHS, "jaco_mine_etc"])
-      for row in ("backup_open.volume", "volume_open.volume")),
+      for row in ("backup_open.volume", "volume_open.volume", "volume_peek.volume")),
+    ("volume_peek.path", ["/srv/a"], ["/etc", "/srv/.."]),
     ("apply.volumes", [{"data": "ledger"}, {"data": "jaco_mine_srv"}], [{"data": "jaco_mine_etc"}]),
     ("apply.compose", [mounting("'srv:/d'", "{srv: {}}")], [HOST_COMPOSE, mounting("'etc:/d'", "{etc: {}}")]),
     ("places_query.paths", [["/srv/a", "/var/lib/jaco/files/theirs/data"]],
