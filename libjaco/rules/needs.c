@@ -49,7 +49,7 @@ static bool needs_is_lacking(const struct jaco_copies *copies, const struct wire
 		return found.content == JACO_CONTENT_MISSING;
 	case JACO_NEED_FILES:
 		return found.content == JACO_CONTENT_MISSING ||
-		       (found.content == JACO_CONTENT_EMPTY && !found.is_file);
+		       (found.content == JACO_CONTENT_EMPTY && !found.is_file && !found.is_shared);
 	case JACO_NEED_CPUS:
 		return engine && jaco_str_eq(engine->kind, "docker") && engine->cpus &&
 		       engine->cpus < need->amount;
@@ -124,13 +124,14 @@ static bool needs_had_files(const struct jaco_copies *copies, const char *servic
 {
 	const struct jaco_copies_member *member = jaco_copies_member(copies, host);
 	const struct wire_piece *piece = jaco_records_piece(copies->deployment, path);
+	struct jaco_copies_found found = member ? jaco_copies_look(copies, member, path)
+						: (struct jaco_copies_found){JACO_CONTENT_UNKNOWN};
 
-	if (member && jaco_copies_look(copies, member, path).is_file)
+	if (found.is_file || found.is_shared)
 		return true;
 	if (piece && piece->writers.n > 0)
 		return false; /* it is data */
-	return jaco_copies_is_used(copies, service, path) ||
-	       (member && jaco_copies_look(copies, member, path).content == JACO_CONTENT_FILLED);
+	return jaco_copies_is_used(copies, service, path) || found.content == JACO_CONTENT_FILLED;
 }
 
 static bool needs_is_missed(const struct jaco_copies *copies, const struct jaco_needs_move *move,

@@ -271,3 +271,27 @@ def test_separate_standbys_in_one_network_refuse_to_part(site):
                "services: [{name: vpn, standby: true}, {name: web, standby: true}]")
     assert "keys" in site.cluster.jaco("promote", "gen/web", "--yes")[2]
     assert site.cluster.jaco("status", "--exit-code")[0] != 0
+
+
+@pytest.mark.parametrize("mount, overlay", [
+    ("files:/media", "protect: true"), ("files:/media:ro", "protect: true"), ("files:/media", STANDBY),
+    ("files:/media", "protect: {exclude: [files]}")])
+def test_volume_of_a_file_server_is_left_out_of_the_standby(site, mount, overlay):
+    for node in NODES:
+        site.cluster.ask("share", node, ":/export")
+    site.save({"web": app("own:/data", mount)}, overlay)
+    declare_files(site, driver_opts={"type": "nfs", "o": "addr=192.0.2.9", "device": ":/export"})
+    site.jaco("apply", "--wait")
+    site.wait(SETTLE_S)
+    assert not alarms(site) and not site.lose(site.node_of("web"))
+    site.cluster.write()
+    assert site.cluster.take_events()[-1]["mounts"]["/media"]["source"] == "jaco_gen_files"
+
+
+@pytest.mark.parametrize("overlay", ["protect: true", "protect: {exclude: [/mnt/nas]}", STANDBY])
+def test_standby_goes_to_a_node_that_mounts_the_same_file_server(site, overlay):
+    for node in "n1", "n3":
+        site.cluster.ask("share", node, "/mnt/nas")
+    site.cluster.put_files("n1", "/mnt/nas")
+    site.apply({"web": app("own:/data", "/mnt/nas:/media")}, overlay)
+    assert not alarms(site) and not site.lose(site.node_of("web"))

@@ -81,6 +81,7 @@ static struct jaco_derive expand_prepare(const struct api_facts *facts,
 		.n_servers = paths->copies.n_members,
 		.needs_root = !feature_gate_is_open(facts, JACO_FEATURE_LIVE_BACKUPS),
 		.is_unshared = !feature_gate_is_open(facts, JACO_FEATURE_SHARES),
+		.copies_remote = !feature_gate_is_open(facts, JACO_FEATURE_DATA),
 		.is_shared = expand_is_shared,
 		.ctx = paths};
 }

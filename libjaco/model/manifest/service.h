@@ -113,6 +113,7 @@ struct jaco_mount {
 	const char *engine_name; /* volume: the engine's name ("jaco_shop_data"); else NULL */
 	const char *target;      /* absolute path in the container, cleaned */
 	bool is_external;        /* volume: must exist already */
+	bool is_remote;          /* volume: a file server has it */
 	bool is_covered;         /* volume: anonymous, and named by the cluster to protect it */
 	bool is_withdrawn;       /* covered: the file had it; now only the image may declare it */
 	bool is_sent;            /* image: it has files that the client sent (imageref.h) */

@@ -45,6 +45,14 @@ json_t *disk_find(const struct sim_node *node, const char *name)
 					  : entry;
 }
 
+void disk_share(struct sim_node *node, const char *name)
+{
+	for (size_t i = 0; i < SIM_NODES; i++)
+		if (sim_number(disk_find(&sim_nodes[i], name), "is_shared"))
+			json_object_set(node->disk, name, disk_find(&sim_nodes[i], name));
+	sim_set(disk_ensure(node, name, NULL), "is_shared", 1);
+}
+
 /* --- faults of the disk --- */
 
 /* The system and JACO's own state are on the root file system. */
@@ -233,6 +241,7 @@ struct peek *peek_begin(struct runtimed *rt, const char *path)
 				     ? JACO_CONTENT_FILLED
 				     : JACO_CONTENT_EMPTY;
 	peek->seen.id = (uint64_t)json_integer_value(json_object_get(entry, "inode"));
+	peek->seen.shared = sim_number(entry, "is_shared");
 	return peek;
 }
 
@@ -255,6 +264,7 @@ bool peek_read(const struct peek *peek, struct wire_obs_place *out)
 {
 	out->content = peek->seen.content;
 	out->id = peek->seen.id;
+	out->shared = peek->seen.shared;
 	return true;
 }
 

@@ -12,6 +12,7 @@
  *   ["cut", NODE], ["connect", NODE]
  *   ["fill", NODE], ["free", NODE]
  *   ["stall", NODE], ["flow", NODE]   copies to that node stand still, or continue
+ *   ["share", NODE, PATH]     it mounts that path of a file server
  *   ["files", NODE, PATH]     the user puts the mark 0 into that directory, or plugs in that device
  *
  * These are for a node that is off:
@@ -186,6 +187,8 @@ static int sim_obey(const json_t *words)
 		ingress_report_quiet();
 	else if (jaco_str_eq(verb, "push"))
 		image_model_push();
+	else if (jaco_str_eq(verb, "share") && node && word)
+		disk_share(node, word);
 	else if (jaco_str_eq(verb, "files") && node && word)
 		json_array_append_new(json_object_get(disk_ensure(node, word, NULL), "marks"),
 				      json_integer(0));

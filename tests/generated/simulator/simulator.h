@@ -134,6 +134,8 @@ json_t *disk_find(const struct sim_node *node, const char *name);
  * directories, or older volumes with the same names and no containers. */
 void disk_unmount(struct sim_node *node, bool is_of_engine);
 void disk_remount(struct sim_node *node);
+/* @node mounts the entry @name of a file server. */
+void disk_share(struct sim_node *node, const char *name);
 void disk_set_full(struct sim_node *node, bool is_full);
 void disk_rename(struct sim_node *node, const char *from, const char *to);
 /* @original may be NULL. */

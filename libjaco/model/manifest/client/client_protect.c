@@ -74,7 +74,7 @@ const struct jaco_yaml_node *jaco_client_protect(struct jaco_client *client)
 			return jaco_derive_strip(client->arena, client->jaco);
 		}
 		in.needs_root = options->is_derived_later != NULL; /* so the cluster is old */
-		in.is_unshared = in.needs_root;
+		in.is_unshared = in.copies_remote = in.needs_root;
 		in.deployed = jaco_client_deployed(client);
 		in.n_servers =
 			options->count_servers ? options->count_servers(options->read_ctx) : 0;

@@ -105,7 +105,7 @@ void jaco_pieces_add_names(struct jaco_strings *names, const struct jaco_service
 	for (size_t i = 0; i < service->n_mounts; i++) {
 		const char *name = jaco_pieces_name(&service->mounts[i]);
 
-		if (name && !jaco_str_is_in(name, names->items, names->n))
+		if (name && !service->mounts[i].is_remote && !jaco_strings_has(names, name))
 			jaco_strings_add(arena, names, name);
 	}
 }

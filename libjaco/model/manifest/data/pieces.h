@@ -41,7 +41,7 @@ enum jaco_access jaco_pieces_access_to_any(const struct jaco_manifest *manifest,
 					   const struct jaco_service *service,
 					   const struct jaco_strings *names);
 
-/* Add the names of the data of @service that @names lacks. */
+/* Add the names of the data of @service that @names lacks.  That of a file server stays. */
 void jaco_pieces_add_names(struct jaco_strings *names, const struct jaco_service *service,
 			   struct jaco_arena *arena);
 

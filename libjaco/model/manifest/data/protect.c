@@ -239,9 +239,7 @@ bool jaco_protect_is_excluded(const struct jaco_manifest *manifest, const struct
 			      jaco_strings_has(list, directory->path)));
 }
 
-/* A path with data that is no directory has a note only if it is shared or excluded. */
 bool jaco_protect_was_shared(const struct jaco_manifest *manifest, const char *path)
 {
-	return jaco_pairs_get(&manifest->protect_notes, path) &&
-	       !jaco_strings_has(&manifest->protect_exclude, path);
+	return jaco_str_eq(jaco_pairs_get(&manifest->protect_notes, path), JACO_PROTECT_SHARED);
 }

@@ -59,7 +59,9 @@ const char *jaco_protect_trim(struct jaco_arena *arena, const char *item);
 /* Does protect: leave the data of @mount out on purpose? */
 bool jaco_protect_is_excluded(const struct jaco_manifest *manifest, const struct jaco_mount *mount);
 
-/* Was the absolute @path on a network file system when @manifest got its keys? */
+/* Was the absolute @path on a network file system when @manifest got its keys?  Revisions store
+ * that as this note. */
+#define JACO_PROTECT_SHARED "it is on a file server, which needs its own backup"
 bool jaco_protect_was_shared(const struct jaco_manifest *manifest, const char *path);
 
 /* Does @service mount something in /docker-entrypoint-initdb.d? */

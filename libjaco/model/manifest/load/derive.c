@@ -129,7 +129,7 @@ static void protect_declare(struct protect *p, const struct jaco_service *servic
 	    jaco_manifest_path(p->manifest, mount->source) || protect_overlaps(p, mount->source))
 		return;
 	if (protect_is_shared(p, mount))
-		protect_note(p, mount, "it is on a file server, which needs its own backup");
+		protect_note(p, mount, JACO_PROTECT_SHARED);
 	else if (p->in->on_data)
 		p->in->on_data(p->in->ctx, service, mount);
 }
@@ -232,6 +232,8 @@ static void protect_add_member(const struct protect *p, struct protect_group *gr
 
 		group->n_pieces +=
 			jaco_protect_choose(p->manifest, s, mount, &why) > JACO_PROTECT_SCRATCH;
+		if (mount->is_remote && !p->in->copies_remote)
+			continue;
 		if (name ? protect_lists(p->exclude, mount)
 			 : jaco_protect_is_uncovered(mount) && !protect_is_shared(p, mount))
 			group->obstacle =
@@ -291,6 +293,10 @@ static void protect_add_standby(struct protect *p, const struct jaco_service *se
 
 	if (!name || way == JACO_PROTECT_SCRATCH || jaco_strings_has(&p->grouped, name))
 		return;
+	if (mount->is_remote) {
+		protect_note(p, mount, "no standby: it is on a file server");
+		return;
+	}
 	group = protect_find_group(p, service);
 	if (group.obstacle) {
 		protect_note(p, mount,
@@ -328,7 +334,10 @@ static void protect_explain(const struct protect *p, const struct jaco_service *
 			   (jaco_mounts_is_scratch(mount->target) &&
 			    !jaco_path_is_below(mount->target, "/dev"));
 		if (mount->source && protect_lists(p->exclude, mount))
-			protect_note(p, mount, "it is excluded");
+			protect_note(p, mount,
+				     jaco_protect_is_uncovered(mount) && protect_is_shared(p, mount)
+					     ? JACO_PROTECT_SHARED
+					     : "it is excluded");
 		else if (way == JACO_PROTECT_SCRATCH)
 			protect_note(p, mount, why);
 		else if (way == JACO_PROTECT_STOPPED)

@@ -23,6 +23,7 @@ struct jaco_derive {
 	size_t n_servers;                     /* 0: unknown */
 	bool needs_root;                      /* no dump may use jaco_recipe_uses_own_login() */
 	bool is_unshared;                     /* a member lacks JACO_FEATURE_SHARES */
+	bool copies_remote; /* a member's standbys would include the volumes of file servers */
 	bool (*is_shared)(void *ctx, const char *path); /* is it on a network file system? */
 	void *ctx;
 

@@ -7,6 +7,7 @@
 #include "libjaco/base/str.h"
 #include "libjaco/model/ids.h"
 #include "libjaco/model/imageref.h"
+#include "libjaco/model/manifest/data/mounts.h"
 #include "libjaco/model/manifest/resolve/resolve.h"
 #include "libjaco/model/name.h"
 
@@ -345,6 +346,7 @@ static void resolve_named_volume(struct resolve *resolve, struct jaco_service *s
 	}
 	mount->engine_name = volume->engine_name;
 	mount->is_external = volume->is_external;
+	mount->is_remote = jaco_mounts_find_server(volume) != NULL;
 }
 
 /* A relative source has no meaning on a node; pinned services keep it under a directory of ours. */

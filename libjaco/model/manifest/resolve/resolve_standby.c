@@ -150,7 +150,9 @@ static void standby_check_mounts(const struct group *group, const struct jaco_se
 		enum jaco_mounts_role role = jaco_mounts_role(s, mount);
 
 		if (jaco_pieces_name(mount) || role == JACO_MOUNTS_INPUT ||
-		    role == JACO_MOUNTS_SCRATCH || role == JACO_MOUNTS_ANONYMOUS)
+		    role == JACO_MOUNTS_SCRATCH || role == JACO_MOUNTS_ANONYMOUS ||
+		    (mount->source &&
+		     jaco_protect_was_shared(group->resolve->manifest, mount->source)))
 			continue;
 		jaco_resolve_warn(group->resolve, group->pos, group->owner->name, "standby",
 				  "the standby does not have what %s writes to %s, and does not "
@@ -217,6 +219,11 @@ static void standby_resolve(struct group *group)
 	struct jaco_standby *standby = &group->standby;
 
 	jaco_pieces_add_names(&standby->data, group->owner, group->resolve->read->arena);
+	/* Without other data, standby: true can only ask for a copy of a file server's volume. */
+	if (standby_access(group, group->owner) != JACO_ACCESS_WRITE)
+		for (size_t i = 0; i < group->owner->n_mounts; i++)
+			standby_add(group, &standby->data,
+				    jaco_pieces_name(&group->owner->mounts[i]));
 	if (standby_access(group, group->owner) != JACO_ACCESS_WRITE || group->owner->job) {
 		jaco_resolve_error(group->resolve, JACO_VALIDATION_FAILED, group->pos,
 				   group->owner->name, "standby",
