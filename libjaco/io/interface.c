@@ -4,6 +4,7 @@
 #include "libjaco/io/interface.h"
 
 #include <arpa/inet.h>
+#include <errno.h>
 #include <ifaddrs.h>
 #include <net/if.h>
 #include <string.h>
@@ -65,4 +66,13 @@ bool jaco_interface_find_private(const char *only, const struct jaco_addr *near,
 	}
 	freeifaddrs(list);
 	return is_found;
+}
+
+bool jaco_interface_can_bind(const struct jaco_addr *addr)
+{
+	jaco_auto(jaco_fd) int fd = socket(addr->sa.sa_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
+	struct jaco_addr any_port = *addr;
+
+	jaco_addr_set_port(&any_port, 0);
+	return fd < 0 || bind(fd, &any_port.sa, any_port.n) == 0 || errno != EADDRNOTAVAIL;
 }

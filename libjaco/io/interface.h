@@ -13,3 +13,6 @@ bool jaco_interface_is_for_guests(const char *name);
  * interface @mesh do not count. */
 bool jaco_interface_find_private(const char *only, const struct jaco_addr *near, const char *mesh,
 				 struct jaco_addr *addr);
+
+/* Can a socket listen at @addr?  Also at one that no interface names, as 127.0.0.2. */
+bool jaco_interface_can_bind(const struct jaco_addr *addr);

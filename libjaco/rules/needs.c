@@ -4,8 +4,8 @@
  *
  * 1. A node lacks something only if it has looked and says so.
  * 2. A device, the directory of a bound volume, an external volume and the CPUs must exist.
- * 3. Files at a path, and a feature of the engine, count only if some node has them.  So a path
- *    that all nodes have, or none, is the system's and ties no service.
+ * 3. Files at a path, the address of a port, and a feature of the engine count only if some node
+ *    has them.  So a path that all nodes have, or none, is the system's and ties no service.
  * 4. A service that changes its node must find there the files that it had, and take along all
  *    data that it has written. */
 #include "libjaco/rules/needs.h"
@@ -129,6 +129,8 @@ static bool needs_had_files(const struct jaco_copies *copies, const char *servic
 
 	if (found.is_file || found.is_shared)
 		return true;
+	if (jaco_pieces_find_address(path))
+		return found.content != JACO_CONTENT_MISSING;
 	if (piece && piece->writers.n > 0)
 		return false; /* it is data */
 	return jaco_copies_is_used(copies, service, path) || found.content == JACO_CONTENT_FILLED;
@@ -274,6 +276,8 @@ const char *jaco_needs_name(const struct wire_need *need, struct jaco_arena *are
 							 [JACO_NEED_ENGINE] =
 								 "an engine that supports"};
 
+	if (jaco_pieces_find_address(need->what))
+		return jaco_arena_printf(arena, "address %s", jaco_pieces_find_address(need->what));
 	if (need->kind == JACO_NEED_CPUS)
 		return jaco_arena_printf(arena, "%" PRIu64 " CPUs", need->amount);
 	return jaco_arena_printf(arena, "%s %s", nouns[need->kind], need->what ? need->what : "");

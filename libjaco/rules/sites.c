@@ -20,6 +20,7 @@
 #include "libjaco/base/assert.h"
 #include "libjaco/base/str.h"
 #include "libjaco/model/feature.h"
+#include "libjaco/model/manifest/data/pieces.h"
 #include "libjaco/rules/needs.h"
 #include "libjaco/wire/records.h"
 
@@ -275,6 +276,7 @@ static void sites_follow_need(const struct sites *sites, const struct wire_servi
 	bool is_piece = need->kind == JACO_NEED_FILES && need->what &&
 			jaco_records_piece(sites->deployment, need->what);
 	bool writes_own_files = need->kind == JACO_NEED_FILES && service->stateful &&
+				!jaco_pieces_find_address(need->what) &&
 				(service->disposable || !jaco_records_fits_one_node(service));
 
 	if (!lacking || !nodes || is_piece || writes_own_files || service->per_host ||

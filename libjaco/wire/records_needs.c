@@ -8,6 +8,7 @@
 #include "libjaco/model/engine_api.h"
 #include "libjaco/model/ids.h"
 #include "libjaco/model/manifest/data/mounts.h"
+#include "libjaco/model/manifest/data/pieces.h"
 #include "libjaco/wire/records.h"
 
 #define NEEDS_MAX    64 /* service.needs in state.def */
@@ -78,6 +79,19 @@ static void needs_add_mount(const struct needs *needs, const struct jaco_mount *
 						    .amount = JACO_API_IMAGE_MOUNT});
 }
 
+/* The container starts without the address, but gets no traffic.  Several replicas need several
+ * nodes, so theirs is an address that floats. */
+static void needs_add_address(const struct needs *needs, const struct jaco_port *port)
+{
+	const char *place;
+
+	if (!port->host_ip || jaco_port_is_loopback(port) || needs->service->replicas > 1)
+		return;
+	place = jaco_arena_printf(needs->arena, JACO_PIECES_ADDRESS "%s", port->host_ip);
+	if (!JACO_FIND(needs->out->needs.v, needs->out->needs.n, .what, place))
+		needs_add(needs, (struct wire_need){.kind = JACO_NEED_FILES, .what = place});
+}
+
 /* A global service has no choice of nodes, and a backup runs beside its data.  The engine starts a
  * privileged container without the devices that are missing. */
 void jaco_records_set_needs(struct wire_service *out, const struct jaco_manifest *manifest,
@@ -101,4 +115,6 @@ void jaco_records_set_needs(struct wire_service *out, const struct jaco_manifest
 				  .amount = (uint64_t)((cpus->value - 1) / NANO_PER_CPU) + 1});
 	for (size_t i = 0; i < service->n_mounts; i++)
 		needs_add_mount(&needs, &service->mounts[i]);
+	for (size_t i = 0; i < service->n_ports; i++)
+		needs_add_address(&needs, &service->ports[i]);
 }

@@ -295,3 +295,27 @@ def test_standby_goes_to_a_node_that_mounts_the_same_file_server(site, overlay):
     site.cluster.put_files("n1", "/mnt/nas")
     site.apply({"web": app("own:/data", "/mnt/nas:/media")}, overlay)
     assert not alarms(site) and not site.lose(site.node_of("web"))
+
+
+ADDRESS = "/proc/address/192.0.2.1"
+
+
+@pytest.mark.parametrize("home, spare", [("n2", "n3"), ("n3", "n1")])
+def test_service_runs_and_takes_over_only_where_its_address_is(site, home, spare):
+    site.cluster.put_files(home, ADDRESS)
+    plan = site.apply({"web": app("files:/data", ports=["192.0.2.1:53:80"])})
+    assert "not covered: web needs address 192.0.2.1" in plan and site.node_of("web") == home
+    assert site.lose(home) == {"web"}
+    site.cluster.power(home, True)
+    site.cluster.put_files(spare, ADDRESS)
+    site.wait(SETTLE_S)
+    assert not site.lose(home) and site.node_of("web") == spare
+
+
+def test_address_that_is_missing_at_the_data_stops_no_release(site):
+    site.apply({"web": app("files:/data", ports=["192.0.2.1:53:80"])}, "")
+    home = site.node_of("web")
+    site.cluster.put_files(min(set(NODES) - {home}), ADDRESS)
+    site.wait(SETTLE_S)
+    site.apply({"web": app("files:/data", ports=["192.0.2.1:53:80"], hostname="new")}, "")
+    assert site.node_of("web") == home

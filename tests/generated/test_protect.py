@@ -291,7 +291,7 @@ def test_cache_with_a_volume_in_its_image_moves_like_a_service_without_data(appl
 
 @pytest.mark.parametrize("keys, why", [
     ({"volumes": ["files:/data", "/var/run/docker.sock:/var/run/docker.sock"]}, "the engine's socket"),
-    ({"network_mode": "host"}, "the network of its node"), ({"ports": ["192.0.2.1:53:53"]}, "a fixed address")])
+    ({"network_mode": "host"}, "the network of its node")])
 def test_plan_promises_no_survival_to_a_service_that_uses_its_node(application, keys, why):
     application.save({"web": app(), "agent": {**app("files:/data"), **keys}})
     row, = [line for line in application.jaco("diff").splitlines() if line.startswith("files")]

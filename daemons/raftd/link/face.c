@@ -35,16 +35,6 @@ unsigned face_flags(const char *dir)
 	return JACO_SOCK_SMALL | (store_exists(dir) ? JACO_SOCK_FREEBIND : 0);
 }
 
-/* Also one that no interface names, as 127.0.0.2. */
-static bool can_bind(const struct jaco_addr *addr)
-{
-	jaco_auto(jaco_fd) int fd = socket(addr->sa.sa_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
-	struct jaco_addr any_port = *addr;
-
-	jaco_addr_set_port(&any_port, 0);
-	return fd < 0 || bind(fd, &any_port.sa, any_port.n) == 0 || errno != EADDRNOTAVAIL;
-}
-
 bool face_has(const struct jaco_addr *addr, char out_name[static IF_NAMESIZE])
 {
 	char wanted[JACO_ADDR_TEXT_BYTES], text[JACO_ADDR_TEXT_BYTES];
@@ -54,7 +44,7 @@ bool face_has(const struct jaco_addr *addr, char out_name[static IF_NAMESIZE])
 	if (jaco_nets_find_interface(&addr->sa, out_name))
 		return true;
 	if (getifaddrs(&list) < 0)
-		return can_bind(addr);
+		return jaco_interface_can_bind(addr);
 	jaco_addr_render_host(wanted, addr);
 	for (at = list; at && !is_found; at = at->ifa_next) {
 		struct jaco_addr own = {.n = 0};
@@ -69,7 +59,7 @@ bool face_has(const struct jaco_addr *addr, char out_name[static IF_NAMESIZE])
 			(void)jaco_str_copy(out_name, IF_NAMESIZE, at->ifa_name);
 	}
 	freeifaddrs(list);
-	return is_found || can_bind(addr);
+	return is_found || jaco_interface_can_bind(addr);
 }
 
 /* The interface of the default route with the lowest metric; "" when there is none. */

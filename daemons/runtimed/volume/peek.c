@@ -21,7 +21,7 @@
 #include "libjaco/base/mem.h"
 #include "libjaco/base/path.h"
 #include "libjaco/base/str.h"
-#include "libjaco/io/sock.h"
+#include "libjaco/io/interface.h"
 #include "libjaco/model/manifest/data/pieces.h"
 
 #define BARE_MAX    32     /* directories */
@@ -112,9 +112,26 @@ static void peek_look(struct peek *peek)
 		peek->content = JACO_CONTENT_EMPTY;
 }
 
-static void *peek_run(void *peek)
+static enum jaco_content peek_look_at_address(const char *ip)
 {
-	peek_look(peek);
+	char text[JACO_ADDR_TEXT_BYTES];
+	struct jaco_addr addr;
+
+	if (!jaco_str_format(text, sizeof(text), strchr(ip, ':') ? "[%s]:1" : "%s:1", ip) ||
+	    jaco_addr_parse(&addr, text, 0, NULL) < 0)
+		return JACO_CONTENT_UNKNOWN;
+	return jaco_interface_can_bind(&addr) ? JACO_CONTENT_FILLED : JACO_CONTENT_MISSING;
+}
+
+static void *peek_run(void *ctx)
+{
+	struct peek *peek = ctx;
+	const char *ip = jaco_pieces_find_address(peek->path);
+
+	if (ip)
+		peek->content = peek_look_at_address(ip);
+	else
+		peek_look(peek);
 	peek_end(peek);
 	return NULL;
 }

@@ -39,6 +39,13 @@ bool jaco_pieces_is_hidden(const char *path)
 	       jaco_path_is_below(path, "/dev");
 }
 
+const char *jaco_pieces_find_address(const char *place)
+{
+	return place && jaco_str_starts(place, JACO_PIECES_ADDRESS)
+		       ? place + sizeof(JACO_PIECES_ADDRESS) - 1
+		       : NULL;
+}
+
 static bool pieces_is_reached(const char *own, const char *place, enum jaco_reach reach)
 {
 	if (reach == JACO_REACH_EXACT || *own != '/' || *place != '/')

@@ -35,6 +35,12 @@ bool jaco_pieces_is_system(const char *place);
 /* Is @path in a directory that the sandbox of jaco-runtimed replaces with its own? */
 bool jaco_pieces_is_hidden(const char *path);
 
+/* A node reports each of its IP addresses as a file with this prefix, which no kernel has. */
+#define JACO_PIECES_ADDRESS "/proc/address/"
+
+/* The address that @place, which may be NULL, stands for; or NULL. */
+const char *jaco_pieces_find_address(const char *place);
+
 /* --- data that moves together, as lists of such names --- */
 
 enum jaco_access jaco_pieces_access_to_any(const struct jaco_manifest *manifest,

@@ -191,9 +191,6 @@ const char *jaco_protect_find_local(const struct jaco_service *service)
 	for (size_t i = 0; i < service->n_attachments; i++)
 		if (service->attachments[i].address)
 			return "a fixed address";
-	for (size_t i = 0; i < service->n_ports; i++)
-		if (service->ports[i].host_ip && !jaco_port_is_loopback(&service->ports[i]))
-			return "a fixed address";
 	return NULL;
 }
 
