@@ -232,19 +232,10 @@ static void protection_add_standby(const struct protection *p, const struct wire
 static void protection_add_local(const struct protection *p, const struct wire_service *owner,
 				 struct wire_protection_row *row)
 {
-	for (size_t i = 0; i < owner->standby->services.n; i++) {
-		const struct jaco_service *service =
-			jaco_manifest_service(p->manifest, owner->standby->services.v[i]);
-		const char *local = service->job ? NULL : jaco_protect_find_local(service);
-
-		if (!local)
-			continue;
-		row->outage = "not covered";
-		row->note =
-			jaco_arena_printf(&p->cli->arena, "%s uses %s%s%s", service->name, local,
-					  row->note ? "; " : "", row->note ? row->note : "");
+	if (!owner->standby->local)
 		return;
-	}
+	row->outage = "not covered";
+	protection_add_note(p, row, owner->standby->local);
 }
 
 static void protection_add_piece(struct protection *p, const struct wire_piece *piece)

@@ -104,6 +104,7 @@ static void standby_see_policy(const struct jaco_view *view, struct jaco_standby
 	if (!owner || !owner->standby)
 		return;
 	seen->facts.may_lose = owner->standby->failover;
+	seen->facts.is_local = owner->standby->local != NULL;
 	seen->gap = jaco_standby_find_gap(view, deployment, owner->standby, record->from_node,
 					  record->node);
 	seen->facts.has_gap = seen->gap.service != NULL;

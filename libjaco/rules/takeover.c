@@ -15,6 +15,12 @@
 
 #include "libjaco/base/assert.h"
 
+/* Is the service certain to work on the standby's node? */
+static bool takeover_has_place(const struct jaco_takeover_facts *facts)
+{
+	return !facts->has_gap && !facts->is_local && !facts->is_standby_full;
+}
+
 static int64_t takeover_wait_ms(const struct jaco_takeover_facts *facts,
 				const struct jaco_takeover *verdict)
 {
@@ -22,15 +28,14 @@ static int64_t takeover_wait_ms(const struct jaco_takeover_facts *facts,
 	bool is_gone = facts->primary && facts->primary != JACO_TAKEOVER_NO_ENGINE;
 	bool is_silent = is_gone || facts->has_ended;
 	bool is_loss_accepted =
-		!facts->has_gap &&
-		(!verdict->loses || (is_silent && facts->may_lose && !facts->is_behind));
+		!verdict->loses || (is_silent && facts->may_lose && !facts->is_behind);
 	int64_t after_ms = facts->reschedule_after_ms;
 
 	/* A drain waits for a stuck standby: each attempt would stop the service in vain. */
 	if (facts->is_primary_draining && verdict->serves_drain && !is_gone && !facts->is_stuck)
 		return 0;
 	if (verdict->refusal || !facts->primary || after_ms < 0 || !is_loss_accepted ||
-	    facts->is_standby_full)
+	    !takeover_has_place(facts))
 		return JACO_TAKEOVER_NEVER;
 	if (facts->primary == JACO_TAKEOVER_REMOVED)
 		return 0;
@@ -46,7 +51,7 @@ static bool takeover_escapes(const struct jaco_takeover_facts *facts,
 			     const struct jaco_takeover *verdict)
 {
 	bool is_lossless = !verdict->refusal && !verdict->cause && verdict->is_synchronous;
-	bool has_better_node = facts->is_standby_active && !facts->is_standby_full;
+	bool has_better_node = facts->is_standby_active && takeover_has_place(facts);
 	bool is_allowed = !facts->has_taken_over && facts->reschedule_after_ms >= 0;
 
 	return facts->is_failing && is_lossless && has_better_node && is_allowed;
@@ -70,8 +75,7 @@ struct jaco_takeover jaco_takeover_decide(const struct jaco_takeover_facts *fact
 	verdict.copied = verdict.is_synchronous ? 0 : facts->copied;
 	verdict.loses = verdict.cause && !verdict.is_synchronous;
 	verdict.serves_drain = !verdict.refusal && !verdict.loses && facts->is_standby_active &&
-			       verdict.cause != JACO_TAKEOVER_NO_DATA && !facts->has_gap &&
-			       !facts->is_standby_full;
+			       verdict.cause != JACO_TAKEOVER_NO_DATA && takeover_has_place(facts);
 	verdict.escapes = takeover_escapes(facts, &verdict);
 	verdict.wait_ms = verdict.escapes ? 0 : takeover_wait_ms(facts, &verdict);
 	if (facts->primary == JACO_TAKEOVER_UNREACHABLE && verdict.wait_ms == JACO_TAKEOVER_NEVER)

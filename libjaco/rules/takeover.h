@@ -42,6 +42,7 @@ struct jaco_takeover_facts {
 	bool is_primary_down;        /* its machine has failed, and the timeouts are auto */
 	bool has_ended;              /* without its engine, all writers are known to have exited */
 	bool is_standby_full;        /* the disk of its node */
+	bool is_local;               /* nobody can tell whether the service works elsewhere */
 	bool is_stuck;               /* the standby does not replicate, and reports an error */
 	bool is_behind;              /* the copy may lack more than max_loss */
 	bool has_taken_over;         /* the primary itself took over a short time ago */

@@ -371,6 +371,12 @@ static struct wire_standby_policy *to_standby(const struct jaco_manifest *manife
 			out->data.v[out->data.n++] = (struct wire_pair){
 				name, directory ? directory->path : volume->engine_name};
 	}
+	for (size_t i = 0; !out->failover && !out->local && i < standby->services.n; i++) {
+		const char *name = standby->services.items[i];
+		const char *local = jaco_protect_find_local(jaco_manifest_service(manifest, name));
+
+		out->local = local ? jaco_arena_printf(arena, "%s uses %s", name, local) : NULL;
+	}
 	return out;
 }
 

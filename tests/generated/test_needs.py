@@ -319,3 +319,19 @@ def test_address_that_is_missing_at_the_data_stops_no_release(site):
     site.wait(SETTLE_S)
     site.apply({"web": app("files:/data", ports=["192.0.2.1:53:80"], hostname="new")}, "")
     assert site.node_of("web") == home
+
+
+SOCKET = "/var/run/docker.sock:/var/run/docker.sock:ro"
+
+
+@pytest.mark.parametrize("service", [app("files:/data", SOCKET),
+                                     {**postgres("files"), "volumes": [*postgres("files")["volumes"], SOCKET]}])
+def test_service_that_is_not_covered_takes_over_only_on_request(site, service):
+    assert "not covered" in site.apply({"web": service})
+    home = site.node_of("web")
+    assert not alarms(site) and "gen-web-0" in refusal(site, "node", "drain", home)
+    assert site.lose(home) == {"web"} and "jaco promote gen/web" in site.jaco("status")
+    site.jaco("promote", "gen/web", "--yes")
+    site.cluster.power(home, True)
+    assert "not covered" not in site.apply({"web": service}, "protect: true\n" + STANDBY)
+    assert not site.lose(site.node_of("web"))

@@ -181,6 +181,8 @@ const char *jaco_protect_find_obstacle(const struct jaco_service *s, struct jaco
 
 const char *jaco_protect_find_local(const struct jaco_service *service)
 {
+	if (service->job)
+		return NULL;
 	for (size_t i = 0; i < service->n_mounts; i++)
 		if (service->mounts[i].type == JACO_MOUNT_BIND &&
 		    (jaco_str_ends(service->mounts[i].source, "/docker.sock") ||

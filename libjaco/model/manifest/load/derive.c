@@ -181,7 +181,7 @@ struct protect_group {
 	struct jaco_strings data;
 	const struct jaco_service *owner;
 	const char *obstacle;
-	bool stays;                  /* one of them has failover: stay */
+	bool stays;                  /* one of them has failover: stay, or uses its node */
 	size_t n_services, n_pieces; /* the second without logs and sockets */
 };
 
@@ -215,6 +215,7 @@ static void protect_add_member(const struct protect *p, struct protect_group *gr
 
 	group->n_services += !s->job;
 	group->stays |= failover && jaco_str_eq(failover->text, "stay");
+	group->stays |= jaco_protect_find_local(s) != NULL;
 	group->obstacle = group->obstacle ? group->obstacle : jaco_protect_find_obstacle(s, arena);
 	if (!group->obstacle && host && host->placement != JACO_PLACE_GLOBAL)
 		group->obstacle = jaco_protect_find_obstacle(host, arena);
