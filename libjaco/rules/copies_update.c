@@ -14,6 +14,7 @@
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/keys.h"
 #include "libjaco/rules/copies.h"
+#include "libjaco/rules/needs.h"
 #include "libjaco/wire/records.h"
 
 #define UNUSED_MAX 64 /* copies that the files no longer name */
@@ -207,6 +208,38 @@ static void update_anonymous(struct jaco_copies *copies, const struct user *user
 	}
 }
 
+static struct wire_strs update_list_needy(const struct jaco_copies *copies, const char *path)
+{
+	struct wire_strs names = {.n = 0};
+
+	for (size_t i = 0; i < copies->deployment->services.n; i++) {
+		const struct wire_service *service = &copies->deployment->services.v[i];
+
+		if (JACO_FIND(service->needs.v, service->needs.n, .what, path))
+			wire_strs_add(&names, service->name, copies->arena);
+	}
+	return names;
+}
+
+/* Files below /etc that only some nodes have are not the system's, and may get lost with those. */
+static void update_settings(struct jaco_copies *copies, const struct user *user)
+{
+	for (size_t i = 0; !user->service->job && i < user->service->needs.n; i++) {
+		const struct wire_need *need = &user->service->needs.v[i];
+		struct wire_piece piece = {.place = need->what};
+
+		if (!need->settings || !need->what || !jaco_str_starts(need->what, "/etc/") ||
+		    jaco_records_piece(copies->deployment, need->what) ||
+		    !(jaco_needs_list_lacking(copies, need) ||
+		      jaco_copies_is_recorded(copies, need->what, false)))
+			continue;
+		piece.readers = update_list_needy(copies, need->what);
+		for (size_t k = 0; k < user->n; k++)
+			if (user->v[k].seen && user->v[k].member)
+				update_witness(copies, &piece, user, user->v[k].member);
+	}
+}
+
 /* --- data that no container shows --- */
 
 /* The record of a move, import or deletion that names a node for @place; or NULL. */
@@ -340,7 +373,8 @@ static bool update_keeps(const struct jaco_copies *copies, struct wire_copy *cop
 	const struct wire_piece *piece = jaco_records_piece(deployment, copy->place);
 	bool has_owner = jaco_copies_is_anonymous(copies, copy) && copy->users.n > 0 &&
 			 jaco_records_service(deployment, copy->users.v[0]);
-	bool is_mounted = piece || has_owner || jaco_copies_find_backup(copies, copy->place);
+	bool is_mounted = piece || has_owner || jaco_copies_find_backup(copies, copy->place) ||
+			  (!copy->written && update_list_needy(copies, copy->place).n > 0);
 	bool is_superseded;
 
 	if (piece && piece->disposable)
@@ -405,10 +439,11 @@ void jaco_copies_update(struct jaco_copies *copies)
 	for (size_t i = 0; i < deployment->services.n; i++) {
 		const struct wire_service *service = &deployment->services.v[i];
 
-		users[i] = deployment->pieces.n > 0 || service->replicas <= 1
+		users[i] = deployment->pieces.n + service->needs.n > 0 || service->replicas <= 1
 				   ? update_read_user(copies, service)
 				   : (struct user){.service = service};
 		update_anonymous(copies, &users[i]);
+		update_settings(copies, &users[i]);
 	}
 	for (size_t i = 0; i < deployment->pieces.n; i++) {
 		if (deployment->pieces.v[i].disposable)

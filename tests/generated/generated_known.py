@@ -23,12 +23,6 @@ def find(life, violation):
                  if violation.rule in rules and fits(life, service, facts)), None)
 
 
-@known("data")
-def reinstalled_node_starts_a_reader_without_its_settings(life, service, facts):
-    """No node has the files any more, so the path counts as the system's."""
-    return facts.piece == "settings" and life.happened[-1:] == ["reinstall"]
-
-
 @known("data", "loss", "writers")
 def second_deployment_stays_on_the_old_copy(life, service, facts):
     """A switch changes the volume's name in one deployment only."""

@@ -10,7 +10,7 @@ import pytest
 
 from generated_failures import boot_twice, cut_power, isolate, reinstall, restart_node, restore_power
 from generated_life import LOSS_S, NODES, SETTLE_S, Life
-from generated_project import Project, Service
+from generated_project import SETTINGS, Project, Service
 from generated_simulator import Simulated
 
 DB, WEB = Service("db", writes=("v1",)), Service("web")
@@ -430,3 +430,18 @@ def test_service_with_a_secret_follows_its_data_back_after_a_rollback(life):
     life.must("promote", "gen/db", "--yes")
     life.settle(SETTLE_S, life.check_well)
     assert life.ledger.nodes_of("db") == home
+
+
+@pytest.mark.parametrize("replicas", [1, 2])
+@pytest.mark.parametrize("node", ["n2", "n3", None])
+def test_reader_waits_for_the_settings_of_a_reinstalled_node(life, node, replicas):
+    life.put_files()
+    apply(life, replace(WEB, reads=("settings",), replicas=replicas))
+    reinstall(life, random.Random(0))
+    advice = life.jaco("status")[1]
+    assert SETTINGS in advice
+    if node:
+        life.cluster.put_files(node, SETTINGS)
+    else:
+        life.ledger.forget("settings")
+        life.must(*re.search("`jaco (start [^`]*--empty[^`]*)`", advice)[1].split(), "--yes")
