@@ -150,7 +150,7 @@ static bool needs_is_missed(const struct jaco_copies *copies, const struct jaco_
 }
 
 /* A directory without an id has never had files.  All nodes see the same network mount.  A reader
- * may come from a third node, and leave its anonymous volume there. */
+ * on a third node stays there with its anonymous volume, but a move mentions that. */
 static bool needs_is_left(const struct jaco_copies *copies, const struct jaco_needs_move *move,
 			  const char *service, const struct wire_copy *copy)
 {
@@ -158,7 +158,8 @@ static bool needs_is_left(const struct jaco_copies *copies, const struct jaco_ne
 	const struct jaco_copies_member *to = jaco_copies_member(copies, move->to);
 	bool is_own =
 		copy->written && wire_strs_has(&copy->users, service) &&
-		(jaco_str_eq(copy->node, move->from) || jaco_copies_is_anonymous(copies, copy)) &&
+		(jaco_str_eq(copy->node, move->from) ||
+		 (move->counts_doubts && jaco_copies_is_anonymous(copies, copy))) &&
 		(!piece || jaco_records_is_user(piece, service));
 	bool is_carried = piece && piece->name && wire_strs_has(&move->carried, piece->name);
 	const struct wire_service *user = jaco_records_service(copies->deployment, service);

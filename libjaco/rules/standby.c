@@ -52,6 +52,22 @@ bool jaco_standby_matches(const struct wire_standby *standby,
 	return true;
 }
 
+bool jaco_standby_is_apart(const struct jaco_view *view, const struct wire_deployment *deployment,
+			   const struct wire_service *service)
+{
+	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
+	struct jaco_copies copies = jaco_copies_read(view, deployment, &arena);
+
+	for (size_t i = 0; !service->standby_of && i < deployment->services.n; i++) {
+		const struct wire_service *owner = &deployment->services.v[i];
+
+		if (owner->standby && wire_strs_has(&owner->standby->services, service->name))
+			return !jaco_str_eq(jaco_copies_find_last(&copies, owner->name),
+					    jaco_copies_find_last(&copies, service->name));
+	}
+	return false;
+}
+
 bool jaco_standby_is_scattered(const struct jaco_view *view,
 			       const struct wire_deployment *deployment,
 			       const struct wire_standby_policy *policy)

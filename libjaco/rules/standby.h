@@ -22,6 +22,10 @@ bool jaco_standby_is_of(const struct wire_standby *standby,
 bool jaco_standby_matches(const struct wire_standby *standby,
 			  const struct wire_standby_policy *policy);
 
+/* Does @service share a volume with the owner of a standby, but run on another node? */
+bool jaco_standby_is_apart(const struct jaco_view *view, const struct wire_deployment *deployment,
+			   const struct wire_service *service);
+
 /* Is the data of @policy on several nodes, as when its services share only what none of them
  * writes?  A standby copies one node, so its promotion would replace the rest by empty volumes. */
 bool jaco_standby_is_scattered(const struct jaco_view *view,

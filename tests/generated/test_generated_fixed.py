@@ -444,4 +444,16 @@ def test_reader_waits_for_the_settings_of_a_reinstalled_node(life, node, replica
         life.cluster.put_files(node, SETTINGS)
     else:
         life.ledger.forget("settings")
-        life.must(*re.search("`jaco (start [^`]*--empty[^`]*)`", advice)[1].split(), "--yes")
+        life.must(*re.search("`jaco (start [^`]*--empty[^`]*)`", advice)[1].split())
+
+
+def test_anonymous_volume_of_a_reader_on_a_third_node_blocks_no_takeover(life):
+    db, web = replace(DB, reads=("v2",)), replace(WEB, own="image")
+    apply_apart(life, db, web)
+    life.apply(Project((replace(db, standby="failover"), replace(web, reads=("v2",)))))
+    life.wait(LOSS_S)
+    (node,), homes = life.ledger.nodes_of("db"), life.ledger.nodes_of("web")
+    cut_power(life, node)
+    life.wait(LOSS_S)
+    assert life.ledger.nodes_of("db") and life.ledger.nodes_of("web") == homes, life.jaco("status")[1]
+    restore_power(life, node)

@@ -7,6 +7,7 @@
 #include "daemons/raftd/request/deployment.h"
 #include "libjaco/base/str.h"
 #include "libjaco/rules/liveness.h"
+#include "libjaco/rules/standby.h"
 #include "libjaco/wire/records.h"
 
 /* @manifest may be NULL if the name does not matter. */
@@ -58,7 +59,9 @@ static void cover_add_new(const struct api_facts *facts, const struct wire_deplo
 		const struct wire_service *service = &deployment->services.v[i];
 		const char *prefix;
 
-		if (!service->covers || service->replicas != 1)
+		if (!service->covers || service->replicas != 1 ||
+		    (!deployment->protect &&
+		     jaco_standby_is_apart(facts->view, deployment, service)))
 			continue;
 		prefix = deploy_replicas_prefix(facts->arena, deployment->name, service->name);
 		JACO_VIEW_FOREACH_RECORD(facts->view, prefix, wire_replica, replica)
