@@ -174,7 +174,8 @@ static void storage_on_poll(struct jaco_timer *timer, void *ctx)
 	ops->on_output(request->call.ctx, false, out, strlen(out));
 	ops->on_output(request->call.ctx, true, errors, strlen(errors));
 	jaco_life_end(&request->call.life);
-	ops->on_end(request->call.ctx, container ? (int)sim_number(container, "status") : 137, NULL);
+	ops->on_end(request->call.ctx, container ? (int)sim_number(container, "status") : 137,
+		    NULL);
 }
 
 struct engine_attach *engine_attach_container(struct engine *engine, const char *container,
