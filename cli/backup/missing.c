@@ -27,7 +27,7 @@
 #define REPORT_MS 30000 /* for nodes that have just started */
 
 /* True if a restore, import or move has filled the volume since the backup.  Such a volume has the
- * timestamp of data_next_name() in its name, and was created soon after that time. */
+ * time of its operation in its name, and was created soon after that time. */
 static bool missing_was_refilled(const char *volume, uint64_t created_ms, uint64_t saved_ms)
 {
 	const char *dot = strrchr(volume, '.');

@@ -129,10 +129,11 @@ static int restore_check_volume(struct cli *cli, const char *deployment, const c
 
 	if (rc == -JACO_CONFLICT && !volume.has_copies) {
 		jaco_err_clear(err);
-		rc = data_check_import(cli, &volume, err);
+		rc = data_check_local(cli, &volume, err);
 	} else if (rc >= 0 && volume.exists) {
-		rc = volume.has_copies ? data_check_replace(cli, &volume, err)
-				       : data_check_import(cli, &volume, err);
+		rc = data_check_local(cli, &volume, err);
+		if (rc >= 0 && volume.has_copies)
+			rc = data_check_single(cli, &volume, err);
 	}
 	if (rc != -JACO_UNAVAILABLE)
 		return rc;
@@ -316,9 +317,7 @@ static int restore_submit(struct cli *cli, struct restore *restore,
 static void restore_say_result(struct cli *cli, const struct restore *restore,
 			       const struct wire_operation *done)
 {
-	const char *amount = done->bytes < 100000 ? ""
-						  : jaco_arena_printf(&cli->arena, "%.1f MB ",
-								      (double)done->bytes / 1e6);
+	const char *amount = operation_amount(cli, done);
 	const char *result = done->result ? done->result : "";
 	const char *backup = done->snapshot ? done->snapshot : "-";
 	/* A recipe's check always has a result, but does not run for a backup of files. */
@@ -344,7 +343,7 @@ static void restore_say_result(struct cli *cli, const struct restore *restore,
 			restore->target ? "" : "-t ", done->deployment, restore->service->name,
 			restore->target ? "ls " : "sh", restore->target ? restore->target : "",
 			done->deployment);
-	else if (restore->backup->path)
+	else if (done->source == JACO_SOURCE_FILES && jaco_operation_is_directory(done))
 		operation_say_unused(cli, done);
 	else if (!restore->was_lost || !jaco_operation_is_directory(done) || done->volumes.n > 1)
 		operation_say_previous(cli, done);

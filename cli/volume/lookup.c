@@ -3,13 +3,16 @@
  * lookup.c - finds the volume or directory that a user names, and the node that has it. */
 #include "cli/volume/data.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #include "cli/command/deployment_view.h"
 #include "cli/commands.h"
 #include "cli/follow/revision.h"
+#include "cli/volume/inventory.h"
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/keys.h"
+#include "libjaco/model/manifest/data/mounts.h"
 #include "libjaco/model/manifest/manifest.h"
 #include "libjaco/rules/copies.h"
 #include "libjaco/status/report/report.h"
@@ -65,8 +68,7 @@ static int volume_find_engine_name(struct cli *cli, const struct jaco_view *view
 	if (!record || record->deleting)
 		return jaco_err_set(err, JACO_DEPLOYMENT_NOT_FOUND, "there is no deployment %s",
 				    out->deployment);
-	if (revision_read(cli, out->deployment, record->revision, &out->revision, &out->manifest,
-			  err) < 0)
+	if (revision_read(cli, out->deployment, record->revision, NULL, &out->manifest, err) < 0)
 		return -(int)err->code;
 	volume = jaco_manifest_volume(out->manifest, out->name);
 	out->directory = jaco_manifest_directory(out->manifest, out->name);
@@ -201,4 +203,59 @@ int data_find(struct cli *cli, const char *ref, struct data_volume *out, struct 
 	return jaco_err_set(err, JACO_VALIDATION_FAILED,
 			    "%s is the directory %s on %s. Copy its files with jaco cp", ref,
 			    out->directory->path, out->node);
+}
+
+int data_check_single(struct cli *cli, const struct data_volume *volume, struct jaco_err *err)
+{
+	if (volume->n_nodes > 1 && volume->has_copies && cli_opt(cli, "node"))
+		fprintf(stderr,
+			"warning: replicas on other nodes than %s continue with an empty volume. "
+			"Their previous ones are kept\n",
+			cli_opt(cli, "node"));
+	if (volume->n_nodes <= 1 || cli_opt(cli, "node"))
+		return 0;
+	return jaco_err_set(err, JACO_CONFLICT,
+			    "%zu nodes have a volume %s/%s, and all but one would continue with an "
+			    "empty volume. Choose one with --node HOST",
+			    volume->n_nodes, volume->deployment, volume->name);
+}
+
+/* A writable mount of the volume as a target of jaco cp, "shop/db:/var/lib/x". */
+static const char *volume_format_target(struct cli *cli, const struct data_volume *asked)
+{
+	const struct jaco_manifest *manifest = asked->manifest;
+
+	for (size_t i = 0; i < manifest->n_services; i++)
+		for (size_t k = 0; k < manifest->services[i].n_mounts; k++) {
+			const struct jaco_mount *mount = &manifest->services[i].mounts[k];
+
+			if (!mount->read_only &&
+			    jaco_str_eq(mount->engine_name, asked->engine_name))
+				return jaco_arena_printf(&cli->arena, "%s/%s:%s", asked->deployment,
+							 manifest->services[i].name, mount->target);
+		}
+	return "to a service that writes to the volume";
+}
+
+/* The compose file describes the deployment's own volumes.  It must also do for a confined token,
+ * which may not query the engine, unless the volume is external. */
+int data_check_local(struct cli *cli, const struct data_volume *volume, struct jaco_err *err)
+{
+	const struct jaco_volume *declared = jaco_manifest_volume(volume->manifest, volume->name);
+	const char *own = jaco_arena_printf(&cli->arena, "jaco_%s_", volume->deployment), *server;
+	struct inventory_users users = {.names = ""};
+
+	if ((declared->is_external || !jaco_str_starts(volume->engine_name, own)) &&
+	    inventory_users(cli, volume->node, volume->engine_name, false, &users, err) < 0) {
+		if (err->code != JACO_PERMISSION_DENIED || declared->is_external)
+			return jaco_err_pass(err);
+		jaco_err_clear(err);
+	}
+	server = users.server ? users.server : jaco_mounts_find_server(declared);
+	if (!server)
+		return 0;
+	return jaco_err_set(err, JACO_CONFLICT,
+			    "volume %s is on a server (%s), but import only creates local volumes. "
+			    "Unpack the archive to DIR, then run: jaco cp DIR/. %s",
+			    volume->name, server, volume_format_target(cli, volume));
 }

@@ -6,11 +6,15 @@
 
 #include "cli/command/ask.h"
 #include "cli/follow/await.h"
+#include "cli/follow/wait.h"
 #include "cli/terminal/out.h"
 #include "cli/volume/inventory.h"
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"
+#include "libjaco/daemon/keys.h"
 #include "libjaco/rules/copies.h"
+#include "libjaco/rules/gate.h"
+#include "libjaco/rules/liveness.h"
 #include "libjaco/rules/operation.h"
 #include "libjaco/status/report/report_operation.h"
 
@@ -211,7 +215,8 @@ int operation_follow(struct cli *cli, struct wire_operation *operations, size_t 
 			(struct followed){.record = &operations[i], .since_ms = follower.drawn_ms};
 	await.what = jaco_arena_printf(&cli->arena, "the %s", operation_kind(operations->kind));
 	await.hint = jaco_arena_printf(
-		&cli->arena, "To follow it, run the same command again; to cancel it, run: %s",
+		&cli->arena, "To follow it, run %s; to cancel it, run: %s",
+		operations->kind < JACO_OPERATION_IMPORT ? "the same command again" : "jaco status",
 		jaco_report_operation_cancel(operations, &cli->arena));
 	rc = await_until(&await, AWAIT_FOREVER, operation_watch, &follower, err);
 	if (follower.is_drawn)
@@ -221,7 +226,8 @@ int operation_follow(struct cli *cli, struct wire_operation *operations, size_t 
 
 int operation_check(const struct wire_operation *operation, struct jaco_err *err)
 {
-	const char *state = operation->switched    ? " and keeps the new data"
+	bool has_new_data = operation->switched && !operation->reverted;
+	const char *state = has_new_data           ? " and keeps the new data"
 			    : operation->from_node ? " and still has its previous data"
 						   : "";
 
@@ -229,9 +235,40 @@ int operation_check(const struct wire_operation *operation, struct jaco_err *err
 		return 0;
 	return jaco_err_set(err, JACO_CONTAINER_EXITED, "%s/%s was %s%s%s: %s",
 			    operation->deployment, operation->part,
-			    operation->switched ? "" : "not ",
+			    has_new_data ? "" : "not ",
 			    jaco_operation_type(operation)->done, state,
 			    operation->message ? operation->message : "no reason is known");
+}
+
+int operation_await_services(struct cli *cli, struct wire_operation *operation, int64_t ms,
+			     struct jaco_err *err)
+{
+	struct jaco_err why = JACO_ERR_INIT;
+	int rc = operation->services.n == 0 || operation->reverted
+			 ? 0
+			 : wait_services(cli, operation->deployment, operation->services, ms, &why);
+
+	if (operation->patience_ms && operation_follow(cli, operation, 1, ms + PATIENT_MS, err) < 0)
+		return jaco_err_pass(err);
+	*err = why;
+	if (!operation->reverted)
+		return JACO_MIN(rc, 0);
+	for (size_t i = 0; i < operation->volumes.n; i++) {
+		const struct wire_operation_volume *one = &operation->volumes.v[i];
+
+		out_say(cli, "the new data is kept in %s on %s",
+			one->bound ? jaco_operation_previous(operation, one, &cli->arena)
+			: *one->from == '/' ? one->from
+					    : jaco_arena_printf(&cli->arena, "volume %s", one->to),
+			operation->node);
+	}
+	if (rc >= 0) /* it runs on the previous data already */
+		(void)operation_check(operation, err);
+	if (jaco_operation_type(operation)->changes_node)
+		return jaco_err_wrap(err, "%s does not run on %s and returns to %s",
+				     operation->deployment, operation->node, operation->from_node);
+	return jaco_err_wrap(err, "%s/%s returns to its previous data", operation->deployment,
+			     operation->part);
 }
 
 /* The service may have been waiting for @volume, because it was missing.  The node is asked, since
@@ -248,6 +285,13 @@ static bool operation_lacks_volume(struct cli *cli, const char *node, const char
 		if (jaco_str_eq(seen.v[i].node, node))
 			return !jaco_copies_is_listed(seen.v[i].volumes, volume);
 	return false;
+}
+
+const char *operation_amount(struct cli *cli, const struct wire_operation *operation)
+{
+	if (operation->bytes < 100000)
+		return "";
+	return jaco_arena_printf(&cli->arena, "%.1f MB ", (double)operation->bytes / 1e6);
 }
 
 void operation_say_unused(struct cli *cli, const struct wire_operation *operation)
@@ -331,6 +375,35 @@ void operation_say_detached(struct cli *cli, const struct wire_operation *operat
 }
 
 /* --- requests --- */
+
+static const char *const node_prefixes[] = {"/node/", "/obs/node/", NULL};
+
+int operation_check_reachable(struct cli *cli, const char *node, struct jaco_err *err)
+{
+	jaco_auto(jaco_view) struct jaco_view view = {.n = 0};
+
+	if (cli_view(cli, &view, node_prefixes, err) < 0)
+		return jaco_err_pass(err);
+	if (jaco_keys_find_node(&view, node) && jaco_liveness_is_lost(&view, node))
+		return jaco_err_set(err, JACO_UNAVAILABLE, "%s is not responding", node);
+	return 0;
+}
+
+int operation_check_version(struct cli *cli, const char *what, struct jaco_err *err)
+{
+	jaco_auto(jaco_view) struct jaco_view view = {.n = 0};
+	const char *old;
+
+	if (cli_view(cli, &view, node_prefixes, err) < 0)
+		return jaco_err_pass(err);
+	old = jaco_gate_find_old_node(&view, JACO_FEATURE_DATA);
+	if (!old)
+		return 0;
+	return jaco_err_set(err, JACO_UNAVAILABLE,
+			    "%s: the version of JACO on %s does not support this. Upgrade first: "
+			    "jaco server upgrade",
+			    what, old);
+}
 
 /* Repeating the request is safe: raftd answers with the operation that it has started. */
 /* Wait for an election: the loss of a node is a common reason to submit or cancel. */
@@ -440,6 +513,7 @@ int operation_cancel(struct cli *cli, enum jaco_operation_kind kind, const char 
 		     struct jaco_err *err)
 {
 	jaco_auto(jaco_view) struct jaco_view view = {.n = 0};
+	const char *command = jaco_operation_type(&(struct wire_operation){.kind = kind})->command;
 	const char *deployment = NULL, *part = NULL;
 	const struct jaco_view_entry *entry;
 	struct wire_operation *found = NULL;
@@ -451,7 +525,9 @@ int operation_cancel(struct cli *cli, enum jaco_operation_kind kind, const char 
 	JACO_VIEW_FOREACH(&view, "/operation/", entry) {
 		const struct wire_operation *record = entry->msg;
 
-		if (!operation_matches(record, kind, deployment, part) || record->dismissed ||
+		if (!jaco_str_eq(jaco_operation_type(record)->command, command) ||
+		    !operation_matches(record, record->kind, deployment, part) ||
+		    record->dismissed ||
 		    (record->switched && record->phase != JACO_PHASE_FAILED))
 			continue;
 		operation_copy(cli, entry, JACO_ARENA_APPEND(&cli->arena, found, n));
@@ -463,7 +539,7 @@ int operation_cancel(struct cli *cli, enum jaco_operation_kind kind, const char 
 		if (operation_call(cli, &wire_raftd_operation_cancel, &req, NULL, err) < 0)
 			return -(int)err->code;
 		out_say(cli, "%s/%s: the %s %s", found[i].deployment, found[i].part,
-			operation_kind(kind),
+			operation_kind(found[i].kind),
 			found[i].phase == JACO_PHASE_FAILED
 				? "had failed, and is no longer reported"
 				: "is cancelled, and the data is unchanged");

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * operation.h - submits restores and moves, and follows them.  The cluster runs them, so the
+ * operation.h - submits operations on data, and follows them.  The cluster runs them, so the
  * command may be killed at any moment. */
 #pragma once
 
@@ -26,6 +26,21 @@ int operation_follow(struct cli *cli, struct wire_operation *operations, size_t 
 
 /* The outcome after operation_follow().  Errors: CONTAINER_EXITED - it failed. */
 int operation_check(const struct wire_operation *operation, struct jaco_err *err);
+
+/* After the switch, wait up to @ms for the services of @operation, and then until the cluster has
+ * kept the new data or has switched back.  Errors: those of wait_services(); CONTAINER_EXITED. */
+int operation_await_services(struct cli *cli, struct wire_operation *operation, int64_t ms,
+			     struct jaco_err *err);
+
+/* The cluster would wait minutes for a @node that is lost.  Errors: UNAVAILABLE. */
+int operation_check_reachable(struct cli *cli, const char *node, struct jaco_err *err);
+
+/* Call before an import, a reset or an undo, which the error calls @what.  An older raftd could not
+ * even read the request.  Errors: UNAVAILABLE - a member must be upgraded first. */
+int operation_check_version(struct cli *cli, const char *what, struct jaco_err *err);
+
+/* "12.3 MB ", or "" if @operation has copied very little. */
+const char *operation_amount(struct cli *cli, const struct wire_operation *operation);
 
 /* Say where the data that @operation has replaced is kept. */
 void operation_say_previous(struct cli *cli, const struct wire_operation *operation);

@@ -2,21 +2,22 @@
  *
  * volume.c - jaco volume export and import: streams the files of a volume as a tar archive.
  *
- * Data is never modified in place.  An import fills a new volume; once that is complete, a new
- * revision of the deployment switches to it, and the old volume is kept. */
-#include <stdio.h>
+ * An import is an operation that gets its files from the command.  Once the node has the whole
+ * archive, the cluster does the rest. */
 #include <unistd.h>
 
-#include "cli/command/deployment_view.h"
 #include "cli/commands.h"
+#include "cli/follow/await.h"
+#include "cli/follow/revision.h"
 #include "cli/follow/wait.h"
 #include "cli/stream/stream.h"
 #include "cli/stream/tar.h"
 #include "cli/terminal/out.h"
 #include "cli/volume/data.h"
+#include "cli/volume/operation.h"
 #include "libjaco/base/str.h"
-#include "libjaco/base/time.h"
-#include "libjaco/daemon/keys.h"
+#include "libjaco/rules/operation.h"
+#include "libjaco/status/report/report_operation.h"
 
 static int volume_open_channel(struct channel *channel, struct cli *cli,
 			       const struct data_volume *volume, const struct wire_volume_open *how,
@@ -50,13 +51,6 @@ int volume_export(struct cli *cli, struct jaco_err *err)
 	return rc < 0 ? jaco_err_wrap(err, "%s", cli_arg(cli, 0)) : 0;
 }
 
-/* A new, timestamped engine name for a volume that replaces @volume. */
-static const char *data_next_name(struct cli *cli, const struct data_volume *volume)
-{
-	return jaco_arena_printf(&cli->arena, "jaco_%s_%s.%lld", volume->deployment, volume->name,
-				 (long long)(jaco_time_wall_ms() / 1000));
-}
-
 /* Buffers the data that is read before the channel is open. */
 struct intake {
 	struct channel *channel; /* NULL: not open yet */
@@ -80,119 +74,154 @@ static bool volume_is_export_format(const struct tar_entry *first)
 	       (jaco_str_eq(first->path, "data") || jaco_str_eq(first->path, "data/"));
 }
 
-/* Create volume @name on @volume->node and fill it from standard input.  The volume is kept only if
- * channel_finish() succeeds.  Always close @channel. */
-static int data_fill(struct cli *cli, const struct data_volume *volume, const char *name,
-		     struct channel *channel, struct jaco_err *err)
-{
-	struct intake intake = {.early = JACO_BUF_INIT};
-	struct tar_pass pass = {.read = stream_read_stdin, .write = intake_write, .to = &intake};
-	struct tar_reader *reader = jaco_arena_alloc(&cli->arena, sizeof(*reader));
-	struct wire_volume_open open = {.volume = name, .into = true};
-	int rc;
+struct import {
+	struct cli *cli;
+	struct data_volume volume;
+	struct wire_operation record;
+	struct intake intake;
+	struct tar_pass pass;
+	struct tar_reader reader;
+	bool has_entry; /* @reader has read one */
+};
 
-	*reader = (struct tar_reader){.read = tar_pass, .ctx = &pass};
-	rc = tar_next(reader, err);
-	open.inside = rc > 0 && !volume_is_export_format(&reader->entry);
+/* The node reports where the files go once it is ready for them. */
+static int import_is_awaited(const struct jaco_view *view, void *ctx, struct jaco_err *err)
+{
+	struct import *import = ctx;
+	struct wire_operation *record = &import->record;
+	struct jaco_arena *arena = &import->cli->arena;
+	const struct jaco_view_entry *entry =
+		jaco_view_entry(view, jaco_operation_key(record->deployment, record->id, arena));
+	const struct wire_operation *now = entry ? entry->msg : NULL;
+	const struct wire_obs_operation *work = now ? jaco_report_operation_work(view, now) : NULL;
+
+	if (!now || (now->phase != JACO_PHASE_FAILED && !(work && work->result)))
+		return 0;
+	*record = *(struct wire_operation *)jaco_view_copy(entry, arena);
+	return 1;
+}
+
+static int import_send(struct import *import, struct channel *channel, struct jaco_err *err)
+{
+	const struct wire_operation *record = &import->record;
+	struct tar_reader *reader = &import->reader;
+	struct wire_volume_open open = {
+		.volume = jaco_operation_name_volume(record, record->part, &import->cli->arena),
+		.operation = record->id,
+		.into = true,
+		.inside = import->has_entry && !volume_is_export_format(&reader->entry)};
+	int rc = volume_open_channel(channel, import->cli, &import->volume, &open, err);
+
+	import->intake.channel = channel;
 	if (rc >= 0)
-		rc = volume_open_channel(channel, cli, volume, &open, err);
-	intake.channel = channel;
-	if (rc >= 0)
-		rc = channel_write(channel, intake.early.data, intake.early.n, err);
-	jaco_buf_fini(&intake.early);
+		rc = channel_write(channel, import->intake.early.data, import->intake.early.n, err);
 	while (rc >= 0 && (rc = tar_next(reader, err)) > 0)
 		if (!open.inside && !jaco_str_starts(reader->entry.path, "data/"))
 			rc = jaco_err_set(err, JACO_VALIDATION_FAILED,
 					  "the archive contains %.200s outside data/",
 					  reader->entry.path);
-	return rc;
+	return rc < 0 ? rc : channel_finish(channel, err);
 }
 
-/* Did a service that mounts @engine_name fail its health gate? */
-static bool volume_has_failed_user(struct cli *cli, const char *deployment, const char *engine_name)
+/* The user has seen the error, so jaco status need not report it.  False: it may still switch. */
+static bool import_cancel(const struct import *import)
 {
-	jaco_auto(jaco_view) struct jaco_view view = {.n = 0};
-	const struct wire_deployment *record =
-		deployment_view_open(cli, &view, deployment, NULL) < 0
-			? NULL
-			: jaco_keys_find_deployment(&view, deployment);
+	struct wire_operation_ref req = {.deployment = import->record.deployment,
+					 .id = import->record.id};
+	struct jaco_err ignored = JACO_ERR_INIT;
 
-	for (size_t i = 0; record && i < record->services.n; i++) {
-		const struct wire_service *service = &record->services.v[i];
-		const struct wire_rollout *rollout =
-			jaco_view_getf(&view, "/rollout/%s/%s", deployment, service->name);
-
-		if (wire_strs_has(&service->volumes, engine_name) && rollout &&
-		    rollout->state == JACO_ROLLOUT_PAUSED && rollout->done == 0 &&
-		    rollout->to_revision == record->revision)
-			return true;
-	}
-	return false;
+	return cli_call(import->cli, &wire_raftd_operation_cancel, &req, NULL, &ignored) >= 0;
 }
 
-/* Wait for the services, and return to the previous volume if they cannot use @engine_name. */
-static int volume_watch(struct cli *cli, const struct data_volume *volume, const char *engine_name,
-			int64_t ms, struct jaco_err *err)
+/* If the node has ended the import, its record has the reason. */
+static int import_fill(struct import *import, struct jaco_err *err)
 {
-	struct wire_pair pair = {volume->name, volume->engine_name};
-	struct data_change back = {.pairs = &pair, .n = 1, .why = "back to the previous volume"};
-	struct jaco_err failure = JACO_ERR_INIT;
-	int rc = wait_converged(cli, volume->deployment, NULL, ms, err);
-
-	if (rc >= 0 || !volume->exists ||
-	    !volume_has_failed_user(cli, volume->deployment, engine_name))
-		return rc;
-	if (data_apply_change(cli, volume, &back, &failure) < 0)
-		out_say(cli, "cannot return to volume %s: %s", pair.value, failure.text);
-	else
-		out_say(cli, "%s/%s returns to volume %s", volume->deployment, volume->name,
-			pair.value);
-	return rc;
-}
-
-/* Replace @volume with a new one that is filled from standard input, then wait up to @ms. */
-static int volume_replace(struct cli *cli, const struct data_volume *volume, int64_t ms,
-			  struct jaco_err *err)
-{
-	const char *ref = cli_arg(cli, 0);
-	struct wire_pair pair = {volume->name, data_next_name(cli, volume)};
-	struct data_change change = {.pairs = &pair, .n = 1, .why = "volume import"};
+	struct cli *cli = import->cli;
+	struct await await = {.cli = cli, .deployment = import->record.deployment};
+	int rc = await_until(&await, AWAIT_FOREVER, import_is_awaited, import, err);
 	struct channel channel = {.cli = NULL};
-	const char *amount = "";
-	int rc = data_check_change(cli, volume, &change, err);
 
-	if (rc >= 0)
-		rc = data_check_replace(cli, volume, err);
-	if (rc >= 0)
-		rc = data_fill(cli, volume, pair.value, &channel, err);
-	if (rc >= 0)
-		rc = channel_finish(&channel, err);
-	if (rc >= 0)
-		amount = channel_amount(&channel);
+	await_fini(&await);
+	if (rc >= 0 && import->record.phase != JACO_PHASE_FAILED)
+		rc = import_send(import, &channel, err);
+	if (rc == -JACO_CONTAINER_EXITED)
+		jaco_err_clear(err);
+	else if (rc < 0 && import_cancel(import))
+		(void)jaco_err_wrap(err, "%s is unchanged", cli_arg(cli, 0));
+	else if (rc < 0)
+		jaco_err_detail(err, "hint", "to see how the import has ended, run: jaco status");
 	channel_close(&channel);
-	if (rc < 0)
-		return jaco_err_wrap(err, "%s is unchanged", ref);
-	if (data_apply_change(cli, volume, &change, err) < 0)
-		return jaco_err_wrap(err, "the data is in volume %s of %s, unused", pair.value,
-				     volume->node);
-	out_say(cli, "%s: %simported on %s", ref, amount, volume->node);
-	if (volume->exists)
-		out_say(cli,
-			"the previous data is kept in volume %s. To delete it, run: jaco volume "
-			"remove %s --node %s",
-			volume->engine_name, volume->engine_name, volume->node);
-	return volume_watch(cli, volume, pair.value, ms, err);
+	return err->code == JACO_OK ? operation_follow(cli, &import->record, 1, -1, err) : rc;
+}
+
+/* Like an apply, an import starts a deployment that is stopped. */
+static int import_conclude(struct import *import, int64_t ms, struct jaco_err *err)
+{
+	struct wire_operation *record = &import->record;
+	struct wire_deployment_ref req = {.deployment = record->deployment};
+	struct wire_deployment deployment;
+	struct cli *cli = import->cli;
+
+	if (!record->switched) {
+		(void)import_cancel(import);
+		return operation_check(record, err);
+	}
+	out_say(cli, "%s: %simported on %s", cli_arg(cli, 0), operation_amount(cli, record),
+		record->node);
+	if (revision_current(cli, record->deployment, true, &deployment) && deployment.stopped &&
+	    cli_call(cli, &wire_raftd_deploy_start, &req, NULL, err) < 0)
+		return jaco_err_pass(err);
+	if (operation_await_services(cli, record, ms, err) >= 0)
+		(void)wait_converged(cli, record->deployment, NULL, ms, err);
+	if (!record->reverted)
+		operation_say_previous(cli, record);
+	return err->code == JACO_OK ? 0 : jaco_err_pass(err);
+}
+
+/* The archive may take long to begin, so the operation is submitted after its first entry.  A
+ * script that does not wait would never learn of a way back, so it gets none. */
+static int import_run(struct import *import, int64_t ms, struct jaco_err *err)
+{
+	const struct data_volume *volume = &import->volume;
+	struct wire_operation_submit req = {
+		.deployment = volume->deployment,
+		.kind = JACO_OPERATION_IMPORT,
+		.part = volume->name,
+		.node = volume->node,
+		.patience_ms = volume->exists && ms > 0 ? (uint64_t)ms : 0};
+	struct cli *cli = import->cli;
+	int rc = 0;
+
+	import->pass = (struct tar_pass){
+		.read = stream_read_stdin, .write = intake_write, .to = &import->intake};
+	import->reader = (struct tar_reader){.read = tar_pass, .ctx = &import->pass};
+	if (operation_check_version(cli, "jaco volume import", err) < 0 ||
+	    operation_check_reachable(cli, volume->node, err) < 0 ||
+	    data_check_local(cli, volume, err) < 0 || data_check_single(cli, volume, err) < 0 ||
+	    (rc = tar_next(&import->reader, err)) < 0 ||
+	    operation_submit(cli, &req, &import->record, err) < 0)
+		return jaco_err_wrap(err, "%s is unchanged", cli_arg(cli, 0));
+	import->has_entry = rc > 0;
+	return import_fill(import, err) < 0 ? jaco_err_pass(err) : import_conclude(import, ms, err);
 }
 
 int volume_import(struct cli *cli, struct jaco_err *err)
 {
-	struct data_volume volume;
+	struct import *import = jaco_arena_alloc(&cli->arena, sizeof(*import));
 	int64_t ms;
+	int rc;
 
+	if (cli_opt(cli, "cancel"))
+		return operation_cancel(cli, JACO_OPERATION_IMPORT, cli_arg(cli, 0), err);
 	if (isatty(STDIN_FILENO))
 		return jaco_err_set(err, JACO_VALIDATION_FAILED,
 				    "the archive is read from standard input. Add < FILE.tar");
-	if (wait_asked(cli, &ms, err) < 0 || data_find(cli, cli_arg(cli, 0), &volume, err) < 0)
-		return -(int)err->code;
-	return volume_replace(cli, &volume, ms, err);
+	if (wait_asked(cli, &ms, err) < 0 ||
+	    data_find(cli, cli_arg(cli, 0), &import->volume, err) < 0)
+		return jaco_err_pass(err);
+	import->cli = cli;
+	import->intake.early = JACO_BUF_INIT;
+	rc = import_run(import, ms, err);
+	jaco_buf_fini(&import->intake.early);
+	return rc;
 }

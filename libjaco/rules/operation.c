@@ -10,6 +10,7 @@
 
 #include "libjaco/base/assert.h"
 #include "libjaco/base/str.h"
+#include "libjaco/daemon/keys.h"
 
 const char *jaco_operation_key(const char *deployment, uint64_t id, struct jaco_arena *arena)
 {
@@ -36,12 +37,20 @@ bool jaco_operation_has_open_loss(const struct wire_operation *operation)
 const struct jaco_operation_type *jaco_operation_type(const struct wire_operation *operation)
 {
 	static const struct jaco_operation_type types[JACO_OPERATION_END] = {
-		[JACO_OPERATION_RESTORE] = {"backup restore", "restored", "backup restore"},
+		[JACO_OPERATION_RESTORE] = {"backup restore", "restored", "backup restore",
+					    .replaces = true, .rewinds = true},
 		[JACO_OPERATION_MOVE] = {"volume move", "moved", "volume move", .has_hold = true,
 					 .changes_node = true},
 		[JACO_OPERATION_PROMOTE] = {"promote", "promoted", "standby promoted",
 					    .has_hold = true, .changes_node = true},
 		[JACO_OPERATION_UPGRADE] = {"apply", "upgraded", .has_hold = true},
+		[JACO_OPERATION_IMPORT] = {"volume import", "imported", "volume import",
+					   .replaces = true, .rewinds = true},
+		[JACO_OPERATION_RESET] = {"backup restore", "emptied", "data emptied",
+					  .replaces = true},
+		[JACO_OPERATION_UNDO] = {"backup restore", "switched back",
+					 "back to the previous data", .replaces = true,
+					 .rewinds = true},
 	};
 
 	JACO_ASSERT((size_t)operation->kind < JACO_ARRAY_SIZE(types));
@@ -50,14 +59,14 @@ const struct jaco_operation_type *jaco_operation_type(const struct wire_operatio
 
 bool jaco_operation_is_directory(const struct wire_operation *operation)
 {
-	return !jaco_operation_type(operation)->has_hold && operation->volumes.n > 0 &&
+	return jaco_operation_type(operation)->replaces && operation->volumes.n > 0 &&
 	       operation->volumes.v[0].from[0] == '/';
 }
 
 bool jaco_operation_exchanges(const struct wire_operation *operation)
 {
 	return jaco_operation_is_directory(operation) &&
-	       (operation->source == JACO_SOURCE_DUMP ||
+	       (operation->source != JACO_SOURCE_FILES ||
 		jaco_str_eq(operation->result, operation->volumes.v[0].to));
 }
 
@@ -67,8 +76,8 @@ bool jaco_operation_holds(const struct wire_operation *operation, const char *ho
 		return jaco_str_eq(operation->from_node, host) &&
 		       (operation->phase == JACO_PHASE_HOLD ||
 			operation->phase == JACO_PHASE_SWITCH);
-	return jaco_operation_exchanges(operation) && operation->phase == JACO_PHASE_SWITCH &&
-	       jaco_str_eq(operation->node, host);
+	return jaco_operation_exchanges(operation) && jaco_str_eq(operation->node, host) &&
+	       (operation->phase == JACO_PHASE_SWITCH || operation->phase == JACO_PHASE_REVERT);
 }
 
 bool jaco_operation_pauses(const struct wire_operation *operation)
@@ -82,10 +91,13 @@ const char *jaco_operation_previous(const struct wire_operation *operation,
 				    const struct wire_operation_volume *volume,
 				    struct jaco_arena *arena)
 {
-	return volume->from[0] == '/'
-		       ? jaco_arena_printf(arena, "%s.before-%" PRIu64 "-%" PRIu64, volume->from,
-					   operation->id, operation->started / 1000)
-		       : volume->from;
+	bool is_rejected = operation->reverted && jaco_operation_is_directory(operation);
+
+	if (volume->from[0] != '/')
+		return volume->from;
+	return jaco_arena_printf(arena, "%s.%s-%" PRIu64 "-%" PRIu64, volume->from,
+				 is_rejected ? "failed" : "before", operation->id,
+				 operation->started / 1000);
 }
 
 const struct wire_obs_operation *jaco_operation_find_work(const struct wire_operation *operation,
@@ -95,4 +107,52 @@ const struct wire_obs_operation *jaco_operation_find_work(const struct wire_oper
 		if (seen->operations.v[i].id == operation->id)
 			return &seen->operations.v[i];
 	return NULL;
+}
+
+struct wire_operation jaco_operation_reverse(const struct wire_operation *operation,
+					     struct jaco_arena *arena)
+{
+	struct wire_operation back = *operation;
+
+	JACO_ASSERT(operation->switched && !operation->reverted);
+	back.reverted = true;
+	back.node = operation->from_node;
+	back.from_node = operation->node;
+	back.volumes.v = jaco_arena_alloc_n(arena, back.volumes.n + 1, sizeof(*back.volumes.v));
+	for (size_t i = 0; i < back.volumes.n; i++) {
+		const struct wire_operation_volume *one = &operation->volumes.v[i];
+
+		back.volumes.v[i] = *one;
+		back.volumes.v[i].from = *one->from == '/' ? one->from : one->to;
+		back.volumes.v[i].to = jaco_operation_is_directory(operation)
+					       ? jaco_operation_previous(operation, one, arena)
+					       : one->from;
+	}
+	return back;
+}
+
+/* Restored files that stay next to a directory have replaced nothing. */
+static bool operation_has_changed_files(const struct wire_operation *one)
+{
+	return one->switched && !one->reverted && !jaco_operation_type(one)->changes_node &&
+	       (one->source != JACO_SOURCE_FILES || !jaco_operation_is_directory(one) ||
+		jaco_str_eq(one->result, one->volumes.v[0].from));
+}
+
+const struct wire_operation *jaco_operation_find_undoable(const struct jaco_view *view,
+							  const struct wire_deployment *deployment,
+							  const char *part,
+							  struct jaco_arena *arena)
+{
+	const char *prefix =
+		jaco_keys_operation(arena, jaco_arena_printf(arena, "%s/", deployment->name));
+	const struct wire_operation *last = NULL;
+
+	JACO_VIEW_FOREACH_RECORD(view, prefix, wire_operation, one)
+		if (one->created == deployment->created && operation_has_changed_files(one) &&
+		    (jaco_str_eq(one->part, part) ||
+		     JACO_FIND(one->volumes.v, one->volumes.n, .name, part)) &&
+		    (!last || one->id > last->id))
+			last = one;
+	return last && jaco_operation_type(last)->replaces ? last : NULL;
 }

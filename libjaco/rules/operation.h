@@ -1,12 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * operation.h - interprets the record of a restore or a move.  Pure.
+ * operation.h - interprets the record of an operation on data, such as a restore or a move.
+ * Pure.
  *
  * raftd writes the record (operation/operation.c), schedd advances its phase (data/operation.h),
  * and the runtimed of its node fills the volumes (operation/operation.h). */
 #pragma once
 
 #include "libjaco/base/arena.h"
+#include "libjaco/daemon/view.h"
 #include "libjaco/wire/wire.h"
 
 #define JACO_OPERATION_SERIAL "/serial/operation"
@@ -14,20 +16,29 @@
 /* The number under which the files of an upgrade are stored until its switch applies them. */
 #define JACO_REVISION_STAGED UINT32_MAX
 
-/* What differs between the kinds.  runtimed has a table of how each source fills the data. */
+/* Ends the refusal of data that cannot be exchanged. */
+#define JACO_OPERATION_COPY_ADVICE                                                                 \
+	"Change its files with jaco cp or jaco exec; jaco backup restore --output FILE "           \
+	"downloads a backup"
+
+/* What differs between the kinds.  raftd has a table of their drafts, and runtimed one of how each
+ * source fills the data. */
 struct jaco_operation_type {
-	const char *command; /* that starts it, and cancels it with --cancel */
+	const char *command; /* that cancels it with --cancel */
 	const char *done;    /* "moved" */
 	const char *message; /* of the revision of its switch; NULL: the user's own */
 	bool has_hold;       /* it reads the data in use, whose writers stop for the end of that */
 	bool changes_node;   /* of its services */
+	bool replaces;       /* they get other files, and an undo brings the previous ones back */
+	bool rewinds;        /* those files may be older, so the @older-data jobs run */
 };
 
 const struct jaco_operation_type *jaco_operation_type(const struct wire_operation *operation);
 
 const char *jaco_operation_key(const char *deployment, uint64_t id, struct jaco_arena *arena);
 
-/* The engine name of the volume that @operation fills for the volume @name of the compose file. */
+/* The engine name of the volume that @operation fills for the volume @name of the compose file.
+ * The id makes it unique in the cluster, and the time does so among clusters. */
 const char *jaco_operation_name_volume(const struct wire_operation *operation, const char *name,
 				       struct jaco_arena *arena);
 
@@ -37,7 +48,7 @@ bool jaco_operation_is_pending(const struct wire_operation *operation);
 /* May it have lost writes, and has nobody dismissed that? */
 bool jaco_operation_has_open_loss(const struct wire_operation *operation);
 
-/* Does it restore host directories instead of volumes?  A move may have both. */
+/* Does it replace host directories instead of volumes?  A move may have both. */
 bool jaco_operation_is_directory(const struct wire_operation *operation);
 
 /* Does its node exchange the directories that it has filled with those in use, in phase switch?
@@ -62,3 +73,14 @@ const char *jaco_operation_previous(const struct wire_operation *operation,
 /* The entry for @operation in the report of its node, which may be NULL; NULL if it has none. */
 const struct wire_obs_operation *jaco_operation_find_work(const struct wire_operation *operation,
 							  const struct wire_obs_operations *seen);
+
+/* The way back after the switch of @operation, as a switch of its own. */
+struct wire_operation jaco_operation_reverse(const struct wire_operation *operation,
+					     struct jaco_arena *arena);
+
+/* The latest operation that has replaced the files of @part, or of the volume with that name.  NULL
+ * if there is no record of one, or if a major upgrade has converted the data since. */
+const struct wire_operation *jaco_operation_find_undoable(const struct jaco_view *view,
+							  const struct wire_deployment *deployment,
+							  const char *part,
+							  struct jaco_arena *arena);

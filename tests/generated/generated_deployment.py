@@ -86,7 +86,7 @@ class Deployment:
     def events(self, kind, service=None):
         """Those of the engines so far, oldest first."""
         return [event for event in self.cluster.events
-                if event["event"] == kind and (not service or event["env"]["SERVICE"] == service)]
+                if event["event"] == kind and (not service or event["env"].get("SERVICE") == service)]
 
     def running(self, service=None):
         """The start of each container that has not exited since."""

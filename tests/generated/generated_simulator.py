@@ -6,6 +6,7 @@ import pathlib
 import re
 import shutil
 import subprocess
+import tarfile
 import tempfile
 
 from generated_rules import Violation
@@ -65,6 +66,13 @@ class Simulated:
 
     def write(self):
         self.ask("write")
+
+    def offer_archive(self, marks):
+        """The next `jaco volume import` reads an archive with these marks."""
+        with tarfile.open(self.home + "/import.tar", "w") as archive:
+            for mark in marks:
+                archive.addfile(tarfile.TarInfo(str(mark)))
+        self.ask("input", self.home + "/import.tar")
 
     def power(self, node, is_on):
         self.ask("on" if is_on else "off", node)

@@ -65,12 +65,6 @@ def test_standby_takes_over_if_the_server_fails_during_a_restore(site):
     assert "the restore of gen/files failed" in site.jaco("status")
 
 
-def test_restore_asks_before_it_leaves_the_directory_of_a_bound_volume(site):
-    site.cluster.put_files("n2", "/srv/bound")
-    apply_with_backups(site, driver_opts={"type": "none", "o": "bind", "device": "/srv/bound"})
-    assert "no longer use /srv/bound" in request_restore(site)
-
-
 def test_separate_copies_do_not_count_as_backed_up(site):
     site.save({"web": app("files:/data", deploy={"mode": "global"})})
     path = pathlib.Path(site.cluster.directory, "jaco.yaml")

@@ -113,8 +113,8 @@ uint32_t feature_gate_level(void)
 }
 
 /* Fail unless every member supports @feature.  @what names the feature in the error. */
-static int gate_require(const struct api_facts *facts, enum jaco_feature feature, const char *what,
-			struct jaco_err *err)
+int feature_gate_require_for(const struct api_facts *facts, enum jaco_feature feature,
+			     const char *what, struct jaco_err *err)
 {
 	jaco_auto(jaco_buf) struct jaco_buf names = JACO_BUF_BOUND(512);
 	size_t n = 0;
@@ -135,7 +135,7 @@ int feature_gate_check(const struct api_facts *facts, const struct jaco_manifest
 		       const struct jaco_manifest *old, struct jaco_err *err)
 {
 	if (manifest->since > (old ? old->since : 0) &&
-	    gate_require(facts, manifest->since, manifest->newest, err) < 0)
+	    feature_gate_require_for(facts, manifest->since, manifest->newest, err) < 0)
 		return jaco_err_pass(err);
 	for (size_t i = 0; i < JACO_ARRAY_SIZE(uses); i++)
 		if (uses[i].is_used(manifest) && !(old && uses[i].is_used(old)) &&
@@ -147,7 +147,7 @@ int feature_gate_check(const struct api_facts *facts, const struct jaco_manifest
 int feature_gate_require(const struct api_facts *facts, enum jaco_feature feature,
 			 struct jaco_err *err)
 {
-	return gate_require(facts, feature, descriptions[feature], err);
+	return feature_gate_require_for(facts, feature, descriptions[feature], err);
 }
 
 bool feature_gate_is_open(const struct api_facts *facts, enum jaco_feature feature)

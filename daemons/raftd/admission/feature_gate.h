@@ -23,6 +23,10 @@ int feature_gate_check(const struct api_facts *facts, const struct jaco_manifest
 int feature_gate_require(const struct api_facts *facts, enum jaco_feature feature,
 			 struct jaco_err *err);
 
+/* The same, where the error calls the feature @what. */
+int feature_gate_require_for(const struct api_facts *facts, enum jaco_feature feature,
+			     const char *what, struct jaco_err *err);
+
 /* Does every member support @feature? */
 bool feature_gate_is_open(const struct api_facts *facts, enum jaco_feature feature);
 

@@ -288,6 +288,8 @@ int move_recheck(const struct api_facts *facts, const struct wire_operation *mov
 	struct wire_strs copied = {.n = 0};
 	struct move_plan now;
 
+	if (move->reverted) /* the services have run on that node before */
+		return 0;
 	if (move_plan(facts, move, deployment, manifest, &now, err) < 0)
 		return -(int)err->code;
 	for (size_t i = 0; i < move->volumes.n; i++)

@@ -54,7 +54,7 @@ static bool operation_overlaps(const struct wire_operation *a, const struct wire
 /* A move takes its services away, so it also excludes work on their other volumes. */
 static bool operation_conflicts(const struct wire_operation *a, const struct wire_operation *b)
 {
-	bool is_move = a->kind != JACO_OPERATION_RESTORE || b->kind != JACO_OPERATION_RESTORE;
+	bool is_move = !jaco_operation_type(a)->replaces || !jaco_operation_type(b)->replaces;
 
 	for (size_t i = 0; is_move && i < a->services.n; i++)
 		if (wire_strs_has(&b->services, a->services.v[i]))
@@ -62,10 +62,12 @@ static bool operation_conflicts(const struct wire_operation *a, const struct wir
 	return operation_overlaps(a, b);
 }
 
+/* Each import has its own archive. */
 static bool operation_is_same(const struct wire_operation *running,
 			      const struct wire_operation *asked)
 {
 	return running->kind == asked->kind && jaco_str_eq(running->part, asked->part) &&
+	       running->source != JACO_SOURCE_ARCHIVE &&
 	       jaco_str_eq(running->backup_of, asked->backup_of) &&
 	       (!asked->at || running->at == asked->at) &&
 	       (!asked->node || jaco_str_eq(running->node, asked->node)) &&
@@ -81,7 +83,8 @@ static int operation_find_running(const struct api_facts *facts, const struct wi
 
 	JACO_VIEW_FOREACH_RECORD(facts->view, prefix, wire_operation, other) {
 		n++;
-		if (!jaco_operation_is_pending(other) || !operation_conflicts(other, asked))
+		if ((!jaco_operation_is_pending(other) && other->phase != JACO_PHASE_REVERT) ||
+		    !operation_conflicts(other, asked))
 			continue;
 		out->id = other->id;
 		out->existing = other->created == asked->created && operation_is_same(other, asked);
@@ -120,8 +123,6 @@ int raftd_on_operation_submit(struct raftd *raftd, struct jaco_call *call,
 	if (call->role == ROLE_SCHEDD && req->kind != JACO_OPERATION_PROMOTE)
 		return jaco_err_set(err, JACO_PERMISSION_DENIED,
 				    "schedd may only promote standbys");
-	if (req->kind >= JACO_OPERATION_UPGRADE)
-		return jaco_err_set(err, JACO_VALIDATION_FAILED, "only an apply starts an upgrade");
 	if (!facts || feature_gate_require(facts, JACO_FEATURE_OPERATIONS, err) < 0 ||
 	    deploy_read(facts, req->deployment, &deployment, &revision, err) < 0 ||
 	    operation_draft(raftd, facts, call, req, &deployment, serial.next, &operation,
@@ -389,6 +390,29 @@ static int operation_switch_upgrade(struct raftd *raftd, const struct api_facts 
 			  &cause, err);
 }
 
+/* If the way back is refused, the services keep the new data. */
+static int operation_switch_back(struct raftd *raftd, const struct api_facts *facts,
+				 struct jaco_call *call, const struct wire_operation_ref *req,
+				 struct wire_operation *operation, uint64_t revision,
+				 struct jaco_err *err)
+{
+	struct wire_operation back = jaco_operation_reverse(operation, call->arena);
+	struct draft txn = api_begin(raftd, call);
+	const char *message = operation->message;
+	struct jaco_err why = JACO_ERR_INIT;
+
+	operation->reverted = operation_switch(&txn, facts, call, &back, &why) >= 0;
+	if (operation->reverted) {
+		operation_audit(&txn, call->identity, &back, "revert");
+	} else {
+		txn = api_begin(raftd, call);
+		message = jaco_arena_printf(call->arena, "its services do not start, and %.400s",
+					    why.text);
+	}
+	operation_fail(operation, message);
+	return operation_commit(&txn, call, req, operation, revision, err);
+}
+
 /* The volumes and the record change in one transaction.  A refusal ends the operation. */
 int raftd_on_operation_switch(struct raftd *raftd, struct jaco_call *call,
 			      const struct wire_operation_ref *req, struct jaco_err *err)
@@ -401,6 +425,8 @@ int raftd_on_operation_switch(struct raftd *raftd, struct jaco_call *call,
 
 	if (!facts || operation_read(raftd, call, req, &operation, &revision, err) < 0)
 		return -(int)err->code;
+	if (operation.phase == JACO_PHASE_REVERT && operation.switched && !operation.reverted)
+		return operation_switch_back(raftd, facts, call, req, &operation, revision, err);
 	if (operation.phase != JACO_PHASE_SWITCH) {
 		api_reply_changed(raftd, call, raftd->node.store.machine.applied, NULL);
 		return 0;
@@ -418,6 +444,7 @@ int raftd_on_operation_switch(struct raftd *raftd, struct jaco_call *call,
 		operation.phase = JACO_PHASE_WATCH;
 		operation.since = (uint64_t)jaco_time_wall_ms();
 		operation_audit(&txn, call->identity, &operation, "switch");
+		rewind_settle_undone(&txn, facts, &operation);
 	}
 	return operation_commit(&txn, call, req, &operation, revision, err);
 }

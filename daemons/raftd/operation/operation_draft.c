@@ -1,15 +1,16 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "daemons/raftd/operation/operation_draft.h"
 
-#include <inttypes.h>
 #include <string.h>
 
 #include "daemons/raftd/access/exec.h"
 #include "daemons/raftd/data/move.h"
 #include "daemons/raftd/data/storage.h"
 #include "daemons/raftd/admission/feature_gate.h"
+#include "daemons/raftd/operation/operation_data.h"
 #include "daemons/raftd/operation/promotion.h"
 #include "daemons/raftd/request/deployment.h"
+#include "libjaco/base/path.h"
 #include "libjaco/base/skew.h"
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"
@@ -21,71 +22,8 @@
 #include "libjaco/model/manifest/yaml/read.h"
 #include "libjaco/rules/operation.h"
 
-#define VOLUMES_MAX 64 /* of the record */
-
-struct operation_draft {
-	struct raftd *raftd;
-	const struct api_facts *facts;
-	struct jaco_call *call;
-	const struct wire_operation_submit *req;
-	const struct jaco_manifest *manifest;
-	const struct wire_deployment *deployment;
-	struct wire_operation *out;
-	struct wire_strs *questions, *warnings;
-};
-
-static int draft_add(const struct operation_draft *draft, const char *name, const char *from,
-		     const char *to, struct jaco_err *err)
-{
-	struct wire_operation *out = draft->out;
-
-	if (JACO_FIND(out->volumes.v, out->volumes.n, .name, name))
-		return 0;
-	if (out->volumes.n == VOLUMES_MAX)
-		return jaco_err_set(err, JACO_LIMIT_EXCEEDED, "at most %d volumes can be replaced",
-				    VOLUMES_MAX);
-	out->volumes.v[out->volumes.n++] =
-		(struct wire_operation_volume){.name = name, .from = from, .to = to};
-	return 0;
-}
-
-/* The id makes the new name unique in the cluster, and the time does so among clusters. */
-static int draft_add_volume(const struct operation_draft *draft, const char *name,
-			    struct jaco_err *err)
-{
-	const struct jaco_volume *volume = jaco_manifest_volume(draft->manifest, name);
-	const struct wire_operation *out = draft->out;
-
-	if (!volume)
-		return jaco_err_set(err, JACO_PATH_NOT_FOUND, "%s has no volume %s",
-				    out->deployment, name);
-	return draft_add(draft, name, volume->engine_name,
-			 jaco_operation_name_volume(out, name, draft->call->arena), err);
-}
-
-/* The new directory is next to the old one, so that a rename can exchange them. */
-static int draft_add_directory(const struct operation_draft *draft, const char *name,
-			       const char *path, struct jaco_err *err)
-{
-	const char *base = strrchr(path, '/');
-	const struct wire_operation *out = draft->out;
-
-	if (!base || !base[1] || strchr(path, ':'))
-		return jaco_err_set(err, JACO_VALIDATION_FAILED, "cannot restore directory %s",
-				    path);
-	if (draft->call->scope && !draft->call->allow_privileged &&
-	    !(out->kind == JACO_OPERATION_RESTORE &&
-	      jaco_manifest_directory(draft->manifest, path)))
-		return jaco_err_set(err, JACO_PERMISSION_DENIED,
-				    "the token of %s does not cover directory %s",
-				    draft->call->identity, path);
-	return draft_add(draft, name, path,
-			 jaco_arena_printf(draft->call->arena, "%.*s/.%s.%s-%" PRIu64 "-%" PRIu64,
-					   (int)(base - path), path, base + 1,
-					   jaco_enum_word(&jaco_operation_kind_enum, out->kind),
-					   out->id, out->started / 1000),
-			 err);
-}
+#define MOVE_PATIENCE_MS 900000
+#define PATIENCE_MAX_MS  86400000
 
 /* Another service that mounts or backs up the volume at @place.  NULL: none. */
 static const struct jaco_service *draft_find_sharer(const struct operation_draft *draft,
@@ -139,14 +77,12 @@ static int draft_add_database(const struct operation_draft *draft, const struct 
 	if (!service)
 		return jaco_err_set(err, JACO_UNKNOWN_SERVICE, "there is no service %s",
 				    backup->service);
-	rc = jaco_mounts_check(draft->manifest, service, err);
+	rc = jaco_mounts_check_load(draft->manifest, service, err);
 	for (size_t i = 0; rc >= 0 && i < service->n_mounts; i++) {
 		const struct jaco_mount *mount = &service->mounts[i];
 
 		if (jaco_mounts_role(service, mount) == JACO_MOUNTS_DATA)
-			rc = mount->type == JACO_MOUNT_BIND
-				     ? draft_add_directory(draft, mount->source, mount->source, err)
-				     : draft_add_volume(draft, mount->source, err);
+			rc = operation_data_add_mount(draft, mount, err);
 	}
 	draft_ask_about_shared(draft, service);
 	return rc;
@@ -154,6 +90,7 @@ static int draft_add_database(const struct operation_draft *draft, const struct 
 
 /* The settings of the part's backup; NULL on error. */
 static const struct jaco_backup *draft_find_backup(const struct operation_draft *draft,
+						   const struct jaco_manifest **out_origin,
 						   struct jaco_err *err)
 {
 	const struct wire_operation_submit *req = draft->req;
@@ -166,7 +103,7 @@ static const struct jaco_backup *draft_find_backup(const struct operation_draft 
 
 	if (!facts || deploy_read(facts, of, &record, NULL, err) < 0)
 		return NULL;
-	manifest = deploy_read_manifest(facts, &record, err);
+	*out_origin = manifest = deploy_read_manifest(facts, &record, err);
 	if (!manifest)
 		return NULL;
 	job = jaco_manifest_service(manifest, name);
@@ -204,22 +141,6 @@ static void draft_warn(const struct operation_draft *draft, const char *warning)
 		wire_strs_add(draft->warnings, warning, draft->call->arena);
 }
 
-/* A restore fills a new volume, and two volumes cannot have the same device. */
-static void draft_ask_about_device(const struct operation_draft *draft, const char *name)
-{
-	const struct jaco_volume *volume = jaco_manifest_volume(draft->manifest, name);
-	const char *device =
-		volume && !volume->is_kept ? jaco_pairs_get(&volume->driver_opts, "device") : NULL;
-
-	if (device)
-		draft_warn(draft,
-			   jaco_arena_printf(
-				   draft->call->arena,
-				   "%s will be a plain volume on the container engine's disk, and "
-				   "no longer use %.200s. To get only the files, use --output.",
-				   name, device));
-}
-
 /* Only this deployment switches to the new volumes. */
 static void draft_ask_about_others(const struct operation_draft *draft)
 {
@@ -245,10 +166,34 @@ static void draft_ask_about_others(const struct operation_draft *draft)
 	}
 }
 
+/* The restore to another deployment must leave the files of @origin alone. */
+static int draft_check_apart(const struct operation_draft *draft,
+			     const struct jaco_manifest *origin, const char *saved,
+			     struct jaco_err *err)
+{
+	const struct wire_operation_volume *one = &draft->out->volumes.v[0];
+	bool is_shared = saved && (jaco_path_is_below(saved, one->from) ||
+				   jaco_path_is_below(one->from, saved));
+
+	for (size_t i = 0; one->bound && i < origin->n_volumes; i++) {
+		const char *device = jaco_mounts_find_bound(&origin->volumes[i]);
+
+		is_shared |= jaco_str_eq(origin->volumes[i].engine_name, one->bound) ||
+			     (device && jaco_path_is_below(device, one->from));
+	}
+	if (!is_shared)
+		return 0;
+	return jaco_err_set(err, JACO_CONFLICT,
+			    "%s and %s both use %.200s. Give %s a directory of its own first",
+			    origin->deployment, draft->out->deployment, one->from,
+			    draft->out->deployment);
+}
+
 static int draft_restore(const struct operation_draft *draft, struct jaco_err *err)
 {
 	const struct wire_operation_submit *req = draft->req;
-	const struct jaco_backup *backup = draft_find_backup(draft, err);
+	const struct jaco_manifest *origin = NULL;
+	const struct jaco_backup *backup = draft_find_backup(draft, &origin, err);
 
 	if (!backup)
 		return -(int)err->code;
@@ -256,9 +201,6 @@ static int draft_restore(const struct operation_draft *draft, struct jaco_err *e
 	    (!*req->snapshot || req->snapshot[strspn(req->snapshot, "0123456789abcdef")]))
 		return jaco_err_set(err, JACO_VALIDATION_FAILED,
 				    "the id of a backup has only the digits 0-9 and a-f");
-	if (backup->path && req->backup_of)
-		return jaco_err_set(err, JACO_VALIDATION_FAILED,
-				    "a directory cannot be restored to another deployment");
 	if (req->at && (req->snapshot || !backup->log_ms))
 		return jaco_err_set(
 			err, JACO_VALIDATION_FAILED,
@@ -272,14 +214,94 @@ static int draft_restore(const struct operation_draft *draft, struct jaco_err *e
 	draft->out->backup_of = req->backup_of;
 	draft->out->source =
 		backup->kind == JACO_BACKUP_DUMP ? JACO_SOURCE_DUMP : JACO_SOURCE_FILES;
-	if (backup->kind == JACO_BACKUP_DUMP)
-		return draft_add_database(draft, backup, err);
-	if (!backup->path)
-		draft_ask_about_device(draft, backup->part);
-	draft->out->exchanges =
-		backup->path && feature_gate_is_open(draft->facts, JACO_FEATURE_EXCHANGE);
-	return backup->path ? draft_add_directory(draft, backup->path, backup->path, err)
-			    : draft_add_volume(draft, backup->part, err);
+	if ((backup->kind == JACO_BACKUP_DUMP
+		     ? draft_add_database(draft, backup, err)
+		     : operation_data_add_files(draft, origin, backup, err)) < 0)
+		return jaco_err_pass(err);
+	draft->out->exchanges = backup->kind != JACO_BACKUP_DUMP &&
+				jaco_operation_is_directory(draft->out) &&
+				feature_gate_is_open(draft->facts, JACO_FEATURE_EXCHANGE);
+	return req->backup_of ? draft_check_apart(draft, origin, backup->path, err) : 0;
+}
+
+static void draft_ask_about_standby(const struct operation_draft *draft)
+{
+	draft_ask(draft, promotion_describe_instead(draft->facts, draft->deployment, draft->out));
+}
+
+static int draft_import(const struct operation_draft *draft, struct jaco_err *err)
+{
+	draft->out->source = JACO_SOURCE_ARCHIVE;
+	draft->out->author = draft->call->identity;
+	draft->out->patience_ms = draft->req->patience_ms;
+	return operation_data_add_volume(draft, draft->req->part, err);
+}
+
+static int draft_reset(const struct operation_draft *draft, struct jaco_err *err)
+{
+	draft->out->source = JACO_SOURCE_EMPTY;
+	if (operation_data_add_part(draft, err) < 0)
+		return jaco_err_pass(err);
+	for (size_t i = 0; i < draft->out->volumes.n; i++) {
+		const struct jaco_volume *volume =
+			jaco_manifest_volume(draft->manifest, draft->out->volumes.v[i].name);
+
+		if (volume &&
+		    (jaco_mounts_find_server(volume) || (volume->is_external && !volume->is_kept)))
+			return jaco_err_set(err, JACO_CONFLICT,
+					    "cannot empty volume %s: it is %s. Delete its files "
+					    "with jaco exec",
+					    volume->name,
+					    volume->is_external ? "external" : "on a file server");
+	}
+	return 0;
+}
+
+static void draft_ask_about_reset(const struct operation_draft *draft)
+{
+	const struct wire_operation *out = draft->out;
+	struct jaco_arena *arena = draft->call->arena;
+	const char *data = "", *users = "";
+
+	for (size_t i = 0; i < out->volumes.n; i++)
+		data = jaco_arena_printf(arena, "%s%s%s%.200s", data, i ? ", " : "",
+					 *out->volumes.v[i].name == '/' ? "" : "volume ",
+					 out->volumes.v[i].name);
+	for (size_t i = 0; i < out->services.n; i++)
+		if (!jaco_manifest_service(draft->manifest, out->services.v[i])->job)
+			users = jaco_arena_printf(arena, "%s%s%s", users,
+						  *users ? ", " : ", and restarts ",
+						  out->services.v[i]);
+	draft_ask(draft, jaco_arena_printf(arena,
+					   "This empties %.600s of %s%.200s. The current data is "
+					   "kept aside.",
+					   data, out->deployment, users));
+}
+
+static int draft_undo(const struct operation_draft *draft, struct jaco_err *err)
+{
+	struct wire_operation *out = draft->out;
+	const struct wire_operation *done = jaco_operation_find_undoable(
+		draft->facts->view, draft->deployment, out->part, draft->call->arena);
+	char time[JACO_RFC3339_BYTES];
+
+	if (!done || !done->from_node)
+		return jaco_err_set(err, JACO_PATH_NOT_FOUND, "cannot undo a restore of %s/%s: %s",
+				    out->deployment, out->part,
+				    done ? "no reachable node had its data then"
+					 : "the cluster has no record of one");
+	out->source = JACO_SOURCE_KEPT;
+	out->undoes = done->id;
+	out->part = done->part;
+	out->node = done->from_node;
+	jaco_rfc3339_render(time, (int64_t)done->started);
+	draft_ask(draft, jaco_arena_printf(draft->call->arena,
+					   "%s/%s returns to its data from before the %s of %.10s "
+					   "%.8s UTC. The current data is kept aside.",
+					   out->deployment, out->part,
+					   jaco_enum_word(&jaco_operation_kind_enum, done->kind),
+					   time, time + 11));
+	return operation_data_add_kept(draft, done, err);
 }
 
 static int draft_check_node(const struct operation_draft *draft, const char *host,
@@ -298,7 +320,7 @@ static int draft_move_directories(const struct operation_draft *draft,
 			jaco_manifest_directory(draft->manifest, names->v[i]);
 
 		if (one && (feature_gate_require(draft->facts, JACO_FEATURE_DIRECTORIES, err) < 0 ||
-			    draft_add_directory(draft, one->name, one->path, err) < 0))
+			    operation_data_add_directory(draft, one->name, one->path, err) < 0))
 			return -(int)err->code;
 	}
 	return 0;
@@ -334,12 +356,14 @@ static int draft_move(const struct operation_draft *draft, struct jaco_err *err)
 				    "a move needs two different nodes");
 	out->source = JACO_SOURCE_NODE;
 	out->from_node = req->from_node;
+	if (feature_gate_is_open(draft->facts, JACO_FEATURE_DATA))
+		out->patience_ms = req->patience_ms ? req->patience_ms : MOVE_PATIENCE_MS;
 	if (move_plan(draft->facts, out, draft->deployment, draft->manifest, &plan, err) < 0)
 		return -(int)err->code;
 	*draft->questions = plan.questions;
 	for (size_t i = 0; i < plan.volumes.n; i++)
 		if (!jaco_manifest_directory(draft->manifest, plan.volumes.v[i]) &&
-		    draft_add_volume(draft, plan.volumes.v[i], err) < 0)
+		    operation_data_add_volume(draft, plan.volumes.v[i], err) < 0)
 			return -(int)err->code;
 	if (draft_check_scope(draft, err) < 0 ||
 	    draft_move_directories(draft, &plan.volumes, err) < 0)
@@ -362,13 +386,20 @@ static int draft_promotion(const struct operation_draft *draft, struct jaco_err 
 	return 0;
 }
 
-static bool draft_is_mounted_by(const struct wire_operation *operation,
-				const struct jaco_service *service)
+static enum jaco_access draft_get_access(const struct wire_operation *operation,
+					 const struct jaco_service *service)
 {
-	for (size_t i = 0; i < operation->volumes.n; i++)
-		if (jaco_pieces_access(service, operation->volumes.v[i].from, JACO_REACH_INSIDE))
-			return true;
-	return false;
+	enum jaco_access most = JACO_ACCESS_NONE;
+
+	for (size_t i = 0; i < operation->volumes.n; i++) {
+		const struct wire_operation_volume *one = &operation->volumes.v[i];
+		enum jaco_access direct = jaco_pieces_access(service, one->from, JACO_REACH_INSIDE);
+		enum jaco_access bound = jaco_pieces_access(service, one->bound, JACO_REACH_EXACT);
+
+		most = JACO_MAX(most, direct);
+		most = JACO_MAX(most, bound);
+	}
+	return most;
 }
 
 /* A dump is read from its service, and a drill mounts nothing. */
@@ -378,14 +409,14 @@ static bool draft_is_used_by(const struct operation_draft *draft,
 	const struct jaco_backup *backup = service->backup;
 
 	if (!backup)
-		return draft_is_mounted_by(draft->out, service);
+		return draft_get_access(draft->out, service);
 	if (backup->kind == JACO_BACKUP_VOLUME)
 		return JACO_FIND(draft->out->volumes.v, draft->out->volumes.n, .name,
 				 backup->path ? backup->path : backup->part) ||
-		       draft_is_mounted_by(draft->out, service);
+		       draft_get_access(draft->out, service);
 	return backup->kind == JACO_BACKUP_DUMP &&
-	       draft_is_mounted_by(draft->out,
-				   jaco_manifest_service(draft->manifest, backup->service));
+	       draft_get_access(draft->out,
+				jaco_manifest_service(draft->manifest, backup->service));
 }
 
 /* Whoever chooses the data of a service controls it, as with jaco exec. */
@@ -394,7 +425,8 @@ static int draft_add_services(const struct operation_draft *draft, struct jaco_e
 	const struct jaco_manifest *manifest = draft->manifest;
 	struct wire_strs *names = &draft->out->services;
 	struct jaco_call *call = draft->call;
-	bool is_own_backup = draft->out->kind == JACO_OPERATION_RESTORE && !draft->out->backup_of;
+	bool is_own_backup = jaco_operation_type(draft->out)->replaces && !draft->out->backup_of &&
+			     draft->out->source != JACO_SOURCE_ARCHIVE;
 
 	names->v = jaco_arena_alloc_n(call->arena, manifest->n_services + 1, sizeof(*names->v));
 	for (size_t i = 0; i < manifest->n_services; i++) {
@@ -403,6 +435,9 @@ static int draft_add_services(const struct operation_draft *draft, struct jaco_e
 		if (!draft_is_used_by(draft, service))
 			continue;
 		names->v[names->n++] = service->name;
+		if (draft->out->patience_ms && !service->job &&
+		    draft_get_access(draft->out, service) == JACO_ACCESS_WRITE)
+			wire_strs_add(&draft->out->writers, service->name, call->arena);
 		if (draft->out->kind == JACO_OPERATION_PROMOTE) /* the data stays the same */
 			continue;
 		if (!call->allow_privileged && !service->backup &&
@@ -416,6 +451,27 @@ static int draft_add_services(const struct operation_draft *draft, struct jaco_e
 	}
 	return 0;
 }
+
+static int draft_upgrade(const struct operation_draft *draft, struct jaco_err *err)
+{
+	return jaco_err_set(err, JACO_VALIDATION_FAILED, "only an apply starts an upgrade");
+}
+
+static const struct draft_kind {
+	/* Check the request, and set the source and the volumes. */
+	int (*begin)(const struct operation_draft *draft, struct jaco_err *err);
+	/* Add the questions that depend on the services; may be NULL. */
+	void (*ask)(const struct operation_draft *draft);
+	const char *feature; /* what the error calls it without JACO_FEATURE_DATA; NULL: it works */
+} kinds[JACO_OPERATION_END] = {
+	[JACO_OPERATION_RESTORE] = {draft_restore, draft_ask_about_standby},
+	[JACO_OPERATION_MOVE] = {draft_move},
+	[JACO_OPERATION_PROMOTE] = {draft_promotion},
+	[JACO_OPERATION_UPGRADE] = {draft_upgrade},
+	[JACO_OPERATION_IMPORT] = {draft_import, NULL, "jaco volume import"},
+	[JACO_OPERATION_RESET] = {draft_reset, draft_ask_about_reset, "emptying data"},
+	[JACO_OPERATION_UNDO] = {draft_undo, NULL, "returning to the previous data"},
+};
 
 int operation_draft(struct raftd *raftd, const struct api_facts *facts, struct jaco_call *call,
 		    const struct wire_operation_submit *req,
@@ -431,8 +487,12 @@ int operation_draft(struct raftd *raftd, const struct api_facts *facts, struct j
 					.out = out,
 					.questions = out_questions,
 					.warnings = out_warnings};
+	const struct draft_kind *kind = &kinds[req->kind];
 	uint64_t now_ms = (uint64_t)jaco_time_wall_ms();
 
+	if (kind->feature &&
+	    feature_gate_require_for(facts, JACO_FEATURE_DATA, kind->feature, err) < 0)
+		return jaco_err_pass(err);
 	*out = (struct wire_operation){.deployment = deployment->name,
 				       .id = id,
 				       .kind = req->kind,
@@ -442,18 +502,16 @@ int operation_draft(struct raftd *raftd, const struct api_facts *facts, struct j
 				       .created = deployment->created,
 				       .started = now_ms,
 				       .since = now_ms};
-	out->volumes.v = jaco_arena_alloc_n(call->arena, VOLUMES_MAX, sizeof(*out->volumes.v));
+	out->volumes.v =
+		jaco_arena_alloc_n(call->arena, OPERATION_VOLUMES_MAX, sizeof(*out->volumes.v));
 	draft.manifest = deploy_read_manifest(facts, deployment, err);
 	if (!draft.manifest || (req->node && draft_check_node(&draft, req->node, err) < 0) ||
-	    (req->kind == JACO_OPERATION_MOVE      ? draft_move
-	     : req->kind == JACO_OPERATION_PROMOTE ? draft_promotion
-						   : draft_restore)(&draft, err) < 0)
-		return -(int)err->code;
-	if (draft_add_services(&draft, err) < 0)
-		return -(int)err->code;
-	if (req->kind == JACO_OPERATION_RESTORE) {
-		draft_ask(&draft, promotion_describe_instead(facts, deployment, out));
+	    kind->begin(&draft, err) < 0 || draft_add_services(&draft, err) < 0)
+		return jaco_err_pass(err);
+	out->patience_ms = JACO_MIN(out->patience_ms, (uint64_t)PATIENCE_MAX_MS);
+	if (kind->ask)
+		kind->ask(&draft);
+	if (jaco_operation_type(out)->replaces)
 		draft_ask_about_others(&draft);
-	}
 	return 0;
 }

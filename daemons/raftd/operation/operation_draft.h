@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * operation_draft.h - checks the request for a restore, a move or a promotion, and builds its
- * record. */
+ * operation_draft.h - checks the request for an operation on data, and builds its record. */
 #pragma once
 
 #include "daemons/raftd/request/api.h"

@@ -9,16 +9,36 @@
 #include "libjaco/rules/former.h"
 #include "libjaco/rules/operation.h"
 
-/* A deployment that gets the backup of another one is a copy, such as staging. */
+/* A deployment that gets the backup of another one is a copy, such as staging.  Only a restore and
+ * a takeover know which writes they drop, so only they raise an alarm. */
 bool rewind_mark(const struct api_facts *facts, struct wire_operation *operation)
 {
-	bool is_restore = operation->kind == JACO_OPERATION_RESTORE && !operation->backup_of;
+	bool is_restore = operation->kind == JACO_OPERATION_RESTORE;
+	bool is_older = operation->abandons ? !operation->lossless
+					    : jaco_operation_type(operation)->rewinds;
 
-	if (!is_restore && (!operation->abandons || operation->lossless))
+	if (!is_older || operation->backup_of || operation->reverted)
 		return false;
 	operation->rewound = facts->now_ms;
+	operation->settled |= !is_restore && !operation->abandons;
 	operation->unrecorded = is_restore && feature_gate_is_open(facts, JACO_FEATURE_LOSSES);
 	return true;
+}
+
+/* The storage gets a record without a backup, or a loss of the data would repeat that restore. */
+void rewind_settle_undone(struct draft *txn, const struct api_facts *facts,
+			  struct wire_operation *undo)
+{
+	const char *key = jaco_operation_key(undo->deployment, undo->undoes, txn->arena);
+	const struct wire_operation *stored = jaco_view_get(facts->view, key);
+	struct wire_operation done;
+
+	if (!stored || stored->kind != JACO_OPERATION_RESTORE || !stored->rewound)
+		return;
+	done = *stored;
+	done.settled = true;
+	undo->unrecorded = undo->rewound != 0;
+	draft_replace(txn, key, api_facts_get_version(facts, key), &wire_operation_desc, &done);
 }
 
 static bool rewind_reaches(const struct wire_service *service, const struct wire_strs *services)

@@ -9,6 +9,7 @@
 #include "daemons/runtimed/backup/pipeline.h"
 #include "daemons/runtimed/fence/fence.h"
 #include "daemons/runtimed/oneoff/once.h"
+#include "daemons/runtimed/volume/writers.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/keys.h"
@@ -487,7 +488,9 @@ static bool archive_is_replaced(const struct slot *slot)
 		    jaco_str_eq(record->part, slot->service_name) &&
 		    (jaco_operation_is_directory(record)
 			     ? jaco_operation_holds(record, slot->rt->daemon->host)
-			     : slot->revision < record->switched))
+			     : record->phase == JACO_PHASE_WATCH &&
+				       writers_includes(slot, slot->deployment, record->volumes.v,
+							record->volumes.n)))
 			return true;
 	return false;
 }

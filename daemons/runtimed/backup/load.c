@@ -468,7 +468,7 @@ static const struct jaco_service *load_find_service(const struct load *load, str
 
 	if (!service)
 		jaco_err_set(err, JACO_UNKNOWN_SERVICE, "the service was removed");
-	return service && jaco_mounts_check(manifest, service, err) >= 0 ? service : NULL;
+	return service && jaco_mounts_check_load(manifest, service, err) >= 0 ? service : NULL;
 }
 
 static void load_on_image(void *ctx, const struct engine_image *image, const struct jaco_err *why)

@@ -280,7 +280,7 @@ static void restore_files(struct fill *fill)
 	restic->on_end = restore_on_files;
 	restic_run(restic, "fetch",
 		   (const char *const[]){restore_snapshot(fill), path, replaces ? volume->to : NULL,
-					 NULL},
+					 volume->bound, NULL},
 		   path ? path : volume->to);
 }
 

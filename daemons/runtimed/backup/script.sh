@@ -7,8 +7,8 @@
 #   restore ID|latest [PATH]  write the files to the new volume at /data, or to the host directory PATH, whose parent
 #                    is at /host; prints restic's progress as JSON
 #   drill [check]    test the newest backup: load the dump into a temporary database, or read files back
-#   fetch ID|latest [PATH]  restore for an operation, after a line with the backup's id and size; a dump goes to
-#                    /jaco/dump
+#   fetch ID|latest [PATH [NEW [VOLUME]]]  restore for an operation, after a line with the backup's id and size; a dump
+#                    goes to /jaco/dump.  PATH is the device of VOLUME
 #   directory prepare|exchange|discard PATH NEW KEPT  create NEW for a database in PATH; move PATH to KEPT and NEW to
 #                    PATH; remove NEW.  Their parent is at /host
 #   state            print the latest dump, where no runtimed answers: for `jaco restore`
@@ -380,6 +380,19 @@ is_fixed() {
 	[ -L "$1" ] || { [ -d "$1" ] && [ "$(stat -c %d "$1")" != "$(stat -c %d /host)" ]; }
 }
 
+# Files next to the device $1 of volume $2 would be on another disk.  An empty mount point is filled in place.
+require_replaceable() {
+	old=/host/${1##*/}
+	if [ -L "$old" ]; then
+		echo "cannot replace volume $2: its device $1 is a symbolic link. Restore with --output FILE, and unpack that there" >&2
+	elif is_fixed "$old" && [ ! -e "/host/.${1##*/}.jaco/moving" ] && ls -A "$old" | grep -qvx lost+found; then
+		echo "cannot replace volume $2: its device $1 is a mount point. Run jaco stop, move its files elsewhere, and restore again" >&2
+	else
+		return 0
+	fi
+	return 1
+}
+
 # Each action may be repeated after a crash.  Exit status 3: PATH cannot be renamed, and nothing was changed; 4: it is
 # a file, or NEW is empty.
 database_directory() {
@@ -541,6 +554,7 @@ act() {
 	restores) tagged .restored restic snapshots --no-lock --json ;;
 	create) create ;;
 	fetch)
+		[ -z "${4:-}" ] || require_replaceable "$2" "$4"
 		open_backup "$1"
 		announce "$id" "$bytes" "$(ask time "$all_names" "$id")" "$kind"
 		if [ -p /jaco/dump ]; then pipe_dump; else fetch_files "${2:-}" "${3:-}"; fi

@@ -10,9 +10,10 @@
  *   jaco-copy create DIR TYPE NAME ATTRS    creates the source of a mount, see place.h
  *   jaco-copy place DIR NAME NEW KEPT...    in each subdirectory, replaces NAME with NEW
  *   jaco-copy discard DIR NAME NEW KEPT...  removes NEW instead
+ *   jaco-copy prepare|find|flush|exchange DIR NAME NEW KEPT...  see place.h; may print a refusal
  *   jaco-copy release DIR PATH STANDBY      ends PostgreSQL's waiting for a standby, see release.h
  *
- * The last four print "placed" when they have finished.  For standbys:
+ * The last five print "placed" when they have finished.  For standbys:
  *
  *   jaco-copy serve DIR            like send, see passes.h
  *   jaco-copy follow DIR [ORIGIN]  like receive, see follow.h
@@ -136,6 +137,42 @@ static int main_promote(int base, char **names, size_t n, struct jaco_err *err)
 	return main_report(main_place(base, "place", names, n, err), "placed", err);
 }
 
+/* A refusal is a line, and proves that no directory was changed.  A failure proves nothing. */
+static int main_replace(int base, place_step_fn *step, char **names, size_t n, struct jaco_err *err)
+{
+	bool has_any = false;
+	char text[512];
+
+	for (size_t i = 0; i < n; i++) {
+		jaco_auto(names_fd) int parent = -1;
+		int rc;
+
+		(void)jaco_str_format(text, sizeof(text), "%zu", i);
+		parent = openat(base, text, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+		if (parent < 0)
+			return jaco_err_errno(err, "cannot open the parent of %.200s",
+					      names[3 * i]);
+		rc = step(parent, names[3 * i], names[3 * i + 1], names[3 * i + 2], err);
+		if (rc == -JACO_CONFLICT && !has_any)
+			return main_report(0, err->text, err);
+		if (rc < 0)
+			return rc;
+		has_any |= rc > 0;
+	}
+	(void)jaco_str_format(text, sizeof(text), "there is no directory %.200s",
+			      names[step == place_prepare ? 0 : 1]);
+	return main_report(0, has_any ? "placed" : text, err);
+}
+
+static place_step_fn *main_find_step(const char *role)
+{
+	return jaco_str_eq(role, "prepare")    ? place_prepare
+	       : jaco_str_eq(role, "find")     ? place_find
+	       : jaco_str_eq(role, "flush")    ? place_flush
+	       : jaco_str_eq(role, "exchange") ? place_replace
+					       : NULL;
+}
+
 static int main_run_former(int base, const char *role, char **args, size_t n, struct jaco_err *err)
 {
 	uint64_t ms;
@@ -172,6 +209,8 @@ static int main_run_on(int base, const char *role, char **args, size_t n, struct
 	if (n % 3 == 0 && (jaco_str_eq(role, "discard") || jaco_str_eq(role, "demote") ||
 			   jaco_str_eq(role, "place")))
 		return main_report(main_place(base, role, args, n / 3, err), "placed", err);
+	if (n > 0 && n % 3 == 0 && main_find_step(role))
+		return main_replace(base, main_find_step(role), args, n / 3, err);
 	if (n % 3 == 0 && jaco_str_eq(role, "promote"))
 		return main_promote(base, args, n / 3, err);
 	if (n == 0 && jaco_str_eq(role, "serve"))

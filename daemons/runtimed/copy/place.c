@@ -6,11 +6,13 @@
 #include <linux/magic.h>
 #include <stdint.h>
 #include <stdio.h>
+#include <string.h>
 #include <sys/file.h>
 #include <sys/stat.h>
 #include <sys/vfs.h>
 #include <unistd.h>
 
+#include "daemons/runtimed/copy/attrs.h"
 #include "daemons/runtimed/copy/merge.h"
 #include "daemons/runtimed/copy/names.h"
 #include "daemons/runtimed/copy/receive.h"
@@ -178,4 +180,72 @@ int place_demote(int parent, const char *name, const char *copy, const char *kep
 	    renameat(parent, is_shared ? kept : name, parent, copy) < 0 && errno != ENOENT)
 		return jaco_err_errno(err, "cannot rename %.200s", name);
 	return fsync(parent) < 0 ? jaco_err_errno(err, "cannot rename %.200s", name) : 0;
+}
+
+/* --- replacing the files of a directory --- */
+
+static bool place_exists(int parent, const char *name)
+{
+	struct stat st;
+
+	return fstatat(parent, name, &st, AT_SYMLINK_NOFOLLOW) == 0;
+}
+
+int place_find(int parent, const char *name, const char *fresh, const char *kept,
+	       struct jaco_err *err)
+{
+	const char *obstacle = place_find_obstacle(parent, name);
+
+	if (obstacle)
+		return jaco_err_set(err, JACO_CONFLICT, "the directory %.60s is %s", name,
+				    obstacle);
+	return place_exists(parent, fresh);
+}
+
+int place_prepare(int parent, const char *name, const char *fresh, const char *kept,
+		  struct jaco_err *err)
+{
+	jaco_auto(names_fd) int old = openat(parent, name, O_PATH | O_NOFOLLOW | O_CLOEXEC);
+	jaco_auto(jaco_buf) struct jaco_buf attrs = JACO_BUF_INIT;
+	jaco_auto(names_fd) int made = -1;
+	struct stat st = {.st_mode = S_IFDIR};
+
+	if (old >= 0 && fstat(old, &st) < 0)
+		return jaco_err_errno(err, "cannot read %.200s", name);
+	if (place_find(parent, name, fresh, kept, err) < 0 ||
+	    receive_remove(parent, fresh, err) < 0)
+		return jaco_err_pass(err);
+	if (!S_ISDIR(st.st_mode))
+		return 0;
+	if (mkdirat(parent, fresh, 0755) == 0)
+		made = openat(parent, fresh, O_PATH | O_NOFOLLOW | O_CLOEXEC);
+	if (made < 0)
+		return jaco_err_errno(err, "cannot create a directory next to %.200s", name);
+	if (old >= 0 && (attrs_read(old, &st, &attrs, err) < 0 ||
+			 attrs_apply(made, attrs.data, attrs.n, err) < 0))
+		return jaco_err_pass(err);
+	return fsync(parent) < 0 ? jaco_err_errno(err, "cannot flush %.200s", fresh) : 1;
+}
+
+int place_flush(int parent, const char *name, const char *fresh, const char *kept,
+		struct jaco_err *err)
+{
+	return syncfs(parent) < 0 ? jaco_err_errno(err, "cannot flush %.200s", fresh) : 1;
+}
+
+int place_replace(int parent, const char *name, const char *fresh, const char *kept,
+		  struct jaco_err *err)
+{
+	if (!place_exists(parent, kept)) {
+		if (!place_exists(parent, fresh))
+			return 0;
+		(void)mkdirat(parent, name, 0755);
+		if (renameat(parent, name, parent, kept) < 0)
+			return jaco_err_set(err, JACO_CONFLICT, "cannot rename %.60s: %s", name,
+					    strerror(errno));
+	}
+	if (place_exchange(parent, name, fresh, kept, err) >= 0)
+		return 1;
+	err->code = JACO_UNAVAILABLE; /* it is too late for a refusal */
+	return jaco_err_pass(err);
 }

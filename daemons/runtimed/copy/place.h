@@ -35,3 +35,17 @@ int place_exchange(int parent, const char *name, const char *fresh, const char *
  * the nodes share @parent: the promotion has put the old data there, and @name is in use. */
 int place_demote(int parent, const char *name, const char *copy, const char *kept,
 		 struct jaco_err *err);
+
+/* The steps that replace the files of @name.  Each returns 1 if it has that directory, and 0
+ * if it skips it.  Errors: CONFLICT - it cannot be replaced, and is unchanged. */
+typedef int place_step_fn(int parent, const char *name, const char *fresh, const char *kept,
+			  struct jaco_err *err);
+
+/* Create @fresh, empty and with the attributes of @name.  Skips a file. */
+place_step_fn place_prepare;
+/* Instead, check that @fresh exists. */
+place_step_fn place_find;
+/* Write the files of @fresh to the disk. */
+place_step_fn place_flush;
+/* Like place_exchange(), but @kept also exists if @name was empty. */
+place_step_fn place_replace;

@@ -501,6 +501,9 @@ static struct jaco_mount once_isolate_mount(const struct once *once, const struc
 	} else if (mount->type == JACO_MOUNT_BIND) {
 		out.source = place;
 		out.create_host_path |= once->is_idle;
+	} else if (*place == '/') { /* it becomes the device of the volume */
+		out = (struct jaco_mount){
+			.type = JACO_MOUNT_BIND, .source = place, .target = mount->target};
 	} else {
 		out.engine_name = place;
 		out.is_external = true;

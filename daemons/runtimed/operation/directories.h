@@ -8,7 +8,7 @@
 #include "daemons/runtimed/helper/copier.h"
 #include "libjaco/wire/wire.h"
 
-/* Start a copier whose @task is "place", "promote", "demote" or "discard" (copy/main.c).  It
+/* Start a copier with a @task of copy/main.c that takes NAME NEW KEPT, such as "place".  It
  * prints a line when it has finished, and may be repeated.  NULL: @record has no directories. */
 struct copier *directories_begin(struct runtimed *rt, const struct wire_operation *record,
 				 const char *task, const struct copier_ops *ops, void *ctx);

@@ -6,10 +6,13 @@
 #include "daemons/runtimed/backup/restore.h"
 #include "daemons/runtimed/helper/copier.h"
 #include "daemons/runtimed/image/disk.h"
+#include "daemons/runtimed/operation/device.h"
+#include "daemons/runtimed/operation/fill_local.h"
 #include "daemons/runtimed/operation/fill_node.h"
 #include "daemons/runtimed/operation/upgrade.h"
 #include "daemons/runtimed/volume/fill.h"
 #include "daemons/runtimed/volume/survey.h"
+#include "daemons/runtimed/volume/transfer.h"
 #include "daemons/runtimed/volume/volumes.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/random.h"
@@ -29,12 +32,15 @@ static const struct fill_source *const sources[JACO_SOURCE_END] = {
 	[JACO_SOURCE_DUMP] = &restore_dump_source,
 	[JACO_SOURCE_NODE] = &fill_node_source,
 	[JACO_SOURCE_SERVER] = &upgrade_source,
+	[JACO_SOURCE_ARCHIVE] = &fill_local_archive_source,
+	[JACO_SOURCE_EMPTY] = &fill_local_empty_source,
+	[JACO_SOURCE_KEPT] = &fill_local_kept_source,
 };
 
 /* The progress of the current phase. */
 enum stage {
 	STAGE_WAITING, /* for the record, for a turn, or for containers to stop */
-	STAGE_VOLUMES, /* they are removed or created */
+	STAGE_VOLUMES, /* they are checked, removed or created */
 	STAGE_SOURCE,
 	STAGE_ENDED,
 };
@@ -50,6 +56,7 @@ struct operation {
 	enum stage stage;
 	size_t n_removed, n_created;
 	struct engine_call *call;
+	struct device_check devices;
 	struct jaco_timer retry, room;
 	bool is_compared; /* its size, with the free space */
 	struct jaco_err error;
@@ -134,7 +141,8 @@ static void operation_on_done(struct fill *fill, const struct jaco_err *err)
 static void operation_stop(struct operation *operation)
 {
 	engine_cancel(operation->call);
-	operation->call = NULL;
+	engine_cancel(operation->devices.call);
+	operation->call = operation->devices.call = NULL;
 	jaco_timer_disarm(&operation->retry);
 	operation->source->end(&operation->fill);
 	operation->fill.state = NULL;
@@ -157,7 +165,9 @@ static bool operation_has_room(struct operation *operation)
 {
 	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
 	struct fill *fill = &operation->fill;
-	size_t n = operation->phase > JACO_PHASE_HOLD ? 0 : fill->record->volumes.n;
+	bool is_writing = operation->phase <= JACO_PHASE_HOLD && !operation->source->has_data &&
+			  fill->record->source != JACO_SOURCE_EMPTY;
+	size_t n = is_writing ? fill->record->volumes.n : 0;
 	bool is_one_disk = n == 1 || (n > 1 && *fill->record->volumes.v[n - 1].to != '/');
 	uint64_t bytes = is_one_disk && !operation->is_compared ? operation_estimate_size(fill) : 0;
 	struct jaco_err err = JACO_ERR_INIT;
@@ -271,7 +281,8 @@ static void operation_next_volume(struct operation *operation)
 	struct runtimed *rt = operation->fill.rt;
 	size_t n = 0;
 
-	while (n < record->volumes.n && record->volumes.v[n].to[0] != '/') /* volumes come first */
+	while (!operation->source->has_data && n < record->volumes.n &&
+	       record->volumes.v[n].to[0] != '/') /* volumes come first */
 		n++;
 	operation->stage = STAGE_VOLUMES;
 	if ((is_failed || operation->attempt > 1) && operation->n_removed < n) {
@@ -297,9 +308,15 @@ static size_t operation_count_fills(const struct operations *all)
 	return n;
 }
 
+static bool operation_is_exchange(enum jaco_operation_phase phase)
+{
+	return phase == JACO_PHASE_SWITCH || phase == JACO_PHASE_REVERT;
+}
+
 /* Why the current phase cannot begin; NULL if it can. */
 static const char *operation_find_obstacle(const struct operation *operation)
 {
+	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
 	const struct wire_operation *record = operation->fill.record;
 	const struct runtimed *rt = operation->fill.rt;
 
@@ -308,12 +325,29 @@ static const char *operation_find_obstacle(const struct operation *operation)
 	if (operation->phase == JACO_PHASE_FILL &&
 	    operation_count_fills(rt->operations) >= FILLS_MAX)
 		return "other volumes of this node are being filled";
-	if (operation->phase == JACO_PHASE_SWITCH && operation_has_writers(rt, record))
+	if (operation_is_exchange(operation->phase) && operation_has_writers(rt, record))
 		return "its containers are stopping";
+	if ((operation_is_exchange(operation->phase) && device_has_helpers(&operation->fill)) ||
+	    transfer_is_active(rt, jaco_operation_name_volume(record, record->part, &arena)))
+		return "temporary containers are stopping";
 	if (operation->phase == JACO_PHASE_HOLD ||
 	    (operation->phase == JACO_PHASE_FILL && operation->attempt == 1))
 		return NULL;
 	return operation_has_leftovers(rt, record) ? "temporary containers are stopping" : NULL;
+}
+
+static void operation_begin(void *ctx, const struct jaco_err *err)
+{
+	struct operation *operation = ctx;
+
+	if (err)
+		operation_on_done(&operation->fill, err);
+	else if (operation->phase == JACO_PHASE_HOLD)
+		operation_run(operation, operation->source->hold);
+	else if (operation_is_exchange(operation->phase))
+		operation_run(operation, operation->source->exchange);
+	else
+		operation_next_volume(operation);
 }
 
 static void operation_try(struct operation *operation)
@@ -324,12 +358,13 @@ static void operation_try(struct operation *operation)
 			    obstacle ? obstacle : "");
 	if (obstacle)
 		return;
-	if (operation->phase == JACO_PHASE_HOLD)
-		operation_run(operation, operation->source->hold);
-	else if (operation->phase == JACO_PHASE_SWITCH)
-		operation_run(operation, operation->source->exchange);
-	else
-		operation_next_volume(operation);
+	operation->stage = STAGE_VOLUMES;
+	operation->devices = (struct device_check){&operation->fill, operation_begin, operation};
+	if (operation->phase != JACO_PHASE_FAILED &&
+	    jaco_str_eq(operation->fill.record->worker, operation->fill.rt->operations->worker))
+		device_check(&operation->devices);
+	else /* an earlier process may have begun the exchange, so it is too late to refuse */
+		operation_begin(operation, NULL);
 }
 
 /* --- following the record --- */
@@ -344,6 +379,8 @@ static void operation_reset(struct operation *operation, const struct jaco_view_
 	operation_stop(operation);
 	jaco_arena_reset(&operation->arena);
 	copy = jaco_view_copy(record, &operation->arena);
+	if (phase == JACO_PHASE_REVERT)
+		*copy = jaco_operation_reverse(copy, &operation->arena);
 	operation->fill = (struct fill){.rt = rt, .record = copy, .done = operation_on_done};
 	operation->error = JACO_ERR_INIT;
 	operation->phase = phase;
@@ -370,14 +407,25 @@ static void operation_end(struct operations *all, struct operation *operation)
 	all->is_dirty = true;
 }
 
+struct fill *operation_find_fill(const struct runtimed *rt, uint64_t id)
+{
+	struct operation *operation;
+
+	if (rt->operations)
+		TAILQ_FOREACH(operation, &rt->operations->list, entry)
+			if (operation->fill.record->id == id)
+				return &operation->fill;
+	return NULL;
+}
+
 static struct operation *operation_get(struct runtimed *rt, const struct jaco_view_entry *entry)
 {
 	const struct wire_operation *record = entry->msg;
+	struct fill *fill = operation_find_fill(rt, record->id);
 	struct operation *operation;
 
-	TAILQ_FOREACH(operation, &rt->operations->list, entry)
-		if (operation->fill.record->id == record->id)
-			return operation;
+	if (fill)
+		return JACO_CONTAINER_OF(fill, struct operation, fill);
 	operation = jaco_alloc(sizeof(*operation));
 	operation->fill.rt = rt;
 	operation->source = sources[record->source];
@@ -391,9 +439,10 @@ static struct operation *operation_get(struct runtimed *rt, const struct jaco_vi
 
 static bool operation_is_for_node(const struct runtimed *rt, const struct wire_operation *record)
 {
-	if (!jaco_str_eq(record->node, rt->daemon->host) || record->switched ||
-	    !sources[record->source])
+	if (!jaco_str_eq(record->node, rt->daemon->host) || !sources[record->source])
 		return false;
+	if (record->switched)
+		return record->phase == JACO_PHASE_REVERT && jaco_operation_exchanges(record);
 	return record->phase != JACO_PHASE_FAILED || (!record->cleaned && record->attempt > 0);
 }
 
@@ -403,7 +452,7 @@ static void operation_follow(struct runtimed *rt, const struct jaco_view_entry *
 	struct operation *operation = operation_get(rt, entry);
 	uint32_t attempt =
 		jaco_str_eq(record->worker, rt->operations->worker) ? record->attempt : 0;
-	bool is_exchange = record->phase == JACO_PHASE_SWITCH && jaco_operation_exchanges(record);
+	bool is_exchange = operation_is_exchange(record->phase) && jaco_operation_exchanges(record);
 
 	operation->is_wanted = true;
 	if (record->phase == JACO_PHASE_FAILED || is_exchange) {

@@ -12,6 +12,8 @@
 
 #include "daemons/runtimed/volume/transfer.h"
 #include "daemons/runtimed/oneoff/once.h"
+#include "daemons/runtimed/operation/fill_local.h"
+#include "daemons/runtimed/operation/operation.h"
 #include "daemons/runtimed/session/program_user.h"
 #include "daemons/runtimed/session/service_run.h"
 #include "daemons/runtimed/slot/slot.h"
@@ -47,6 +49,7 @@ struct exec_session {
 	struct service_run run;    /* of that container, if it has no replica */
 	struct transfer *transfer; /* the volume being copied; NULL: none */
 	struct engine_call *flush; /* of that volume, once it is filled */
+	struct fill *import;       /* that waits for this archive; NULL: none */
 	bool is_filling, is_inside, is_holding;
 	struct jaco_err why;                   /* final error, kept while the volume is released */
 	int status;                            /* exit status of a restore, kept likewise */
@@ -82,6 +85,8 @@ static void session_end(struct exec_session *session)
 	service_run_stop(&session->run);
 	once_end(session->once);
 	engine_cancel(session->flush);
+	if (session->import)
+		fill_local_finish(session->import, &over);
 	transfer_end(session->transfer, false, NULL, NULL);
 	TAILQ_REMOVE(&session->rt->sessions, session, entry);
 	jaco_life_end(&session->life);
@@ -100,6 +105,8 @@ static void session_apply_send(struct exec_session *session, const struct wire_e
 		engine_attach_resize(session->attach, req->rows, req->columns);
 	if (req->data.n)
 		engine_attach_write(session->attach, req->data.data, req->data.n);
+	if (session->import)
+		session->import->bytes += req->data.n;
 	if (req->end)
 		engine_attach_finish(session->attach);
 	session->next++;
@@ -247,6 +254,9 @@ static void session_on_released(void *ctx)
 	struct exec_session *session = ctx;
 
 	session->transfer = NULL;
+	if (session->import)
+		fill_local_finish(session->import, session->why.code ? &session->why : NULL);
+	session->import = NULL;
 	session_reply(session, session->backup ? &session->status : NULL,
 		      session->why.code ? &session->why : NULL);
 }
@@ -572,9 +582,40 @@ static void session_on_volume_ready(void *ctx, const char *container, const stru
 		&ops, session);
 }
 
+static void session_on_import_end(void *ctx)
+{
+	struct exec_session *session = ctx;
+	struct jaco_err err = JACO_ERR_INIT;
+
+	jaco_err_set(&err, JACO_CONTAINER_EXITED, "the import has ended");
+	session->import = NULL;
+	session_reply(session, NULL, &err);
+}
+
+/* The import has created the volume or directory, and removes it after a failure. */
+static int session_claim_import(struct exec_session *session, const struct wire_volume_open *req,
+				struct transfer_spec *spec, struct jaco_err *err)
+{
+	struct fill *fill = operation_find_fill(session->rt, req->operation);
+
+	if (fill_local_claim(fill, req, session->identity, session_on_import_end, session, err) < 0)
+		return jaco_err_pass(err);
+	session->import = fill;
+	spec->path = fill->record->volumes.v[0].bound ? fill->record->volumes.v[0].to : NULL;
+	spec->is_new = false;
+	spec->is_live = true;
+	return 0;
+}
+
 int runtimed_on_volume_open(struct runtimed *rt, struct jaco_call *call,
 			    const struct wire_volume_open *req, struct jaco_err *err)
 {
+	struct transfer_spec spec = {.volume = req->volume,
+				     .deployment = req->deployment,
+				     .name = req->name,
+				     .is_new = req->into,
+				     .is_live = req->live,
+				     .is_leaving = req->hold && !req->into};
 	struct exec_session *session;
 
 	if (runtimed_need_engine(rt, err) < 0)
@@ -599,19 +640,14 @@ int runtimed_on_volume_open(struct runtimed *rt, struct jaco_call *call,
 	session = session_new(rt, call, req->session);
 	session->is_filling = req->into;
 	session->is_inside = req->inside;
-	session->is_holding = req->hold && !req->into; /* a new volume has no writers */
+	session->is_holding = spec.is_leaving;
 	jaco_log_notice(req->into ? "writing to a volume" : "reading a volume",
 			KV_STR(deployment, req->deployment), KV_STR(identity, call->identity),
 			KV_STR(reason, req->volume));
-	session->transfer =
-		transfer_begin(rt,
-			       &(struct transfer_spec){.volume = req->volume,
-						       .deployment = req->deployment,
-						       .name = req->name,
-						       .is_new = req->into,
-						       .is_live = req->live,
-						       .is_leaving = session->is_holding},
-			       session_on_volume_ready, session);
+	if (req->operation && session_claim_import(session, req, &spec, &session->why) < 0)
+		session_reply(session, NULL, &session->why);
+	else
+		session->transfer = transfer_begin(rt, &spec, session_on_volume_ready, session);
 	return 0;
 }
 

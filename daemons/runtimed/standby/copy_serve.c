@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "daemons/runtimed/copy/record.h"
+#include "daemons/runtimed/operation/device.h"
 #include "daemons/runtimed/operation/operation.h"
 #include "daemons/runtimed/operation/relay.h"
 #include "daemons/runtimed/slot/slot.h"
@@ -344,6 +345,9 @@ static int serve_need_deployment(const struct standby *standby, struct jaco_err 
 	const struct wire_deployment *deployment =
 		jaco_keys_find_deployment(standby->rt->view, standby->record->deployment);
 
+	if (device_is_exchanged(standby->rt, standby->record->volumes.v,
+				standby->record->volumes.n))
+		return jaco_err_set(err, JACO_UNAVAILABLE, "the data is being replaced");
 	return deployment && !deployment->deleting
 		       ? 0
 		       : jaco_err_set(err, JACO_UNAVAILABLE, "the deployment is being deleted");

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * fill.h - the interface between the executor of operations (operation.h) and the sources that
- * fill their new volumes: a backup, a dump, another node, or an older database server. */
+ * fill their new volumes, such as a backup, another node or an archive. */
 #pragma once
 
 #include "daemons/runtimed/slot/state.h"
@@ -25,6 +25,7 @@ struct fill {
 
 /* Each step ends with one call of fill->done, unless end() comes first. */
 struct fill_source {
+	bool has_data; /* the new volumes exist already: they are neither created nor removed */
 	/* Phase fill.  The new volumes exist and are empty; directories are left to the source. */
 	void (*fill)(struct fill *fill);
 	/* Phase hold, of a move or an upgrade, always after fill() in the same process.  The node

@@ -27,6 +27,7 @@ struct transfer {
 	char volume[ENGINE_NAME_BYTES];
 	char deployment[JACO_DEPLOYMENT_MAX + 1];
 	char name[JACO_NAME_MAX + 1];
+	char path[JACO_PATH_MAX + 1];
 	bool is_new, is_live;
 	bool is_directory; /* of the node: its writers are stopped, and there is no helper */
 	bool is_leaving; /* the check for remote storage is pending; writers keep running */
@@ -100,10 +101,15 @@ static void transfer_on_created(void *ctx, const struct jaco_err *err)
 
 static void transfer_create_helper(struct transfer *transfer)
 {
-	json_t *options;
+	json_t *host =
+		helper_describe(&transfer->helper, ENGINE_EMPTY_IMAGE, transfer->rt->cluster_id);
+	json_t *options = NULL;
 
-	(void)helper_describe(&transfer->helper, ENGINE_EMPTY_IMAGE, transfer->rt->cluster_id);
-	options = helper_mount(&transfer->helper, transfer->volume, TRANSFER_PATH, false);
+	if (transfer->path[0])
+		json_object_set_new(host, "Binds",
+				    json_pack("[s+]", transfer->path, ":" TRANSFER_PATH));
+	else
+		options = helper_mount(&transfer->helper, transfer->volume, TRANSFER_PATH, false);
 	if (transfer->is_new)
 		json_object_set_new(options, "Labels", transfer_make_labels(transfer));
 	transfer->helper.makes_volumes = transfer->is_new;
@@ -220,6 +226,7 @@ struct transfer *transfer_begin(struct runtimed *rt, const struct transfer_spec 
 	transfer->ctx = ctx;
 	(void)jaco_str_copy(transfer->deployment, sizeof(transfer->deployment), spec->deployment);
 	(void)jaco_str_copy(transfer->name, sizeof(transfer->name), spec->name ? spec->name : "");
+	(void)jaco_str_copy(transfer->path, sizeof(transfer->path), spec->path ? spec->path : "");
 	jaco_timer_arm(&transfer->poll, 0);
 	runtimed_poke(rt);
 	return transfer;

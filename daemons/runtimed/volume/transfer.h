@@ -23,6 +23,7 @@ struct transfer_spec {
 	const char *volume;     /* name in the engine */
 	const char *deployment; /* its owner */
 	const char *name;       /* name in the compose file; NULL: unknown */
+	const char *path;       /* a directory of the node that stands for it; or NULL */
 	/* create it, and remove it unless the transfer completes; CONFLICT if it exists */
 	bool is_new;
 	bool is_directory; /* @volume is a path of the node: only stop its writers */

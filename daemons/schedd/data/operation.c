@@ -213,7 +213,7 @@ static void step_on_finished(struct step *step)
 	struct world_operation *one = step->one;
 	bool is_filled = one->phase == JACO_PHASE_FILL;
 
-	if (one->is_directory && !step_can_exchange(step)) {
+	if (one->is_directory && operation_is_restore(one) && !step_can_exchange(step)) {
 		step_fail(step, "its data was removed from backup: in jaco.yaml");
 		return;
 	}
@@ -255,7 +255,7 @@ static void step_switch(struct step *step)
 {
 	const struct world_operation *one = step->one;
 	const struct world_node *node = world_node(step->world, one->node);
-	bool is_reported = one->work.worker && one->work.phase == JACO_PHASE_SWITCH;
+	bool is_reported = one->work.worker && one->work.phase == one->phase;
 
 	if (one->exchanges && is_reported && one->work.error)
 		step_fail(step, one->work.error);
@@ -355,6 +355,21 @@ static bool operation_is_waiting(const char *code)
 	return jaco_str_eq(code, "depends_on_unmet");
 }
 
+/* While there is a way back, a replica must last as long as it would in a release. */
+static enum outcome step_judge_trial(const struct step *step, const struct world_service *service,
+				     const struct world_observed *seen, const char **out_why)
+{
+	if ((seen->is_crashing && seen->ended_ms > step->one->since_ms) ||
+	    (seen->is_unhealthy && seen->since_ms > step->one->since_ms)) {
+		*out_why = *seen->message ? seen->message : "it keeps failing";
+		return OUTCOME_DOWN;
+	}
+	if (seen->state != JACO_REPLICA_RUNNING)
+		return OUTCOME_STARTING;
+	return step_is_due(step, seen->since_ms, service->monitor_ms) ? OUTCOME_UP
+								      : OUTCOME_STARTING;
+}
+
 static enum outcome step_judge_replica(const struct step *step, const struct world_service *service,
 				       const struct world_replica *replica, const char **out_why)
 {
@@ -369,6 +384,9 @@ static enum outcome step_judge_replica(const struct step *step, const struct wor
 	if (!seen || !jaco_str_eq(replica->now.spec_hash, service->spec_hash) ||
 	    (pass_is_under_way(replica->phase) && replica->phase != WORLD_MONITORING))
 		return OUTCOME_STARTING;
+	if (step->one->patience_ms && step->one->phase == JACO_PHASE_WATCH &&
+	    seen->state != JACO_REPLICA_COMPLETED && seen->state != JACO_REPLICA_FAILED)
+		return step_judge_trial(step, service, seen, out_why);
 	if (seen->state == JACO_REPLICA_RUNNING || seen->state == JACO_REPLICA_COMPLETED)
 		return OUTCOME_UP;
 	if (seen->state != JACO_REPLICA_FAILED || seen->since_ms < step->one->since_ms)
@@ -424,21 +442,6 @@ static enum outcome step_judge(const struct step *step, const char **out_message
 	return worst;
 }
 
-/* A service that neither runs nor fails in time is left to jaco status. */
-static void step_watch(struct step *step)
-{
-	const char *message = "";
-	enum outcome outcome = step_judge(step, &message);
-
-	if (outcome == OUTCOME_DOWN)
-		step_fail(step, message);
-	else if (outcome == OUTCOME_UP ||
-		 step_is_due(step, step->one->since_ms, OPERATION_WATCH_MS))
-		step_enter(step, JACO_PHASE_DONE, "the new data is in use");
-}
-
-/* --- ended records --- */
-
 static bool step_is_later(const struct step *step, const struct world_operation *other)
 {
 	return other->id > step->one->id && jaco_str_eq(other->deployment, step->one->deployment);
@@ -459,6 +462,84 @@ static bool step_is_superseded(const struct step *step)
 	}
 	return false;
 }
+
+/* Does a writer run on the new data?  @is_steady: it has not failed in the last minute.  An import
+ * may still have a replica on the old volume. */
+static bool step_has_writer(const struct step *step, bool is_steady)
+{
+	const struct world_operation *one = step->one;
+
+	for (size_t i = 0; i < one->n_writers; i++) {
+		size_t n;
+		const struct world_replica *replicas =
+			world_replicas(step->world, one->deployment, one->writers[i], &n);
+
+		for (size_t k = 0; k < n; k++) {
+			const struct world_observed *seen = world_seen(step->world, &replicas[k]);
+
+			if (seen && !seen->is_crashing && jaco_str_eq(seen->host, one->node) &&
+			    (one->has_hold || seen->since_ms >= one->since_ms) &&
+			    (seen->state == JACO_REPLICA_RUNNING
+				     ? !is_steady || !seen->failures
+				     : seen->state == JACO_REPLICA_DEGRADED && !seen->failures))
+				return true;
+		}
+	}
+	return false;
+}
+
+static bool step_can_reach(const struct step *step, const char *host)
+{
+	const struct world_node *node = host ? world_node(step->world, host) : NULL;
+
+	return node && node->is_reachable;
+}
+
+/* A node that is unreachable may have a writer that has not been reported. */
+static bool step_may_revert(const struct step *step)
+{
+	const struct world_operation *one = step->one;
+
+	return one->patience_ms && step_can_reach(step, one->node) &&
+	       step_can_reach(step, one->from_node) && !step_is_superseded(step) &&
+	       !step_has_writer(step, true);
+}
+
+/* Without a way back, a service that neither runs nor fails in time is left to jaco status. */
+static void step_watch(struct step *step)
+{
+	struct world_operation *one = step->one;
+	const char *message = "its services have not started in time";
+	enum outcome outcome = step_judge(step, &message);
+	bool is_late = outcome == OUTCOME_STARTING &&
+		       step_is_due(step, one->since_ms,
+				   one->patience_ms ? one->patience_ms : OPERATION_WATCH_MS);
+
+	if ((outcome == OUTCOME_DOWN || is_late) && step_may_revert(step)) {
+		if (step_has_writer(step, false))
+			return; /* until it fails again, or is steady */
+		step_enter(step, JACO_PHASE_REVERT, "its services do not start");
+		one->message = plan_text(step->plan, message);
+	} else if (outcome == OUTCOME_DOWN) {
+		step_fail(step, message);
+	} else if (outcome == OUTCOME_UP || is_late) {
+		step_enter(step, JACO_PHASE_DONE, "the new data is in use");
+	}
+}
+
+/* As in phase switch, only the removal of its node ends the wait for an exchange. */
+static void step_revert(struct step *step)
+{
+	const struct world_operation *one = step->one;
+
+	if (one->exchanges ? world_node(step->world, one->node) != NULL
+			   : step_can_reach(step, one->node) && !step_has_writer(step, true))
+		step_switch(step);
+	else
+		step_enter(step, JACO_PHASE_FAILED, "it cannot switch back");
+}
+
+/* --- ended records --- */
 
 /* jaco status finds the data that a takeover has left behind by its record. */
 static bool step_has_kept_data(const struct step *step)
@@ -495,7 +576,7 @@ static void step_ended(struct step *step)
 
 	if (is_failed && !one->is_dismissed &&
 	    (step_is_superseded(step) ||
-	     (one->switched && step_judge(step, &ignored) == OUTCOME_UP))) {
+	     (one->switched && !one->is_reverted && step_judge(step, &ignored) == OUTCOME_UP))) {
 		one->is_dismissed = true;
 		step->why = "its failure no longer matters";
 	}
@@ -525,6 +606,8 @@ static void step_take(struct step *step)
 		step_fail(step, "the deployment was deleted");
 	else if (one->phase == JACO_PHASE_WATCH)
 		step_watch(step);
+	else if (one->phase == JACO_PHASE_REVERT)
+		step_revert(step);
 	else if (one->source == JACO_SOURCE_STANDBY)
 		step_promote(step);
 	else

@@ -1,16 +1,17 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * operation.h - advances restores, moves, promotions and upgrades, one phase at a time.  Pure.
+ * operation.h - advances restores, moves and other operations, one phase at a time.  Pure.
  *
  *   fill     the node fills new volumes and checks them; the services keep running
  *   hold     the writers are stopped: a move copies what has changed, an upgrade converts the data
  *   switch   raftd makes the deployment use the new volumes; the node exchanges directories first
  *   watch    the services start on the new data
+ *   revert   they do not, so a move or an import takes the same switch in the other direction
  *
  * A promotion has its data already (standby.h), and begins with hold.
  *
  * Then it is done.  If it fails before the switch, the services keep their data and the node
- * removes the new volumes.  It never switches back, since the new data may have been written to.
+ * removes the new volumes.  It never switches back while a writer runs on the new data.
  *
  * Only the process of runtimed that the record names as worker touches the new volumes.  A
  * restarted one reports its own name and waits.  Naming it returns the operation to fill, so the

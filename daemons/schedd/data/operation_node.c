@@ -216,6 +216,11 @@ static const char *choice_check_leaving(const struct choice *choice, const char 
 		for (size_t k = 0; service && k < service->n_volumes; k++)
 			has_more |= !jaco_str_is_in(service->volumes[k], operation->volumes,
 						    operation->n_volumes);
+		if (has_more && operation->source == JACO_SOURCE_KEPT)
+			return jaco_arena_printf(choice->arena,
+						 "the previous data is on %s, but %s runs on %s. "
+						 "Move it back with jaco volume move first",
+						 operation->node, service->name, home);
 		if (has_more)
 			return jaco_arena_printf(choice->arena,
 						 "%s has other data on %s, so it cannot run on %s. "

@@ -285,7 +285,7 @@ static bool standby_is_replaced_by(const struct wire_operation *one,
 	return one->kind == JACO_OPERATION_MOVE ||
 	       (jaco_operation_is_directory(one) &&
 		(!one->from_node || (jaco_str_eq(one->node, one->from_node) &&
-				     (one->source == JACO_SOURCE_DUMP ||
+				     (one->source != JACO_SOURCE_FILES ||
 				      jaco_str_eq(one->result, one->volumes.v[0].from)))));
 }
 

@@ -89,8 +89,13 @@ static struct world_operation operation_record_read(const struct jaco_view *view
 		.is_dismissed = record->dismissed,
 		.has_open_loss = jaco_operation_has_open_loss(record),
 		.copied = record->copied,
+		.is_reverted = record->reverted,
+		.writers = record->writers.v,
+		.n_writers = record->writers.n,
 		.mod = entry->revision};
 
+	if (owner && owner->updated <= record->since) /* else a later release may be at fault */
+		out.patience_ms = record_ms(record->patience_ms);
 	for (size_t i = 0; i < record->volumes.n; i++) {
 		out.names[i] = record->volumes.v[i].name;
 		out.volumes[i] = record->volumes.v[i].from;

@@ -446,7 +446,10 @@ struct world_operation {
 	uint64_t bytes, switched;
 	const char *snapshot, *result, *message;
 	uint64_t copied;
-	bool is_cleaned, is_dismissed, has_open_loss;
+	bool is_cleaned, is_dismissed, has_open_loss, is_reverted;
+	int64_t patience_ms; /* for its services to start; 0: it does not switch back */
+	const char *const *writers;
+	size_t n_writers;
 	bool abandons, is_lossless; /* of a promotion, as in its record */
 	bool is_synchronous;        /* its standby */
 	bool is_exchanged;          /* its directories are in place, or it has none */

@@ -8,15 +8,16 @@ static void conditions_add_operation(struct jaco_conditions *list,
 				     const struct wire_operation *operation)
 {
 	bool has_failed = operation->phase == JACO_PHASE_FAILED;
+	bool has_new_data = operation->switched && !operation->reverted;
 	const char *name =
 		jaco_arena_printf(list->arena, "%s of %s/%s",
 				  jaco_enum_word(&jaco_operation_kind_enum, operation->kind),
 				  operation->deployment, operation->part);
 	struct jaco_conditions_item *one = jaco_conditions_item_add(
 		list,
-		!has_failed           ? JACO_CONDITIONS_OPERATION
-		: operation->switched ? JACO_CONDITIONS_OPERATION_BROKE
-				      : JACO_CONDITIONS_OPERATION_FAILED,
+		!has_failed    ? JACO_CONDITIONS_OPERATION
+		: has_new_data ? JACO_CONDITIONS_OPERATION_BROKE
+			       : JACO_CONDITIONS_OPERATION_FAILED,
 		NULL, name, NULL, has_failed ? operation->since : operation->started);
 	const struct wire_obs_operation *work = jaco_report_operation_work(list->view, operation);
 
@@ -32,7 +33,7 @@ static void conditions_add_operation(struct jaco_conditions *list,
 	one->cause = operation->message ? operation->message : "no details";
 	one->remedy = jaco_conditions_item_remedy(
 		list,
-		operation->switched
+		has_new_data
 			? "run `jaco explain {deployment}`, then fix it or restore a backup"
 			: jaco_arena_printf(list->arena,
 					    "fix this and start it again, or dismiss it with `%s`",

@@ -21,18 +21,20 @@ static const char *report_operation_filling(const struct wire_operation *operati
 					    const struct wire_obs_operation *work,
 					    struct jaco_arena *arena)
 {
-	const char *what = operation->phase == JACO_PHASE_HOLD     ? "copying the last changes to"
-			   : operation->source == JACO_SOURCE_NODE ? "copying to"
-			   : operation->at                         ? "replaying the log on"
-			   : operation->source == JACO_SOURCE_DUMP ? "loading the dump on"
-								   : "restoring on";
+	static const char *const activities[JACO_SOURCE_END] = {
+		[JACO_SOURCE_FILES] = "restoring on",
+		[JACO_SOURCE_DUMP] = "loading the dump on",
+		[JACO_SOURCE_NODE] = "copying to",
+		[JACO_SOURCE_SERVER] = "converting the data on",
+		[JACO_SOURCE_ARCHIVE] = "unpacking the archive on"};
+	const char *what = operation->at ? "replaying the log on" : activities[operation->source];
 
 	if (operation->source == JACO_SOURCE_SERVER && operation->phase == JACO_PHASE_FILL)
 		return jaco_arena_printf(arena, "preparing the new version on %s", operation->node);
 	if (operation->source == JACO_SOURCE_SERVER && work->phase == JACO_PHASE_FILL)
 		return "stopping the database";
-	if (operation->source == JACO_SOURCE_SERVER)
-		what = "converting the data on";
+	if (operation->source == JACO_SOURCE_NODE && operation->phase == JACO_PHASE_HOLD)
+		what = "copying the last changes to";
 	if (work->phase == JACO_PHASE_CHECK)
 		return jaco_arena_printf(arena, "checking the data on %s", operation->node);
 	if (work->finished && operation->phase == JACO_PHASE_FILL)
@@ -41,6 +43,8 @@ static const char *report_operation_filling(const struct wire_operation *operati
 					 operation->node);
 	if (work->finished)
 		return jaco_arena_printf(arena, "%s has the data", operation->node);
+	if (!what)
+		return jaco_arena_printf(arena, "preparing the switch on %s", operation->node);
 	return jaco_arena_printf(
 		arena, "%s %s: %.1f MB%s", what, operation->node, (double)work->bytes / 1e6,
 		work->total ? jaco_arena_printf(arena, " of %.1f MB", (double)work->total / 1e6)
@@ -78,6 +82,8 @@ const char *jaco_report_operation_step(const struct jaco_view *view,
 
 	if (operation->unrecorded && operation->phase == JACO_PHASE_DONE)
 		return "recording the restore in the storage";
+	if (operation->phase == JACO_PHASE_REVERT)
+		return "switching back to the previous data";
 	if (is_files && (operation->switched || operation->phase == JACO_PHASE_SWITCH))
 		return jaco_arena_printf(arena, "%s has the files", operation->node);
 	if (operation->switched)
@@ -126,6 +132,9 @@ const char *jaco_report_operation_outcome(const struct wire_operation *operation
 	if (operation->kind == JACO_OPERATION_RESTORE)
 		return jaco_arena_printf(arena, "%s was restored on %s from backup %s", name, node,
 					 operation->snapshot ? operation->snapshot : "latest");
+	if (jaco_operation_type(operation)->replaces)
+		return jaco_arena_printf(arena, "%s was %s on %s", name,
+					 jaco_operation_type(operation)->done, node);
 	if (operation->kind == JACO_OPERATION_MOVE)
 		return jaco_arena_printf(arena, "%s has moved to %s; nothing was lost", name, node);
 	if (!operation->abandons || operation->lossless)

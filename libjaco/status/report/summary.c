@@ -11,6 +11,7 @@
 #include "libjaco/daemon/keys.h"
 #include "libjaco/model/ids.h"
 #include "libjaco/model/manifest/service.h"
+#include "libjaco/rules/operation.h"
 #include "libjaco/status/report/report_event.h"
 #include "libjaco/wire/records.h"
 
@@ -324,8 +325,10 @@ static void summary_operation(struct summary_change *change)
 		summary_say(change, PLANNED, "moved%s to %s", from, node);
 	else if (now->kind == JACO_OPERATION_RESTORE)
 		summary_say(change, PLANNED, "restored from a backup on %s", node);
-	else
+	else if (now->kind == JACO_OPERATION_UPGRADE)
 		summary_say(change, PLANNED, "upgraded to a new major version");
+	else
+		summary_say(change, PLANNED, "%s on %s", jaco_operation_type(now)->done, node);
 }
 
 static void summary_standby(struct summary_change *change)

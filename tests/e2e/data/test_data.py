@@ -3,6 +3,7 @@
 import io
 import json
 import os
+import pathlib
 import shlex
 import subprocess
 import tarfile
@@ -256,3 +257,55 @@ def test_another_major_version_behind_a_tag_does_not_stop_the_database(cluster):
     assert r.returncode and "PostgreSQL 18, which cannot read the data of version 15" in r.stdout + r.stderr, r
     assert [one["Id"] for one in host.containers(jaco__deployment="rows") if one["State"] == "running"] == before
     host.delete("rows")
+
+
+BOUND = """services:
+  box:
+    image: jaco/test:1
+    stop_signal: SIGKILL
+    restart: always
+    entrypoint: [sh, -c, "test ! -e /data/bad && exec kit pause"]
+    volumes: ["data:/data"]
+volumes: {data: {driver_opts: {type: none, o: bind, device: %s}}}
+"""
+
+
+def pack(name):
+    with tarfile.open(fileobj=(made := io.BytesIO()), mode="w") as tar:
+        tar.addfile(tarfile.TarInfo(name))
+    return made.getvalue()
+
+
+def test_import_stays_on_the_device_and_switches_back_without_its_command(cluster):
+    host, disk = cluster.n1, pathlib.Path(cluster.n2.dir, "disk")
+    (disk / "data").mkdir(parents=True)
+    (disk / "data/old").touch()
+    os.chown(disk / "data", 33, 34)
+    overlay = HOSTS.replace("app", "bound").replace("0s", "2s")
+    host.apply(write_manifest(host, "bound", BOUND % (disk / "data"), overlay))
+
+    def start(archive):
+        child = subprocess.Popen(host.enter(JACO, "--root", host.root, "volume", "import", "bound/data", "--wait"),
+                                 stdin=subprocess.PIPE, stdout=subprocess.DEVNULL, bufsize=0)
+        child.stdin.write(archive)
+        return child
+
+    def files():
+        return host.jaco("exec", "bound/box", "--", "ls", "/data").stdout.split()
+
+    with start(pack("half")[:512]) as child:
+        wait_for("the upload", lambda: "jaco-reads." in str(cluster.n2.api.call("GET", "/containers/json?all=1")))
+        child.kill()
+    wait_for("nothing to be left of it", lambda: os.listdir(disk) == ["data"])
+
+    r = jaco(host, "volume", "import", "bound/data", "--wait", stdin=pack("new"))
+    assert r.returncode == 0, r.stderr
+    assert files() == os.listdir(disk / "data") == ["new"] and (disk / "data").stat().st_uid == 33
+    assert list(disk.glob("data.before-*/old"))
+
+    with start(pack("bad")) as child:
+        child.stdin.close()
+        wait_for("the switch", (disk / "data/bad").exists)
+        child.kill()
+    wait_for("the previous files", lambda: files() == ["new"])
+    assert list(disk.glob("data.failed-*/bad"))

@@ -175,10 +175,12 @@ struct copier *directories_begin(struct runtimed *rt, const struct wire_operatio
 	for (size_t i = 0; i < record->volumes.n; i++) {
 		const struct wire_operation_volume *one = &record->volumes.v[i];
 
-		if (one->from[0] != '/')
+		if (one->from[0] != '/' || jaco_str_eq(task, "find") || jaco_str_eq(task, "flush"))
 			continue;
 		if (jaco_str_eq(task, "discard")) {
 			json_object_del(node->disk, one->to);
+		} else if (jaco_str_eq(task, "prepare")) {
+			(void)disk_ensure(node, one->to, NULL);
 		} else if (jaco_str_eq(task, "demote")) {
 			if (!json_object_get(node->disk, one->to))
 				disk_rename(node, one->from, one->to);

@@ -335,6 +335,32 @@ struct engine_call *engine_volumes_list(struct engine *engine, const char *clust
 	return call;
 }
 
+static void volume_on_list_devices(struct request *request)
+{
+	const char *name;
+	json_t *volume;
+
+	json_object_foreach(request->node->disk, name, volume)
+	{
+		if (*sim_text(volume, "device"))
+			request->call.each.compose(request->call.ctx, name, NULL, NULL, false,
+						   sim_text(volume, "device"));
+	}
+	request_succeed(request);
+}
+
+struct engine_call *engine_compose_volumes(struct engine *engine,
+					   void (*each)(void *, const char *, const char *,
+							const char *, bool, const char *),
+					   engine_done_fn *done, void *ctx)
+{
+	struct engine_call *call =
+		request_plain(engine, READ_MS, volume_on_list_devices, "", done, ctx);
+
+	call->each.compose = each;
+	return call;
+}
+
 static void volume_on_inspect(struct request *request)
 {
 	const char *name = json_string_value(request->subject);
@@ -436,8 +462,6 @@ FINDS_NOTHING(engine_network_list, const char *cluster_id,
 FINDS_NOTHING(engine_image_list, void (*each)(void *, const struct engine_listed_image *))
 FINDS_NOTHING(engine_logs, const char *id, const struct engine_logs_options *options,
 	      demux_line_fn *on_line)
-FINDS_NOTHING(engine_compose_volumes,
-	      void (*each)(void *, const char *, const char *, const char *, bool, const char *))
 FINDS_NOTHING(engine_volume_users, const char *cluster_id, const char *volume,
 	      void (*each)(void *, const char *, const char *))
 FINDS_NOTHING(engine_volume_remote, const char *name, void (*each)(void *, const char *))

@@ -8,6 +8,7 @@
  *   ["write"]                 every running container writes a mark
  *   ["push"]                  every tag of the registry moves to a new version
  *   ["images", NODE]          the status is 1 if it has pulled any
+ *   ["input", PATH]           the next commands read that file as their standard input
  *   ["off", NODE], ["on", NODE]
  *   ["cut", NODE], ["connect", NODE]
  *   ["fill", NODE], ["free", NODE]
@@ -183,6 +184,8 @@ static int sim_obey(const json_t *words)
 	else if (jaco_str_eq(verb, "backups"))
 		program_set_backups(json_integer_value(json_array_get(words, 1)),
 				    1000 * json_integer_value(json_array_get(words, 2)));
+	else if (jaco_str_eq(verb, "input"))
+		return !freopen(json_string_value(json_array_get(words, 1)), "r", stdin);
 	else if (jaco_str_eq(verb, "quiet"))
 		ingress_report_quiet();
 	else if (jaco_str_eq(verb, "push"))

@@ -23,7 +23,8 @@ static bool program_is_running(const json_t *container)
 
 static bool program_has_role(const json_t *container, const char *role)
 {
-	return jaco_str_eq(sim_text(json_object_get(container, "env"), "ROLE"), role);
+	return !sim_number(container, "rejects") &&
+	       jaco_str_eq(sim_text(json_object_get(container, "env"), "ROLE"), role);
 }
 
 static int64_t program_setting(const json_t *container, const char *name)
@@ -277,11 +278,31 @@ static void program_start_backup(struct sim_node *node, json_t *container)
 		       is_files ? backup_ms : TASK_MS);
 }
 
+/* It crashes on BAD_NODE, and if its data begins with BAD_MARK. */
+static bool program_rejects(const struct sim_node *node, const json_t *container)
+{
+	int64_t bad = program_setting(container, "BAD_MARK");
+	const char *target;
+	json_t *mount;
+
+	json_object_foreach(json_object_get(container, "mounts"), target, mount)
+	{
+		json_t *marks =
+			json_object_get(disk_find(node, sim_text(mount, "source")), "marks");
+
+		if (bad && json_integer_value(json_array_get(marks, 0)) == bad)
+			return true;
+	}
+	return jaco_str_eq(sim_text(json_object_get(container, "env"), "BAD_NODE"), node->name);
+}
+
 void program_start(struct sim_node *node, json_t *container)
 {
 	int64_t delay_ms = program_setting(container, "START_DELAY_MS");
-	int64_t life_ms = program_life_ms(container);
+	int64_t life_ms;
 
+	sim_set(container, "rejects", program_rejects(node, container));
+	life_ms = program_life_ms(container);
 	program_flush_all(node);
 	sim_set(container, "state", ENGINE_RUNNING);
 	sim_set(container, "started", jaco_time_wall_ms());

@@ -607,8 +607,8 @@ def test_a_scoped_token_fills_a_volume_that_has_a_name(three, person):
     node.rpc("runtimed").call("obs.put", key="/obs/node/n1/volumes", value=msgpack.packb(
         {"volumes": [{"name": "ledger", "deployment": "books"}]}))
     person.context(node, "filler", issue(node, "filler", deployments=["books"], allow_privileged=True))
-    person.fails("unavailable", 69, "runtimed is not running", "volume", "import", "books/d",
-                 stdin="\0" * 10240)
+    person.fails("parse_failed", 65, "archive", "volume", "import", "books/d", stdin="\0")
+    person.ok("rpc", "operation.submit", '{"deployment": "books", "kind": "import", "part": "d"}')
 
 
 def test_a_scoped_token_acts_on_its_deployments_only(three):

@@ -149,6 +149,17 @@ const char *jaco_mounts_find_bound(const struct jaco_volume *volume)
 	return device && *device == '/' && options && strstr(options, "bind") ? device : NULL;
 }
 
+int jaco_mounts_check_load(const struct jaco_manifest *manifest, const struct jaco_service *service,
+			   struct jaco_err *err)
+{
+	const struct jaco_mount *only = jaco_mounts_find_only_data(service);
+
+	if (only && mounts_is_named(only) && !only->subpath &&
+	    jaco_mounts_find_bound(jaco_manifest_volume(manifest, only->source)))
+		return 0;
+	return jaco_mounts_check(manifest, service, err);
+}
+
 int jaco_mounts_check(const struct jaco_manifest *manifest, const struct jaco_service *service,
 		      struct jaco_err *err)
 {

@@ -43,9 +43,14 @@ const char *jaco_mounts_find_server(const struct jaco_volume *volume);
 /* The directory of the node that @volume, which may be NULL, binds by its driver_opts; or NULL. */
 const char *jaco_mounts_find_bound(const struct jaco_volume *volume);
 
-/* Check that a dump can be restored into @service.  Errors: VALIDATION_FAILED, with a remedy. */
+/* Check that plain volumes or directories can replace the data of @service.
+ * Errors: VALIDATION_FAILED, with a remedy. */
 int jaco_mounts_check(const struct jaco_manifest *manifest, const struct jaco_service *service,
 		      struct jaco_err *err);
+
+/* The same for the restore of a dump, which can also exchange the directory of one bound volume. */
+int jaco_mounts_check_load(const struct jaco_manifest *manifest, const struct jaco_service *service,
+			   struct jaco_err *err);
 
 /* The mount with JACO_MOUNTS_DATA; NULL if @service has none or several. */
 const struct jaco_mount *jaco_mounts_find_only_data(const struct jaco_service *service);
