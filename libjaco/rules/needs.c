@@ -149,18 +149,31 @@ static bool needs_is_missed(const struct jaco_copies *copies, const struct jaco_
 	       needs_had_files(copies, service, need->what, move->from);
 }
 
+static bool needs_uses_carried(const struct jaco_copies *copies, const struct jaco_needs_move *move,
+			       const char *service)
+{
+	for (size_t i = 0; i < copies->deployment->pieces.n; i++) {
+		const struct wire_piece *piece = &copies->deployment->pieces.v[i];
+
+		if (piece->name && wire_strs_has(&move->carried, piece->name) &&
+		    jaco_copies_is_used(copies, service, piece->place))
+			return true;
+	}
+	return false;
+}
+
 /* A directory without an id has never had files.  All nodes see the same network mount.  A reader
- * on a third node stays there with its anonymous volume, but a move mentions that. */
+ * on a third node can stay with its anonymous volume, unless it has found files in what moves. */
 static bool needs_is_left(const struct jaco_copies *copies, const struct jaco_needs_move *move,
 			  const char *service, const struct wire_copy *copy)
 {
 	const struct wire_piece *piece = jaco_records_piece(copies->deployment, copy->place);
 	const struct jaco_copies_member *to = jaco_copies_member(copies, move->to);
-	bool is_own =
-		copy->written && wire_strs_has(&copy->users, service) &&
-		(jaco_str_eq(copy->node, move->from) ||
-		 (move->counts_doubts && jaco_copies_is_anonymous(copies, copy))) &&
-		(!piece || jaco_records_is_user(piece, service));
+	bool is_own = copy->written && wire_strs_has(&copy->users, service) &&
+		      (jaco_str_eq(copy->node, move->from) ||
+		       (jaco_copies_is_anonymous(copies, copy) &&
+			(move->counts_doubts || needs_uses_carried(copies, move, service)))) &&
+		      (!piece || jaco_records_is_user(piece, service));
 	bool is_carried = piece && piece->name && wire_strs_has(&move->carried, piece->name);
 	const struct wire_service *user = jaco_records_service(copies->deployment, service);
 	const struct wire_need *need = JACO_FIND(user->needs.v, user->needs.n, .what, copy->place);

@@ -450,6 +450,7 @@ def test_reader_waits_for_the_settings_of_a_reinstalled_node(life, node, replica
 def test_anonymous_volume_of_a_reader_on_a_third_node_blocks_no_takeover(life):
     db, web = replace(DB, reads=("v2",)), replace(WEB, own="image")
     apply_apart(life, db, web)
+    life.must("node", "cordon", *life.ledger.nodes_of("web"))       # for the standby
     life.apply(Project((replace(db, standby="failover"), replace(web, reads=("v2",)))))
     life.wait(LOSS_S)
     (node,), homes = life.ledger.nodes_of("db"), life.ledger.nodes_of("web")

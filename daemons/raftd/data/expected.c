@@ -56,7 +56,8 @@ static void expected_add_copy(struct jaco_copies *copies, const struct wire_piec
 	copy.users.v = jaco_arena_alloc_n(copies->arena, piece->writers.n + piece->readers.n + 1,
 					  sizeof(*copy.users.v));
 	for (size_t i = 0; (user = jaco_records_get_user(copies->deployment, piece, i)); i++)
-		if (!user->job && !user->disposable && !jaco_records_has_copies(user))
+		if (!user->job && !user->disposable && !jaco_records_has_copies(user) &&
+		    (piece->writers.n > 0 || !jaco_copies_is_bound(copies, user->name)))
 			copy.users.v[copy.users.n++] = user->name;
 	(void)jaco_copies_add(copies, copy);
 }
@@ -70,6 +71,18 @@ static bool expected_uses_any(const struct wire_deployment *deployment, const ch
 	return false;
 }
 
+/* Does the switch take data away from @host?  The users on other nodes stay where they are. */
+static bool expected_is_source(const struct jaco_copies *copies, const char *host,
+			       const struct expected_switch *change)
+{
+	for (const struct wire_copy *copy = copies->v; copy < copies->v + copies->n; copy++)
+		if (jaco_str_eq(copy->node, host) &&
+		    (wire_strs_has(&change->replaced, copy->place) ||
+		     wire_strs_has(&change->places, copy->place)))
+			return true;
+	return false;
+}
+
 static void expected_leave_rest(const struct jaco_copies *copies, struct wire_copy *copy,
 				const struct expected_switch *change)
 {
@@ -77,6 +90,9 @@ static void expected_leave_rest(const struct jaco_copies *copies, struct wire_co
 		.v = jaco_arena_alloc_n(copies->arena, copy->users.n + 1, sizeof(*staying.v))};
 
 	if (jaco_str_eq(copy->node, change->node) || jaco_copies_find_backup(copies, copy->place))
+		return;
+	if (jaco_copies_is_anonymous(copies, copy) &&
+	    !expected_is_source(copies, copy->node, change))
 		return;
 	for (size_t i = 0; i < copy->users.n; i++)
 		if (!expected_uses_any(copies->deployment, copy->users.v[i], &change->places))
@@ -98,11 +114,11 @@ int expected_switch(struct draft *txn, const struct api_facts *facts,
 	member = jaco_copies_member(&copies, change->node);
 	if (change->node && !member)
 		return jaco_err_set(err, JACO_NODE_NOT_FOUND, "there is no node %s", change->node);
+	for (size_t i = 0; change->leaves_rest && i < copies.n; i++)
+		expected_leave_rest(&copies, &copies.v[i], change);
 	for (size_t i = 0; i < copies.n; i++) {
 		struct wire_copy copy = copies.v[i];
 
-		if (change->leaves_rest)
-			expected_leave_rest(&copies, &copy, change);
 		if (!jaco_path_is_below_any(copy.place, change->replaced.v, change->replaced.n) &&
 		    !(member &&
 		      jaco_path_is_below_any(copy.place, change->places.v, change->places.n)))
