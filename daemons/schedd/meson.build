@@ -1,7 +1,7 @@
 libschedd_plan = static_library('schedd-plan',
     files('data/operation.c', 'data/operation_node.c', 'pass.c', 'place/constraint.c', 'place/data.c',
           'place/absence.c',
-          'place/drain.c', 'place/placement.c', 'place/rebalance.c', 'place/scale.c', 'place/without.c', 'plan.c',
+          'place/drain.c', 'place/placement.c', 'place/rebalance.c', 'place/scale.c', 'plan.c',
           'release/content.c', 'release/drill.c', 'release/facts.c', 'release/hold.c', 'release/hourly.c',
           'release/cause.c', 'release/job.c', 'release/migration.c',
           'release/order.c',
@@ -13,7 +13,8 @@ libschedd_plan = static_library('schedd-plan',
 dep_schedd_plan = declare_dependency(link_with: libschedd_plan, dependencies: dep_model)
 
 libschedd = static_library('schedd',
-    files('commit.c', 'data/expected.c', 'data/standby.c', 'data/standby_predict.c',
+    files('commit.c', 'data/expected.c', 'data/standby.c',
+          'forecast/actors.c', 'forecast/forecast.c', 'forecast/future.c',
           'fill.c', 'focus.c', 'rebalance_api.c',
           'release/remembered.c', 'schedd.c', 'world/needed.c',
           'world/operation_record.c', 'world/record.c', 'world/requests.c'),

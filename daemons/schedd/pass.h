@@ -148,8 +148,8 @@ bool drain_awaits_successor(const struct plan_pass *pass, const struct world_rep
 /* Must it then keep serving, since nothing shows yet that its successor does? */
 bool drain_doubts_successor(const struct plan_pass *pass, const struct world_replica *replica);
 void drain_follow_absences(struct plan_pass *pass); /* last in a pass */
-/* Does @replica stay in any drain?  Its data is there, or none of its other hosts is a member. */
-bool drain_is_bound(const struct world *world, const struct world_replica *replica);
+/* Why @replica cannot leave its node, or NULL.  This changes the service at hand of @placement. */
+const char *drain_find_obstacle(struct placement *placement, const struct world_replica *replica);
 bool drain_must_move(const struct plan_pass *pass, const struct world_replica *replica,
 		     const char **out_why);
 

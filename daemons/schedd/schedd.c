@@ -10,11 +10,12 @@
 #include "daemons/schedd/data/expected.h"
 #include "daemons/schedd/data/standby.h"
 #include "daemons/schedd/fill.h"
-#include "daemons/schedd/place/without.h"
+#include "daemons/schedd/forecast/forecast.h"
 #include "daemons/schedd/release/remembered.h"
 #include "libjaco/base/fault.h"
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"
+#include "libjaco/daemon/keys.h"
 #include "libjaco/status/report/report.h"
 #include "libjaco/status/report/standby.h"
 
@@ -24,7 +25,6 @@
 #define RESUBSCRIBE_MS       500
 #define ROLLBACK_HOLD_MS     5000
 #define ROLLBACK_DEADLINE_MS 10000
-#define WITHOUT_MAX          2000
 
 #include "libjaco/wire/pass_methods.h"
 #define METHOD(d, m, n, in, out, r, f) JACO_THUNK(struct schedd, d, m, in)
@@ -455,36 +455,16 @@ int schedd_on_without(struct schedd *schedd, struct jaco_call *call,
 		      const struct wire_without_query *req, struct jaco_err *err)
 {
 	struct jaco_daemon *daemon = schedd->daemon;
-	struct wire_without_answer answer = {.has = 0};
-	struct without_row *rows;
-	struct world world;
-	size_t n;
+	struct forecast_input in = {&daemon->view, daemon->host, schedd_read_clock(schedd),
+				    daemon->config.reschedule_after};
+	struct wire_without_answer answer;
 
 	if (!daemon->view.is_loaded)
 		return jaco_err_set(err, JACO_UNAVAILABLE,
 				    "the state has not been received from raftd yet");
-	schedd_fill_world(schedd, &world, call->arena);
-	if (!world_node(&world, req->host))
+	if (!jaco_keys_find_node(&daemon->view, req->host))
 		return jaco_err_set(err, JACO_NODE_NOT_FOUND, "there is no node %s", req->host);
-	rows = (!req->planned ? without_node
-		: req->drain  ? without_node_drained
-			      : without_node_planned)(&world, req->host, call->arena, &n);
-	answer.replicas.n = JACO_MIN(n, (size_t)WITHOUT_MAX);
-	answer.omitted = (uint32_t)(n - answer.replicas.n);
-	for (size_t i = answer.replicas.n; i < n; i++)
-		answer.omitted_missing += !rows[i].to;
-	answer.replicas.v =
-		jaco_arena_alloc_n(call->arena, n + 1, sizeof(*answer.replicas.v));
-	for (size_t i = 0; i < answer.replicas.n; i++)
-		answer.replicas.v[i] = (struct wire_without_row){.id = rows[i].id,
-								 .deployment = rows[i].deployment,
-								 .service = rows[i].service,
-								 .to = rows[i].to,
-								 .code = rows[i].code,
-								 .message = rows[i].message};
-	for (size_t i = 0; i < answer.replicas.n && !req->planned; i++)
-		standby_predict(&answer.replicas.v[i], &daemon->view, &world, call->arena);
-	standby_predict_waits(&answer, &world, req->host, call->arena);
+	answer = forecast_answer(&in, req, call->arena);
 	jaco_call_reply(call, schedd_without, &answer);
 	return 0;
 }

@@ -66,22 +66,29 @@ def partition(life, dice):
     isolate(life, choose_node(life, dice), LOSS_S // 2)
 
 
+def list_predicted(life, node):
+    """The rows of its servers."""
+    return [row for row in life.get("status", "--without", node).get("replicas", ())
+            if (life.project.find(row["service"]) or life.guest).role == "server"]
+
+
 def list_promised(life, node):
     """The servers that would continue on another node."""
-    return [row for row in life.get("status", "--without", node).get("replicas", ())
-            if row.get("to") and (life.project.find(row["service"]) or life.guest).role == "server"]
+    return [row for row in list_predicted(life, node) if row.get("to")]
 
 
 def lose(life, dice):
     """The node returns in the end."""
     def check():
-        for row in promised:
-            if not life.ledger.releases_of(row["service"]):
-                raise Violation("prediction", "status --without %s promised %s on %s" % (
-                    node, row["service"], row["to"]), service=row["service"])
+        for name in sorted({row["service"] for row in rows}):
+            n = (life.project.find(name) or life.guest).replicas
+            n -= sum(row["service"] == name and not row.get("to") for row in rows)
+            if len(life.ledger.releases_of(name)) != n:
+                raise Violation("prediction", "%s has not the %d replicas that status --without %s predicted: %s" % (
+                    name, n, node, [row for row in rows if row["service"] == name]), service=name)
         life.check_outage_is_reported()
     node = choose_node(life, dice)
-    promised = list_promised(life, node)
+    rows = list_predicted(life, node)
     cut_power(life, node)
     life.settle(LOSS_S, check)
     for s in [s for s in life.project.active if s.standby == "manual" and not life.ledger.releases_of(s.name)][:1]:

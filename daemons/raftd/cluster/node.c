@@ -14,8 +14,9 @@
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"
 #include "libjaco/daemon/keys.h"
-#include "libjaco/rules/needs.h"
+#include "libjaco/rules/drain.h"
 #include "libjaco/rules/sites.h"
+#include "libjaco/rules/standby.h"
 
 #define AUDIT_BYTES 4096 /* of labels changed at once; more are not all named */
 
@@ -32,54 +33,56 @@ static int read_node(struct raftd *raftd, struct jaco_call *call, const char *ho
 
 /* --- may it be drained? --- */
 
-/* Why @service needs @host, although its files name no data that it writes; or NULL. */
-static const char *drain_find_other_tie(const struct api_facts *facts, const char *host,
-					const struct wire_deployment *deployment,
-					const struct wire_service *service)
+static struct jaco_drain_facts drain_read_facts(const struct api_facts *facts, const char *host,
+						const struct wire_deployment *deployment,
+						const struct wire_service *service, bool is_done)
 {
 	jaco_auto(jaco_arena) struct jaco_arena scratch = JACO_ARENA_INIT;
-	const struct jaco_site *site;
-	struct jaco_copies copies;
+	struct jaco_copies copies = jaco_copies_read(facts->view, deployment, &scratch);
 	bool is_early;
+	const struct jaco_site *site =
+		&jaco_sites_decide(&copies, &is_early)[service - deployment->services.v];
+	bool is_here = !is_done && jaco_sites_has(&copies, site->nodes, host);
+	struct jaco_drain_facts out = {
+		.has_data =
+			(service->stateful && !service->reschedule) || (site->is_bound && is_here),
+		.is_promotable = jaco_standby_find(facts->view, deployment, service->name)
+					 .takeover.serves_drain,
+		.is_tied = site->is_tied && is_here,
+		.need = site->need ? jaco_needs_name(site->need, facts->arena) : NULL,
+		.is_pinned = service->hosts.n > 0};
 
-	if (service->needs.n == 0 &&
-	    !jaco_keys_find_expected(
-		    facts->view,
-		    jaco_arena_printf(&scratch, "%s/" JACO_COPIES_PART, deployment->name)))
-		return NULL;
-	copies = jaco_copies_read(facts->view, deployment, &scratch);
-	jaco_copies_read_members(&copies);
-	site = &jaco_sites_decide(&copies, &is_early)[service - deployment->services.v];
-	if (!(site->is_bound || site->is_tied) || !jaco_sites_has(&copies, site->nodes, host))
-		return NULL;
-	return site->need ? jaco_arena_printf(facts->arena, "no other node has %s",
-					      jaco_needs_name(site->need, facts->arena))
-			  : "its data is on that node";
+	for (size_t i = 0; i < service->hosts.n; i++)
+		out.is_pinned &= jaco_str_eq(service->hosts.v[i], host) ||
+				 !jaco_keys_find_node(facts->view, service->hosts.v[i]);
+	return out;
 }
 
-/* Why the replica cannot go to another node, or NULL. */
-static const char *bound_by(const struct api_facts *facts, const char *host,
-			    const struct wire_replica *replica)
+/* Add @replica to @names if it is bound to @host.  A person may get further with its standby. */
+static void drain_add_name(const struct api_facts *facts, const char *host,
+			   const struct wire_replica *replica, struct jaco_buf *names)
 {
 	const struct wire_deployment *deployment =
 		jaco_keys_find_deployment(facts->view, replica->deployment);
 	const struct wire_service *service =
 		deployment ? deploy_service(deployment, replica->service) : NULL;
+	struct jaco_standby_seen seen =
+		jaco_standby_find(facts->view, deployment, replica->service);
 	const char *why = NULL;
 
-	if (!service || service->placement == JACO_PLACE_GLOBAL || (service->job && replica->done))
-		return NULL;
-	if (service->stateful && !service->reschedule)
-		why = promotion_why_stays(facts, deployment, service);
-	else if (!replica->done)
-		why = drain_find_other_tie(facts, host, deployment, service);
-	if (why)
-		return why;
-	for (size_t i = 0; i < service->hosts.n; i++)
-		if (strcmp(service->hosts.v[i], host) != 0 &&
-		    jaco_keys_find_node(facts->view, service->hosts.v[i]))
-			return NULL;
-	return service->hosts.n ? "it may run on no other node" : NULL;
+	if (service && service->placement != JACO_PLACE_GLOBAL && !(service->job && replica->done))
+		why = jaco_drain_why_bound(
+			drain_read_facts(facts, host, deployment, service, replica->done),
+			facts->arena);
+	if (!why)
+		return;
+	if (seen.takeover.refusal == JACO_TAKEOVER_UNFIT)
+		why = jaco_needs_describe(&seen.gap, seen.record->node, facts->arena);
+	else if (!seen.takeover.refusal && (seen.is_primary_away || seen.facts.is_local))
+		why = jaco_arena_printf(facts->arena, "%s%s; first run `jaco promote %s/%s`", why,
+					seen.is_primary_away ? ", which is unreachable" : "",
+					replica->deployment, seen.record->service);
+	jaco_buf_printf(names, "%s%s (%s)", names->n ? ", " : "", replica->id, why);
 }
 
 /* Refuse with the list of what cannot move.  Errors: CONFLICT. */
@@ -93,12 +96,9 @@ static int drain_check(struct raftd *raftd, struct jaco_arena *arena, const char
 		return jaco_err_pass(err);
 	JACO_VIEW_FOREACH_RECORD(facts->view, "/replica/", wire_replica, replica) {
 		size_t n = replica->generations.n;
-		const char *why = n && strcmp(replica->generations.v[n - 1].host, host) == 0
-					  ? bound_by(facts, host, replica)
-					  : NULL;
 
-		if (why)
-			jaco_buf_printf(&names, "%s%s (%s)", names.n ? ", " : "", replica->id, why);
+		if (n && strcmp(replica->generations.v[n - 1].host, host) == 0)
+			drain_add_name(facts, host, replica, &names);
 	}
 	if (names.n == 0)
 		return 0;

@@ -312,30 +312,6 @@ const char *promotion_describe_instead(const struct api_facts *facts,
 	return NULL;
 }
 
-const char *promotion_why_stays(const struct api_facts *facts,
-				const struct wire_deployment *deployment,
-				const struct wire_service *service)
-{
-	const struct wire_service *owner =
-		service->standby_of ? deploy_service(deployment, service->standby_of) : NULL;
-	struct jaco_takeover verdict = {.refusal = JACO_TAKEOVER_INCOMPLETE};
-	const struct wire_standby *standby =
-		owner ? promotion_find(facts, deployment, owner) : NULL;
-
-	if (standby)
-		verdict = promotion_decide(facts, standby, false);
-	if (verdict.serves_drain)
-		return NULL;
-	if (standby && verdict.refusal == JACO_TAKEOVER_UNFIT)
-		return promotion_describe_gap(facts, standby);
-	if (verdict.refusal || verdict.cause != JACO_TAKEOVER_UNREACHABLE)
-		return "its data is on that node";
-	return jaco_arena_printf(facts->arena,
-				 "its data is on that node, which is unreachable; first run `jaco "
-				 "promote %s/%s`",
-				 deployment->name, owner->name);
-}
-
 void promotion_list_for_drain(const struct api_facts *facts, const char *host,
 			      struct wire_drain_plan *out)
 {

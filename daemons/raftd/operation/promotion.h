@@ -29,11 +29,6 @@ const char *promotion_describe_instead(const struct api_facts *facts,
 				       const struct wire_deployment *deployment,
 				       const struct wire_operation *restore);
 
-/* Why a drain cannot move @service, which has data; NULL if it can count on a standby. */
-const char *promotion_why_stays(const struct api_facts *facts,
-				const struct wire_deployment *deployment,
-				const struct wire_service *service);
-
 /* Add the standbys that a drain of @host would promote to @out. */
 void promotion_list_for_drain(const struct api_facts *facts, const char *host,
 			      struct wire_drain_plan *out);

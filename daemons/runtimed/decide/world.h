@@ -10,19 +10,6 @@
 #include "libjaco/daemon/view.h"
 #include "libjaco/model/manifest/manifest.h"
 
-/* The first depends_on of @service that does not hold, as "db (service_healthy)" in @out; false
- * when all hold.  Any replica on any node will do, as long as it is wanted there: one that is about
- * to end, or of a deployment that was deleted, is not.  A job must have completed as @revision,
- * whose @manifest it is, describes it; the run of another revision does not count.
- * With @skips_down, a service that is lost or failing counts as well, unless it must complete. */
-bool world_unmet(const struct jaco_view *view, const struct jaco_manifest *manifest,
-		 uint64_t revision, const struct jaco_service *service, bool skips_down, char *out,
-		 size_t bytes);
-
-/* Is a replica of a dependency of @service being replaced, or about to be? */
-bool world_is_dependency_changing(const struct jaco_view *view, const struct wire_deployment *now,
-				  const struct wire_service *service);
-
 /* The newest change of the subnet records of @service's networks on @host: what firewall and DNS
  * must have applied.  0: it has none. */
 uint64_t world_gate_revision(const struct jaco_view *view, const char *deployment,

@@ -60,6 +60,7 @@
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/keys.h"
 #include "libjaco/model/cron.h"
+#include "libjaco/rules/depends.h"
 #include "libjaco/rules/older_data.h"
 #include "libjaco/wire/records.h"
 
@@ -98,7 +99,7 @@ static void want(struct runtimed *rt, const struct wire_replica *replica,
 			  (record->by_user || !service->one_shot);
 	slot->is_behind = is_kept && (gen->revision != record->revision ||
 				      (slot->r.state == JACO_REPLICA_FAILED && slot->may_retry &&
-				       world_is_dependency_changing(rt->view, record, service)));
+				       jaco_depends_is_changing(rt->view, record, service)));
 	slot->asked_at = asked_at;
 	slot->intent = gen->intent == JACO_INTENT_DRAIN && !gen->suspended ? PLAN_DRAIN : PLAN_RUN;
 	slot->is_held = gen->intent == JACO_INTENT_PREPARE;
@@ -424,17 +425,17 @@ static bool reconcile_must_wait(struct slot *slot, const struct plan_facts *f, c
 	const struct jaco_view *view = slot->rt->view;
 	const struct jaco_manifest *manifest = slot->spec->manifest;
 	bool is_new = !f->has_container || f->container == ENGINE_CREATED;
-	bool is_unmet =
-		(is_new || slot->is_early) &&
-		world_unmet(view, manifest, slot->revision, slot->service, false, unmet, bytes);
+	bool is_unmet = (is_new || slot->is_early) &&
+			jaco_depends_unmet(view, manifest, slot->revision, slot->service, false,
+					   unmet, bytes);
 
 	if (slot->is_early && !is_unmet)
 		slot->r.restart = BACKOFF_INIT;
 	slot->is_early = is_unmet && slot->ran_before;
 	if (!slot->is_early || backoff_is_exhausted(&slot->r.restart, f->restart_budget))
 		return is_unmet;
-	return is_new &&
-	       world_unmet(view, manifest, slot->revision, slot->service, true, unmet, bytes);
+	return is_new && jaco_depends_unmet(view, manifest, slot->revision, slot->service, true,
+					    unmet, bytes);
 }
 
 /* A job with the schedule @older-data runs in the place of its service, so it needs the same. */
@@ -449,8 +450,9 @@ static void reconcile_add_older_data_facts(const struct slot *slot, struct plan_
 	if (!own->job)
 		f->awaited_job = jaco_older_data_read(slot->rt->view, record, own->name).job;
 	else if (jaco_str_eq(own->job->schedule, JACO_CRON_OLDER_DATA) &&
-		 world_unmet(slot->rt->view, manifest, slot->revision,
-			     jaco_manifest_service(manifest, own->copy_of), false, unmet, bytes))
+		 jaco_depends_unmet(slot->rt->view, manifest, slot->revision,
+				    jaco_manifest_service(manifest, own->copy_of), false, unmet,
+				    bytes))
 		f->unmet = unmet;
 }
 

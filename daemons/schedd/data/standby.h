@@ -34,11 +34,3 @@ bool standby_plan(struct standby_plan *out, const struct jaco_view *view,
 
 /* Would the same plan follow from both reports of a node?  Mere progress changes none. */
 bool standby_is_routine(const struct wire_obs_standbys *a, const struct wire_obs_standbys *b);
-
-/* Fill in what becomes of @row, a replica on a node that fails, if it has a standby. */
-void standby_predict(struct wire_without_row *row, const struct jaco_view *view,
-		     const struct world *world, struct jaco_arena *arena);
-
-/* After that, for all rows of @host: a migration runs again on the copy, if it can. */
-void standby_predict_waits(struct wire_without_answer *answer, const struct world *world,
-			   const char *host, struct jaco_arena *arena);

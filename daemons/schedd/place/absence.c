@@ -30,18 +30,18 @@ static bool absence_is_rollout_stopped(const struct world *world,
 	       !jaco_str_eq(replica->now.spec_hash, service->spec_hash);
 }
 
-static bool absence_has_elsewhere(struct placement *placement, const struct world_service *service,
-				  const struct world_replica *replica)
+bool absence_has_elsewhere(struct placement *placement, const struct world_service *service,
+			   const struct world_replica *replica,
+			   struct placement_reasons *out_reasons)
 {
 	const struct world *world = placement->world;
 	size_t n, from = (size_t)(world_node(world, replica->now.host) - world->nodes), to;
 	const struct world_replica *all =
 		world_replicas(world, service->deployment, service->name, &n);
-	struct placement_reasons reasons;
 
 	placement_begin(placement, service, all, n);
 	placement_remove(placement, from);
-	to = placement_choose(placement, replica->index, &reasons);
+	to = placement_choose(placement, replica->index, out_reasons);
 	placement_add(placement, from);
 	return to != PLACEMENT_NONE && to != from;
 }
@@ -51,6 +51,7 @@ const char *absence_why_stays(struct placement *placement, const struct world_re
 	const struct world *world = placement->world;
 	const struct world_service *service =
 		world_service(world, replica->deployment, replica->service);
+	struct placement_reasons reasons;
 
 	if (!service || service->job || replica->phase == WORLD_LEAVING ||
 	    !world_node(world, replica->now.host))
@@ -63,8 +64,9 @@ const char *absence_why_stays(struct placement *placement, const struct world_re
 		return NULL; /* it is moving */
 	if (absence_is_rollout_stopped(world, service, replica))
 		return "its rollout is paused";
-	return absence_has_elsewhere(placement, service, replica) ? NULL
-								  : "no other node can take it";
+	return absence_has_elsewhere(placement, service, replica, &reasons)
+		       ? NULL
+		       : "no other node can take it";
 }
 
 size_t absence_find_return(struct placement *placement, const struct world_replica *replica)

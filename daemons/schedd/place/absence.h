@@ -15,6 +15,11 @@ int64_t absence_due_ms(const struct world_node *node);
 bool absence_has_data(const struct world *world, const struct world_service *service,
 		      const struct world_replica *replica);
 
+/* Would another node take @replica?  This changes the service at hand of @placement. */
+bool absence_has_elsewhere(struct placement *placement, const struct world_service *service,
+			   const struct world_replica *replica,
+			   struct placement_reasons *out_reasons);
+
 /* Why @replica would stay on its node during an absence; NULL if it moves, or its standby takes
  * over.  This changes the service at hand of @placement. */
 const char *absence_why_stays(struct placement *placement, const struct world_replica *replica);

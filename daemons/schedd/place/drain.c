@@ -20,6 +20,7 @@
 #include "daemons/schedd/place/data.h"
 #include "libjaco/base/str.h"
 #include "libjaco/model/ids.h"
+#include "libjaco/rules/drain.h"
 
 #define NAMED_MAX 5 /* replicas in a message for people */
 
@@ -513,23 +514,45 @@ static bool has_container_on(const struct world_replica *replica, const char *ho
 	       (world_has_old_container(replica) && strcmp(replica->old.host, host) == 0);
 }
 
-bool drain_is_bound(const struct world *world, const struct world_replica *replica)
+static const char *drain_why_bound(const struct world *world, const struct world_replica *replica,
+				   struct jaco_arena *arena)
 {
 	const struct world_service *service =
 		world_service(world, replica->deployment, replica->service);
+	const char *host = replica->now.host;
+	struct jaco_drain_facts facts;
 
 	if (!service)
-		return false;
-	if (service->is_stateful && !service->is_rescheduled)
-		return !service->is_promotable;
-	if (service->is_tied &&
-	    jaco_str_is_in(replica->now.host, service->holders, service->n_holders))
-		return true;
+		return NULL;
+	facts = (struct jaco_drain_facts){
+		.has_data = service->is_stateful && !service->is_rescheduled,
+		.is_promotable = service->is_promotable,
+		.is_tied = service->is_tied &&
+			   jaco_str_is_in(host, service->holders, service->n_holders),
+		.need = service->rare_need,
+		.is_pinned = service->n_hosts > 0};
 	for (size_t i = 0; i < service->n_hosts; i++)
-		if (strcmp(service->hosts[i], replica->now.host) != 0 &&
-		    world_node(world, service->hosts[i]))
-			return false;
-	return service->n_hosts > 0;
+		facts.is_pinned &= jaco_str_eq(service->hosts[i], host) ||
+				   !world_node(world, service->hosts[i]);
+	return jaco_drain_why_bound(facts, arena);
+}
+
+const char *drain_find_obstacle(struct placement *placement, const struct world_replica *replica)
+{
+	const struct world_service *service =
+		world_service(placement->world, replica->deployment, replica->service);
+	const char *why = drain_why_bound(placement->world, replica, placement->arena);
+	struct placement_reasons reasons;
+
+	if (!service || replica->is_global || service->is_promotable)
+		return NULL;
+	if (why || absence_has_elsewhere(placement, service, replica, &reasons))
+		return why;
+	if (service->network_of && service->network_of[0])
+		return jaco_arena_printf(placement->arena, "it runs next to %s",
+					 service->network_of);
+	return jaco_arena_printf(placement->arena, "no other node can take it (%s)",
+				 placement_explain(placement, &reasons));
 }
 
 /* A container whose record has gone, or gone elsewhere, and that has not ended yet. */
@@ -552,8 +575,6 @@ static const char *why_left(const struct world *world, const struct world_node *
 	const struct world_service *service =
 		world_service(world, replica->deployment, replica->service);
 
-	if (drain_is_bound(world, replica))
-		return "bound to it";
 	if (replica->phase != WORLD_SETTLED)
 		return "its successor is not ready";
 	if (service && service->job)
@@ -583,6 +604,7 @@ static unsigned count_left(const struct world *world, const struct world_node *n
 	for (size_t i = 0; i < world->n_replicas; i++) {
 		const struct world_replica *replica = &world->replicas[i];
 		const char *why;
+		bool is_bound;
 
 		if (replica->is_done || !has_container_on(replica, node->name))
 			continue;
@@ -593,8 +615,9 @@ static unsigned count_left(const struct world *world, const struct world_node *n
 			name_left(out_stay, n_stay++, replica->id, why);
 			continue;
 		}
-		why = why_left(world, node, replica);
-		if (node->drain_force && drain_is_bound(world, replica))
+		is_bound = drain_why_bound(world, replica, arena);
+		why = is_bound ? "bound to it" : why_left(world, node, replica);
+		if (node->drain_force && is_bound)
 			name_left(out_stay, n_stay++, replica->id, why);
 		else
 			name_left(out_names, n++, replica->id, why);

@@ -32,7 +32,6 @@
  *   used shop/web 10s                       its last request; without a time: it has one now
  *   wake shop/web                           a request waits for it
  *   history shop/tidy                       the runs of a job
- *   blockers n1                             the replicas that would block its drain
  *   refuse shop 2 why                       raftd will not take that revision back
  *   plan */
 #include <inttypes.h>
@@ -40,7 +39,6 @@
 #include <string.h>
 
 #include "daemons/schedd/place/rebalance.h"
-#include "daemons/schedd/place/without.h"
 #include "daemons/schedd/plan.h"
 #include "libjaco/base/limits.h"
 #include "libjaco/base/mem.h"
@@ -314,28 +312,6 @@ static void do_plan(void)
 	jaco_arena_fini(&arena);
 }
 
-/* Nothing of it stays: the next line finds the world as it was. */
-static void do_without(const char *verb, const char *host)
-{
-	struct jaco_arena arena = JACO_ARENA_INIT;
-	struct world dream = scene.world;
-	bool is_drain = strcmp(verb, "blockers") == 0;
-	struct without_row *rows;
-	size_t n;
-
-	dream.nodes = jaco_arena_alloc_n(&arena, scene.world.n_nodes, sizeof(*dream.nodes));
-	memcpy(dream.nodes, scene.world.nodes, scene.world.n_nodes * sizeof(*dream.nodes));
-	rows = (is_drain ? without_node_drained : without_node)(&dream, host, &arena, &n);
-	printf("%s %s\n", verb, host);
-	for (size_t i = 0; is_drain && i < n; i++)
-		printf("%s: %s\n", rows[i].id, rows[i].message);
-	for (size_t i = 0; !is_drain && i < n; i++)
-		printf("%s %s%s%s%s\n", rows[i].id, rows[i].to ? "goes to " : "is missing, ",
-		       rows[i].to ? rows[i].to : rows[i].code, rows[i].to ? "" : ": ",
-		       rows[i].to ? "" : rows[i].message);
-	jaco_arena_fini(&arena);
-}
-
 static void do_rebalance(void)
 {
 	struct jaco_arena arena = JACO_ARENA_INIT;
@@ -446,8 +422,6 @@ static void play(char *line)
 		do_wake(strtok_r(NULL, " ", &save));
 	} else if (strcmp(verb, "history") == 0) {
 		do_history(strtok_r(NULL, " ", &save));
-	} else if (strcmp(verb, "without") == 0 || strcmp(verb, "blockers") == 0) {
-		do_without(verb, strtok_r(NULL, " ", &save));
 	} else {
 		words_die("unknown verb", verb);
 	}

@@ -2,6 +2,7 @@
 #include "daemons/runtimed/decide/world.h"
 
 #include "libjaco/base/str.h"
+#include "libjaco/rules/depends.h"
 #include "tests/lib/test.h"
 
 static struct jaco_view view;
@@ -58,8 +59,8 @@ static bool unmet_in(uint64_t revision, enum jaco_condition condition, bool requ
 	struct jaco_manifest manifest = {.deployment = "shop", .services = services,
 					 .n_services = 2};
 	char text[100];
-	bool is_unmet = world_unmet(&view, &manifest, revision, &services[1], skips_down, text,
-				    sizeof(text));
+	bool is_unmet = jaco_depends_unmet(&view, &manifest, revision, &services[1], skips_down,
+					   text, sizeof(text));
 
 	if (is_unmet)
 		JT_NOT_NULL(strstr(text, "db (service_"));
@@ -126,10 +127,10 @@ JT_CASE(a_migration_passes_its_dependencies_on)
 	view = (struct jaco_view){.loop = NULL};
 	want("migrate", "b", JACO_INTENT_RUN, true);
 	want("db", "b", JACO_INTENT_RUN, false);
-	JT_TRUE(world_unmet(&view, &manifest, 1, &all[2], false, text, sizeof(text)));
+	JT_TRUE(jaco_depends_unmet(&view, &manifest, 1, &all[2], false, text, sizeof(text)));
 	JT_NOT_NULL(strstr(text, "db (service_healthy)"));
 	put_replica("db", JACO_REPLICA_RUNNING, true, 5);
-	JT_FALSE(world_unmet(&view, &manifest, 1, &all[2], false, text, sizeof(text)));
+	JT_FALSE(jaco_depends_unmet(&view, &manifest, 1, &all[2], false, text, sizeof(text)));
 	jaco_view_close(&view);
 }
 

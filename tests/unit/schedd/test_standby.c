@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "daemons/schedd/fill.h"
+#include "daemons/schedd/forecast/forecast.h"
 #include "daemons/schedd/plan.h"
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"
@@ -809,10 +810,10 @@ JT_CASE(a_copy_takes_over_if_its_service_has_ended_with_the_engine)
 
 static struct wire_without_row without_n1(void)
 {
-	struct wire_without_row row = {.deployment = "shop", .service = "db"};
+	struct forecast_input in = {&the.view, "n3", the.now_ms, the.reschedule_ms};
 
-	standby_predict(&row, &the.view, &the.world, &the.arena);
-	return row;
+	return forecast_answer(&in, &(struct wire_without_query){.host = "n1"}, &the.arena)
+		.replicas.v[0];
 }
 
 static bool is_promotion_advised(void)
