@@ -10,6 +10,7 @@ from generated_project import GUEST, NAME, Project, Service, part_name, write_se
 from generated_rules import Violation
 
 STORAGE = '{"env": {"RESTIC_REPOSITORY": "s3:none", "RESTIC_PASSWORD": "x"}}'
+FIRST_IMPORTED = 1000000    # above the marks of all containers
 
 
 def format_part(life, piece):
@@ -43,6 +44,17 @@ def restore_piece(life, piece):
 def restore(life, dice):
     if life.project.parts:
         restore_piece(life, dice.choice(life.project.parts))
+
+
+def import_piece(life, piece):
+    marks = {FIRST_IMPORTED + len(life.transcript)}
+    life.cluster.offer_archive(marks)
+    replace_data(life, piece, marks, "volume", "import", format_part(life, piece))
+
+
+def import_archive(life, dice):
+    if pieces := sorted(set(life.project.parts) - {"relative"}):
+        import_piece(life, dice.choice(pieces))
 
 
 def apply_guest(life, guest, volume):
@@ -81,7 +93,7 @@ def share(life, dice):
         return
     piece, known = dice.choice(pieces), set(life.known)
     volume = add_guest(life, piece, is_writer=dice.random() < 0.5)
-    switches = [lambda: restore_piece(life, piece),
+    switches = [lambda: restore_piece(life, piece), lambda: import_piece(life, piece),
                 lambda: life.jaco("volume", "move", format_part(life, piece), dice.choice(NODES))]
     if generated_commands.list_standbys(life):
         switches += [lambda: generated_commands.promote(life, dice), lambda: generated_failures.lose(life, dice)]

@@ -17,7 +17,8 @@ Step = collections.namedtuple("Step", "name seed")
 History = collections.namedtuple("History", "project steps")
 WEIGHTS = {**generated_commands.WEIGHTS, **generated_failures.WEIGHTS}
 # The chances of the steps that need data.  They are put between the others.
-DATA_STEPS = {generated_data.restore: 0.2, generated_data.share: 0.25, generated_failures.stall_standby: 0.1}
+DATA_STEPS = {generated_data.restore: 0.2, generated_data.share: 0.25, generated_failures.stall_standby: 0.1,
+              generated_data.import_archive: 0.15}
 STEPS = {step.__name__: step for step in (*WEIGHTS, *DATA_STEPS, generated_commands.move_tags, generated_failures.join,
                                           generated_commands.restart_after_pause, fail_meanwhile)}
 

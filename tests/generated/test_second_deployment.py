@@ -5,7 +5,7 @@ import random
 
 import pytest
 
-from generated_data import add_guest, release_and_roll_back, restore_piece
+from generated_data import add_guest, import_piece, release_and_roll_back, restore_piece
 from generated_failures import lose
 from generated_life import NODES, Life
 from generated_project import Project, Service
@@ -14,6 +14,7 @@ from generated_simulator import Simulated
 
 SWITCHES = {
     "restore": lambda life: restore_piece(life, "v1"),
+    "import": lambda life: import_piece(life, "v1"),
     "move": lambda life: life.must("volume", "move", "gen/v1", min(set(NODES) - life.ledger.nodes_of("db")), "--yes"),
     "promotion": lambda life: life.must("promote", "gen/db", "--yes"),
     "takeover": lambda life: lose(life, random.Random(0))}

@@ -16,7 +16,7 @@
 
 #define ROWS_MAX    2000   /* as in without_answer */
 #define PATIENCE_MS 240000 /* for the next replica to leave, beyond reschedule_after and a fence */
-/* The real passes wait meanwhile.  A failure needs few passes, but a drain some for each replica. */
+/* The real passes wait meanwhile.  A failure needs few, but a drain some for each replica. */
 #define PASSES_MIN  40
 #define RECORDS_MAX 200000 /* that all further passes read */
 
