@@ -6,7 +6,7 @@ from dataclasses import replace
 import pytest
 
 from generated_commands import list_standbys
-from generated_failures import cut_power, isolate, restore_power
+from generated_failures import cut_power, isolate, list_promised, restart_node, restore_power
 from generated_life import NODES
 from generated_project import Project, Service
 from test_generated_fixed import DB, apply, life  # noqa: F401 - the fixture
@@ -131,3 +131,31 @@ def test_copy_on_a_drained_node_takes_over_if_its_successor_is_incomplete(life, 
 def test_image_of_a_service_without_data_is_on_a_second_node(life):
     apply(life, FILES, replace(SITE, image="tag"))
     assert sum(bool(life.cluster.ask("images", node)["status"]) for node in NODES) >= 2
+
+
+def test_copy_that_stood_still_waits_although_its_disk_has_room(life):
+    apply(life, FILES)
+    row, = list_standbys(life)
+    life.cluster.stall_copies(row["node"], True)
+    life.wait(100)
+    assert not list_promised(life, row["primary"])
+    restart_node(life, row["primary"], 200)
+    assert not life.ledger.nodes_of("db")
+    life.cluster.stall_copies(row["node"], False)
+
+
+def test_first_copy_is_not_promoted_before_it_is_complete(life):
+    life.apply(Project((replace(FILES, is_slow=False),)))
+    life.wait(5)
+    assert "no complete copy yet" in life.jaco("promote", "gen/db", "--yes")[1]
+
+
+@pytest.mark.parametrize("is_full", [False, True])
+def test_drain_does_not_count_on_a_standby_whose_node_is_full_or_cordoned(life, is_full):
+    apply(life, FILES)
+    row, = list_standbys(life)
+    life.cluster.fill_disk(row["node"], is_full)
+    life.must("node", "uncordon" if is_full else "cordon", row["node"])
+    life.wait(2)
+    assert "cannot move" in life.jaco("node", "drain", row["primary"], "--no-wait")[1]
+    life.cluster.fill_disk(row["node"], False)

@@ -99,6 +99,10 @@ static const struct row {
 	{"lost, copy, failover", {COPY, PRIMARY(UNREACHABLE), FAILOVER},
 	 VERDICT(OK, UNREACHABLE, CHANGES, BLOCKS, AFTER)},
 	{"removed, synchronous", {SYNC, PRIMARY(REMOVED)}, VERDICT(OK, REMOVED, NOTHING, SERVES, 0)},
+	{"removed, reschedule_after off", {SYNC, PRIMARY(REMOVED), .reschedule_after_ms = -1},
+	 VERDICT(OK, REMOVED, NOTHING, SERVES, NEVER)},
+	{"lost while failing", {SYNC, PRIMARY(UNREACHABLE), FAILING},
+	 VERDICT(OK, UNREACHABLE, NOTHING, SERVES, 10000)},
 	{"removed, copy", {COPY, PRIMARY(REMOVED)}, VERDICT(OK, REMOVED, CHANGES, BLOCKS, NEVER)},
 	{"removed, copy, failover", {COPY, PRIMARY(REMOVED), FAILOVER},
 	 VERDICT(OK, REMOVED, CHANGES, BLOCKS, 0)},
@@ -124,7 +128,19 @@ static const struct row {
 	 {SYNC, PRIMARY(UNREACHABLE), FAILOVER, .is_detached = true},
 	 VERDICT(OK, NO_DATA, CHANGES, BLOCKS, AFTER)},
 
+	/* The service may not work on the standby's node. */
+	{"gap", {SYNC, .has_gap = true}, VERDICT(UNFIT, OK, NOTHING, BLOCKS, NEVER)},
+	{"gap, primary lost", {SYNC, PRIMARY(UNREACHABLE), .has_gap = true},
+	 VERDICT(OK, UNREACHABLE, NOTHING, BLOCKS, NEVER)},
+	{"fatal gap", {SYNC, PRIMARY(UNREACHABLE), .has_gap = true, .is_gap_fatal = true},
+	 VERDICT(UNFIT, UNREACHABLE, NOTHING, BLOCKS, NEVER)},
+	{"gap, broken and incomplete", {.has_gap = true, .is_broken = true},
+	 VERDICT(INCOMPLETE, OK, NOTHING, BLOCKS, NEVER)},
+	{"local", {SYNC, DRAINING, .is_local = true}, VERDICT(OK, OK, NOTHING, BLOCKS, NEVER)},
+
 	/* The primary's node is drained. */
+	{"drain, stuck", {COPY, DRAINING, .is_stuck = true},
+	 VERDICT(OK, OK, NOTHING, SERVES, NEVER)},
 	{"drain", {COPY, DRAINING, .reschedule_after_ms = -1}, VERDICT(OK, OK, NOTHING, SERVES, 0)},
 	{"drain, standby cordoned", {COPY, DRAINING}, VERDICT(OK, OK, NOTHING, BLOCKS, NEVER),
 	 .is_cordoned = true},
