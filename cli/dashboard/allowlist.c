@@ -15,7 +15,7 @@
 static const struct {
 	const char *words, *options;
 } allowed[] = {
-	{"apply" FILES " --plan *", "--env-file /dev/fd/4,-m *"},
+	{"apply" FILES " --plan *", "--env-file /dev/fd/4,-m *,--no-adopt"},
 	{"audit --since * -o json", ""},
 	{"backup drill *", ""},
 	{"backup list", ""},
@@ -48,7 +48,7 @@ static const struct {
 	{"node uncordon *", ""},
 	{"promote *", "--dry-run,--cancel,--yes"},
 	{"restart *", ""},
-	{"rollback *", "--to *"},
+	{"rollback *", "--to *,--no-adopt"},
 	{"rpc volume.sizes -o json", ""},
 	{"run *", ""},
 	{"scale * *", ""},

@@ -58,11 +58,14 @@ async function makePlan(draft, files) {
   document.getElementById("plan")?.focus();
 }
 
+// Would the plan harm data?  Its warnings say how.
+const hasQuestion = (plan) => plan.questions?.some((one) => one.open);
+
 async function apply(draft, done) {
   const { plan, files } = draft.step;
   const step = draft.step = { busy: "Applying …" };
   redraw();
-  const { status, error } = await run(...withFiles("apply", files, "--plan", plan.plan));
+  const { status, error } = await run(...withFiles("apply", files, "--plan", plan.plan, ...hasQuestion(plan) ? ["--no-adopt"] : []));
   Object.assign(step, { busy: null, said: error });
   model.actions++;
   if (!status) done(draft.step !== step);
@@ -78,7 +81,8 @@ export function planner(draft, files, name, done, ...buttons) {
   draft.step && !busy && h("section", { key: "plan", "aria-labelledby": "plan" }, h("h3", { id: "plan", tabindex: "-1" }, plan ? "Plan" : "Nothing was applied"),
     said && findings(plan ? "Warnings" : "Errors", said),
     plan && (plan.deployment !== name ? h("p", { class: "notice bad" }, "These files describe another deployment: " + plan.deployment + ".") :
-      [planTable(plan), plan.changed && h("p", { class: "buttons" }, button("Apply this plan", () => apply(draft, done), { class: "main" }))]))];
+      [planTable(plan), plan.changed && h("p", { class: "buttons" }, button(hasQuestion(plan) ? "Apply anyway" : "Apply this plan",
+        () => apply(draft, done), { class: hasQuestion(plan) ? "danger" : "main" }))]))];
 }
 
 function editor({ name, revision }, draft) {

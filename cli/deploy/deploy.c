@@ -10,7 +10,7 @@
 #include "cli/deploy/plan.h"
 #include "cli/deploy/prepare.h"
 #include "cli/deploy/provenance.h"
-#include "cli/deploy/readable.h"
+#include "cli/deploy/questions.h"
 #include "cli/deploy/release.h"
 #include "cli/deploy/variables.h"
 #include "cli/deploy/warnings.h"
@@ -114,7 +114,9 @@ static void deploy_set_files(struct cli *cli, const struct jaco_resolved *resolv
 	/* the dashboard applies stored files, which have lost their own name */
 	if (resolved->original || !getenv("JACO_NO_FILES"))
 		JACO_SET(req, apply, renamed, resolved->original != NULL);
+	req->original = resolved->original;
 	req->pushed = pushed_checkout(cli) != NULL;
+	req->committed = pushed_find_committed(cli);
 	req->jaco = (struct wire_bin){resolved->jaco.data, resolved->jaco.n};
 	req->compose = (struct wire_bin){resolved->compose.data, resolved->compose.n};
 	req->variables = variables_gather(cli, resolved,
@@ -159,19 +161,39 @@ static int deploy_recall_data(struct cli *cli, struct manifest_request *files, b
 	return prepare_files(cli, files, dry_run, findings, resolved, err);
 }
 
-/* A directory that takes its data along has another path, so the files are read again. */
-static int deploy_keep_data(struct cli *cli, struct deploy_request *request,
-			    struct jaco_findings *findings, struct jaco_resolved *resolved,
-			    struct wire_apply *req, struct jaco_err *err)
+/* Get the questions with a dry run, and answer them.  A directory that takes its data along has
+ * another path, so the files are read again. */
+static int deploy_answer(struct cli *cli, struct deploy_request *request,
+			 struct jaco_findings *findings, struct jaco_resolved *resolved,
+			 struct wire_apply *req, struct jaco_err *err)
 {
-	int rc = left_offer(cli, request, resolved->manifest, req, err);
+	struct wire_apply trial = *req;
+	struct wire_applied plan;
+	int rc;
 
+	trial.dry_run = true;
+	trial.pull = false;
+	trial.plan = NULL;
+	if (cli_call(cli, &wire_raftd_deploy_apply, &trial, &plan, err) < 0)
+		return jaco_err_pass(err);
+	rc = questions_answer(cli, request, resolved->manifest, plan, req, err);
 	if (rc <= 0)
 		return rc;
 	if (prepare_files(cli, &request->files, req->dry_run, findings, resolved, err) < 0)
 		return jaco_err_pass(err);
 	deploy_set_files(cli, resolved, req);
 	return 0;
+}
+
+/* If nobody can answer, the request itself finds out whether there is a question. */
+static bool deploy_answers_first(struct cli *cli, const struct deploy_request *request,
+				 const struct jaco_manifest *manifest, bool dry_run)
+{
+	bool may_answer = request->adopt.is_accepted ||
+			  (!dry_run && (cli->is_tty || questions_need_plan(cli)));
+
+	return may_answer && !request->adopt.is_declined &&
+	       mounted_deployed(cli, manifest->deployment);
 }
 
 /* @traffic is measured from when the files are sent; NULL: only plan. */
@@ -185,6 +207,7 @@ static int apply(struct cli *cli, struct deploy_request *request, struct traffic
 	struct adoption adoption;
 	struct wire_apply req = {.message = request->message,
 				 .dry_run = dry_run,
+				 .asks = true,
 				 .plan = request->plan,
 				 .pull = request->is_pull,
 				 .hostnames = request->hostnames,
@@ -206,16 +229,14 @@ static int apply(struct cli *cli, struct deploy_request *request, struct traffic
 		dry_run ? provenance_find_login(cli) : provenance_find(cli, &request->files);
 	if (deploy_announce_pull(cli, &req, resolved.manifest, err) < 0 ||
 	    mounted_check_deployed(cli, resolved.manifest, !dry_run, err) < 0 ||
-	    mounted_check_copy(cli, &resolved, err) < 0 ||
 	    pushed_check_nodes(cli, resolved.manifest, err) < 0 ||
 	    adopt_offer(cli, resolved.manifest, &req, request->adopt, &adoption, err) < 0)
 		return -(int)err->code;
 	req.no_adopt = request->adopt.is_declined;
-	mounted_look(cli, resolved.manifest, &req);
 	adopt_add_anonymous(cli, &request->anonymous, &req);
-	rc = deploy_keep_data(cli, request, &findings, &resolved, &req, err);
-	if (rc == 0)
-		rc = readable_check(cli, resolved.manifest, dry_run || req.no_adopt, err);
+	rc = deploy_answers_first(cli, request, resolved.manifest, dry_run)
+		     ? deploy_answer(cli, request, &findings, &resolved, &req, err)
+		     : 0;
 	if (rc == 0)
 		adopt_print_leftovers(cli, &adoption, &req);
 	*out_files = resolved;
@@ -232,6 +253,15 @@ static int apply(struct cli *cli, struct deploy_request *request, struct traffic
 		traffic_begin(cli, traffic, resolved.manifest->deployment);
 	if (rc == 0)
 		rc = deploy_send(cli, req, out, err);
+	if (rc < 0 && jaco_err_get_detail(err, JACO_DETAIL_QUESTION)) {
+		jaco_err_clear(err);
+		rc = deploy_answer(cli, request, &findings, &resolved, &req, err);
+		*out_files = resolved;
+		if (rc == 0)
+			rc = deploy_send(cli, req, out, err);
+	}
+	if (rc >= 0)
+		questions_warn(cli, resolved.manifest, *out);
 	warnings_print_new(cli, &findings, rc >= 0 && out->same ? &findings : &known);
 	if (rc < 0) {
 		manifest_relocate(&resolved, err);

@@ -14,15 +14,10 @@
 #include "libjaco/base/str.h"
 #include "libjaco/io/proc.h"
 #include "libjaco/io/sock.h"
-#include "libjaco/model/manifest/data/mounts.h"
-#include "libjaco/model/manifest/data/pieces.h"
 #include "libjaco/model/manifest/data/sources.h"
 #include "libjaco/rules/gate.h"
-#include "libjaco/rules/needs.h"
-#include "libjaco/wire/records.h"
 
 #define SOURCES_MAX   256 /* def/raftd.def */
-#define LOOKED_MAX    16  /* paths, so that the answers of all nodes fit into an apply */
 #define SOURCES_BYTES (32u << 10)
 #define GIT_NAMES_MAX (64u << 20)
 
@@ -106,8 +101,8 @@ const char *mounted_find_own_node(struct cli *cli)
 	return info && info->initialised ? info->host : NULL;
 }
 
-/* A database's directory is often closed to the caller. */
-bool mounted_has_files(const char *path)
+/* Placeholders do not count.  A database's directory is often closed to the caller. */
+static bool mounted_has_files(const char *path)
 {
 	DIR *dir = opendir(path);
 	const struct dirent *file;
@@ -214,77 +209,6 @@ void mounted_list_sources(struct cli *cli, const struct jaco_resolved *resolved,
 		}
 }
 
-struct looking {
-	struct cli *cli;
-	struct wire_apply *req;
-};
-
-static void mounted_on_seen(void *ctx, const void *event)
-{
-	const struct wire_places_seen *row = event;
-	struct looking *looking = ctx;
-	struct jaco_arena *arena = &looking->cli->arena;
-	struct wire_places_seen *copy = &looking->req->seen.v[looking->req->seen.n];
-
-	if (looking->req->seen.n == JACO_NODES_MAX || row->places.n == 0)
-		return;
-	looking->req->seen.n++;
-	copy->node = jaco_arena_strdup(arena, row->node);
-	copy->places.n = row->places.n;
-	copy->places.v =
-		jaco_arena_memdup(arena, row->places.v, row->places.n * sizeof(*row->places.v));
-	for (size_t i = 0; i < row->places.n; i++)
-		copy->places.v[i].place = jaco_arena_strdup(arena, row->places.v[i].place);
-}
-
-/* Add the paths that a service of @record needs, and did not need in @deployed. */
-static void mounted_add_needs(const struct wire_deployment *record,
-			      const struct wire_deployment *deployed, struct wire_strs *paths)
-{
-	for (size_t i = 0; i < record->services.n; i++) {
-		const struct wire_service *now = &record->services.v[i];
-		const struct wire_service *old = jaco_records_service(deployed, now->name);
-
-		for (size_t k = 0; k < now->needs.n && paths->n < LOOKED_MAX; k++) {
-			const struct wire_need *need = &now->needs.v[k];
-
-			if (jaco_needs_is_path(need) && !wire_strs_has(paths, need->what) &&
-			    !(old && JACO_FIND(old->needs.v, old->needs.n, .what, need->what)))
-				paths->v[paths->n++] = need->what;
-		}
-	}
-}
-
-/* A confined token may not look, and an older node cannot. */
-void mounted_look(struct cli *cli, const struct jaco_manifest *manifest, struct wire_apply *req)
-{
-	const struct wire_deployment *record = jaco_records_deployment(manifest, &cli->arena);
-	const char *paths[LOOKED_MAX];
-	struct wire_places_query query = {.paths.v = paths};
-	const struct jaco_manifest *deployed;
-	bool has_needs = false;
-
-	for (size_t i = 0; i < record->pieces.n && query.paths.n < LOOKED_MAX; i++) {
-		const struct wire_piece *piece = &record->pieces.v[i];
-		const struct jaco_directory *directory =
-			piece->name ? jaco_manifest_directory(manifest, piece->name) : NULL;
-
-		if ((!piece->name || (directory && *directory->source == '/')) &&
-		    !jaco_pieces_access_by_any(mounted_deployed(cli, record->name), piece->place))
-			paths[query.paths.n++] = piece->place;
-	}
-	for (size_t i = 0; i < record->services.n; i++)
-		has_needs |= record->services.v[i].needs.n > 0;
-	deployed = has_needs ? mounted_deployed(cli, record->name) : NULL;
-	if (deployed)
-		mounted_add_needs(record, jaco_records_deployment(deployed, &cli->arena),
-				  &query.paths);
-	req->seen.v = jaco_arena_alloc_n(&cli->arena, JACO_NODES_MAX + 1, sizeof(*req->seen.v));
-	if (query.paths.n > 0)
-		(void)cli_stream(cli, &wire_runtimed_volume_look, &query, mounted_on_seen,
-				 &(struct looking){cli, req}, NULL);
-}
-
 /* What the nodes have at one path. */
 struct survey {
 	bool is_shared, is_file, is_filled; /* on any of them */
@@ -354,47 +278,4 @@ const char *mounted_find_data_node(struct cli *cli, const struct jaco_manifest *
 		    mounted_has_files(manifest->directories[i].path))
 			return mounted_find_own_node(cli);
 	return NULL;
-}
-
-/* The data that @mount of @copy and a service of @original would both write to; or NULL. */
-static const char *mounted_find_common(const struct jaco_manifest *copy,
-				       const struct jaco_mount *mount,
-				       const struct jaco_manifest *original)
-{
-	const char *data = mount->read_only ? NULL : jaco_pieces_place(mount);
-	const char *bound =
-		data && mount->engine_name
-			? jaco_mounts_find_bound(jaco_manifest_volume(copy, mount->source))
-			: NULL;
-
-	for (size_t i = 0; bound && i < original->n_volumes; i++)
-		if (jaco_str_eq(bound, jaco_mounts_find_bound(&original->volumes[i])))
-			return bound;
-	return jaco_pieces_access_by_any(original, data) == JACO_ACCESS_WRITE ? data : NULL;
-}
-
-int mounted_check_copy(struct cli *cli, const struct jaco_resolved *resolved, struct jaco_err *err)
-{
-	const struct jaco_manifest *copy = resolved->manifest, *original = NULL;
-
-	if (resolved->original && !copy->preview_of) /* a preview gets empty volumes */
-		original = mounted_read_deployed(cli, resolved->original).manifest;
-	for (size_t i = 0; original && i < copy->n_services; i++)
-		for (size_t k = 0; k < copy->services[i].n_mounts; k++) {
-			const struct jaco_mount *mount = &copy->services[i].mounts[k];
-			const char *data = mounted_find_common(copy, mount, original);
-
-			if (!data || (!mount->directory && jaco_pieces_is_system(data)))
-				continue;
-			jaco_err_set(err, JACO_CONFLICT, "%s/%s would write to %.200s, as %s does",
-				     copy->deployment, copy->services[i].name, data,
-				     original->deployment);
-			jaco_err_detail(
-				err, "hint",
-				"append ${SUFFIX:-} to its name or path, and apply only the "
-				"copy with --set SUFFIX=-%s; or mount it with :ro",
-				copy->deployment);
-			return -JACO_CONFLICT;
-		}
-	return 0;
 }

@@ -7,10 +7,6 @@
 #include "cli/command/cli.h"
 #include "libjaco/model/manifest/manifest.h"
 
-/* Refuse a deployment with another --name that would write to a volume or a directory of the one
- * that its jaco.yaml names.  Errors: CONFLICT. */
-int mounted_check_copy(struct cli *cli, const struct jaco_resolved *resolved, struct jaco_err *err);
-
 /* Fail if the directories of @manifest got their paths without the deployed revision, because it
  * could not be read.  @is_latest: query the leader. */
 int mounted_check_deployed(struct cli *cli, const struct jaco_manifest *manifest, bool is_latest,
@@ -27,12 +23,6 @@ const char *mounted_find_own_node(struct cli *cli);
 
 /* That node, if it has files in a writable directory of @manifest; else NULL. */
 const char *mounted_find_data_node(struct cli *cli, const struct jaco_manifest *manifest);
-
-/* Ask all nodes what they have at the new absolute paths of @manifest, and tell @req. */
-void mounted_look(struct cli *cli, const struct jaco_manifest *manifest, struct wire_apply *req);
-
-/* Is @path a file with content, or a directory with more than placeholders? */
-bool mounted_has_files(const char *path);
 
 /* Add to @req what the plan needs to know about the bind mounts of @resolved. */
 void mounted_list_sources(struct cli *cli, const struct jaco_resolved *resolved,

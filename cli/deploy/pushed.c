@@ -169,16 +169,16 @@ int pushed_place(void *ctx, const char *deployment, const struct jaco_strings *b
 	return 0;
 }
 
-bool pushed_is_committed(struct cli *cli, const char *path)
+const char *pushed_find_committed(struct cli *cli)
 {
-	return pushed_checkout(cli) && jaco_str_starts(path, pushed_path(cli, "files/"));
+	return pushed_path(cli, "files");
 }
 
 static bool pushed_mounts_files(struct cli *cli, const struct jaco_service *service)
 {
 	for (size_t i = 0; i < service->n_mounts; i++)
 		if (service->mounts[i].type == JACO_MOUNT_BIND &&
-		    pushed_is_committed(cli, service->mounts[i].source))
+		    jaco_str_starts(service->mounts[i].source, pushed_path(cli, "files/")))
 			return true;
 	return false;
 }

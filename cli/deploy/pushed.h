@@ -22,5 +22,5 @@ int pushed_place(void *cli, const char *deployment, const struct jaco_strings *b
  * stay there, and find the directory empty.  Errors: CONFLICT. */
 int pushed_check_nodes(struct cli *cli, const struct jaco_manifest *manifest, struct jaco_err *err);
 
-/* Is @path, of the node, among the committed files that a push has put there? */
-bool pushed_is_committed(struct cli *cli, const char *path);
+/* The directory of the node where pushes put their committed files; NULL outside the hook. */
+const char *pushed_find_committed(struct cli *cli);

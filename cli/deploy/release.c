@@ -5,6 +5,7 @@
 
 #include "cli/deploy/init_scripts.h"
 #include "cli/deploy/plan.h"
+#include "cli/deploy/questions.h"
 #include "cli/deploy/warnings.h"
 #include "cli/follow/traffic.h"
 #include "cli/follow/wait.h"
@@ -22,6 +23,7 @@ int release_request(struct cli *cli, const struct jaco_method *method, const voi
 		return -(int)err->code;
 	}
 	(void)warnings_print_databases(cli, got);
+	questions_warn(cli, NULL, *got);
 	plan_print(cli, got);
 	return 0;
 }

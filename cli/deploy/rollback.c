@@ -4,17 +4,17 @@
 #include <stdio.h>
 
 #include "cli/commands.h"
-#include "cli/deploy/mounted.h"
 #include "cli/deploy/plan.h"
 #include "cli/deploy/provenance.h"
+#include "cli/deploy/questions.h"
 #include "cli/deploy/release.h"
 #include "cli/deploy/upgrade.h"
 #include "cli/deploy/variables.h"
-#include "cli/follow/revision.h"
 #include "cli/follow/traffic.h"
 #include "cli/follow/wait.h"
 #include "cli/terminal/out.h"
 #include "libjaco/base/str.h"
+#include "libjaco/rules/left.h"
 
 /* The cluster chose the revision; one of an older version does not tell which. */
 static const char *rollback_print_choice(struct cli *cli, const struct wire_applied *got)
@@ -72,25 +72,20 @@ static void rollback_warn_crossed(struct cli *cli, const struct wire_applied *go
 		(unsigned long long)to->revision);
 }
 
-/* No node reports a path that only the earlier revision mounts. */
-static void rollback_look(struct cli *cli, struct wire_rollback *req)
+/* Returns 0 if @err was a question, and @req now has the answer. */
+static int rollback_answer(struct cli *cli, struct wire_rollback *req, struct jaco_err *err)
 {
-	const struct jaco_manifest *manifest;
-	struct wire_apply looked = {.has = 0};
-	struct wire_deployment record;
-
-	if (!revision_current(cli, req->deployment, true, &record) ||
-	    revision_read(cli, req->deployment, req->to ? req->to : record.previous, NULL,
-			  &manifest, &JACO_ERR_INIT) < 0)
-		return;
-	mounted_look(cli, manifest, &looked);
-	req->seen.v = looked.seen.v;
-	req->seen.n = looked.seen.n;
+	if (jaco_err_get_detail(err, JACO_DETAIL_QUESTION))
+		return questions_confirm(cli, &req->answers, err);
+	if (req->discard || !upgrade_is_question(err) || upgrade_confirm_return(cli, err) < 0)
+		return jaco_err_pass(err);
+	req->discard = true;
+	return 0;
 }
 
 int deploy_rollback(struct cli *cli, struct jaco_err *err)
 {
-	struct wire_rollback req = {.deployment = cli_arg(cli, 0)};
+	struct wire_rollback req = {.deployment = cli_arg(cli, 0), .asks = true};
 	const char *to = cli_opt(cli, "to"), *choice;
 	struct traffic traffic = {.is_wanted = true};
 	struct wire_applied got;
@@ -100,15 +95,12 @@ int deploy_rollback(struct cli *cli, struct jaco_err *err)
 		return -(int)err->code;
 	if (to && !jaco_str_to_u64(to, INT64_MAX, &req.to))
 		return jaco_err_set(err, JACO_VALIDATION_FAILED, "--to %s is not a revision", to);
-	rollback_look(cli, &req);
 	req.provenance = provenance_find_login(cli);
 	while (release_request(cli, &wire_raftd_deploy_rollback, &req, req.deployment, &got,
 			       ms >= 0 ? &traffic : NULL, err) < 0) {
-		if (req.discard || !upgrade_is_question(err) ||
-		    upgrade_confirm_return(cli, err) < 0)
+		if (rollback_answer(cli, &req, err) < 0)
 			return jaco_err_pass(err);
 		traffic = (struct traffic){.is_wanted = true};
-		req.discard = true;
 	}
 	upgrade_say_unused(cli, &got);
 	rollback_warn_crossed(cli, &got);

@@ -62,11 +62,16 @@ while read -r old new ref; do
 	esac
 done
 [ -n "$commit" ] || exit 0
-case ${GIT_PUSH_OPTION_COUNT:-0}:${GIT_PUSH_OPTION_0:-} in
-0:*) agreement= ;;
-1:upgrade) agreement=1 ;;
-*) die "The only push option is -o upgrade, which agrees to a major upgrade of PostgreSQL." ;;
-esac
+agreement='' answer=''
+for option in "${GIT_PUSH_OPTION_0:-}" "${GIT_PUSH_OPTION_1:-}" "${GIT_PUSH_OPTION_2:+more}"; do
+	case $option in
+	'') ;;
+	upgrade) agreement=1 ;;
+	no-adopt) answer=1 ;;
+	*) die "The only push options are -o upgrade, which agrees to a major upgrade of PostgreSQL," \
+		"and -o no-adopt, which lets a service start without its data." ;;
+	esac
+done
 exec 9>>lock
 flock -w 5 9 || die "Another push is being deployed. Push again when it has finished."
 # git moves the branch only after the hook has released the lock.
@@ -116,7 +121,8 @@ read -r _ _ _ connection _ <"/proc/$session/stat"
 (while [ -e "/proc/$connection" ]; do sleep 1; done; kill 0) >/dev/null 2>&1 9>&- &
 trap 'rm -f "$repository/env.push"; kill $!' EXIT
 cd "checkout/$project"
-"$@" env JACO_REPOSITORY="$repository" JACO_PUSHED="$commit $pushed" jaco apply --build --wait ${agreement:+--yes} \
+"$@" env JACO_REPOSITORY="$repository" JACO_PUSHED="$commit $pushed" JACO_PUSH_ANSWERS=1 \
+	jaco apply --build --wait ${agreement:+--yes} ${answer:+--no-adopt} \
 	--name "$name" --set JACO_COMMIT="$commit" -m "$message"
 : >"$repository/files/named"
 echo "$env_hash" >"$repository/files/env-hash"

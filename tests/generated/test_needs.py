@@ -160,6 +160,7 @@ def test_copy_may_not_write_to_the_bound_directory_of_its_original(site):
     site.save({"web": app("files:/data")}, "")
     declare_files(site, driver_opts={"type": "none", "o": "bind", "device": "/srv/bound"})
     site.jaco("apply", "--wait")
+    pathlib.Path(site.cluster.directory, "jaco.yaml").write_text("deployment: gen")     # without its domain
     assert "would write to /srv/bound, as gen does" in refusal(site, "apply", "--name", "staging")
 
 

@@ -6,7 +6,7 @@
  * 2. Complete them with what the cluster remembers: secrets, variables, images, and where data is.
  * 3. Check them against the other deployments, the members and the caller's rights.
  * 4. Decide the images, memberships and numbers of replicas, and which services go to their data.
- * 5. Make the plan, and then the records.
+ * 5. Make the plan, ask about the harm to data (guard.h), and then make the records.
  *
  * After a refusal, the caller discards the transaction. */
 #include "daemons/raftd/admission/admission.h"
@@ -19,16 +19,20 @@
 #include "daemons/raftd/admission/colocate.h"
 #include "daemons/raftd/admission/commit.h"
 #include "daemons/raftd/admission/cover.h"
+#include "daemons/raftd/admission/database_files.h"
 #include "daemons/raftd/admission/expand.h"
 #include "daemons/raftd/admission/facts.h"
 #include "daemons/raftd/admission/feature_gate.h"
 #include "daemons/raftd/admission/followed.h"
 #include "daemons/raftd/admission/foresee.h"
+#include "daemons/raftd/admission/guard.h"
 #include "daemons/raftd/admission/held.h"
 #include "daemons/raftd/admission/hostnames.h"
 #include "daemons/raftd/admission/images.h"
 #include "daemons/raftd/admission/inherit.h"
+#include "daemons/raftd/admission/looks.h"
 #include "daemons/raftd/admission/masked.h"
+#include "daemons/raftd/admission/original.h"
 #include "daemons/raftd/admission/own_paths.h"
 #include "daemons/raftd/admission/plan_answer.h"
 #include "daemons/raftd/admission/preview.h"
@@ -362,9 +366,12 @@ static int admission_check(struct apply *apply, struct jaco_err *err)
 	if (!cause->restored &&
 	    feature_gate_check(apply->facts, apply->manifest, apply->old_manifest, err) < 0)
 		return jaco_err_pass(err);
-	if (cause->undoes || cause->upgrade)
-		return 0;
-	return held_check(apply->facts->view, apply->manifest, apply->old_manifest, err);
+	/* the switch of an upgrade mounts what its operation has filled */
+	if (!cause->upgrade &&
+	    held_check(apply->facts->view, apply->manifest, apply->old_manifest, err) < 0 &&
+	    guard_judge(apply, GUARD_HELD, err) < 0)
+		return jaco_err_pass(err);
+	return original_check(apply, err);
 }
 
 /* --- 4. decide --- */
@@ -495,8 +502,6 @@ static int admission_plan(struct apply *apply, struct wire_applied *plan, struct
 	/* an older leader would take the derived hashes for changes */
 	if (!cause->restored && feature_gate_is_open(apply->facts, JACO_FEATURE_RERUN))
 		jaco_rerun_add(apply->manifest, &apply->diff, apply->arena);
-	if (admission_check_hash(apply->req->plan, apply->plan, err) < 0)
-		return jaco_err_pass(err);
 	protection_warn(apply);
 	renamed_warn(apply);
 	volume_options_warn(apply);
@@ -512,16 +517,17 @@ static int admission_plan(struct apply *apply, struct wire_applied *plan, struct
 	plan_answer_fill(apply, plan);
 	plan->changed = apply->diff.n > 0 || plan->changes.n > 0;
 	variables_describe(apply, plan);
-	if (cause->env && plan->left.n > 0)
-		return jaco_err_set(
-			err, JACO_CONFLICT,
-			"with that value, a service would start without its data. Change "
-			"it in .env instead, and run jaco apply, which asks what to do");
+	if (database_files_check(apply, err) < 0)
+		return jaco_err_pass(err);
+	if (looks_are_pending(apply))
+		return 0;
 	JACO_SET(plan, applied, same, admission_is_same(apply));
 	if (cause->rolled_back)
 		revision_find_crossed(apply, cause->rolled_back);
 	upgrade_describe(apply, plan);
-	return 0;
+	if (admission_check_hash(apply->req->plan, apply->plan, err) < 0)
+		return jaco_err_pass(err);
+	return guard_conclude(apply, plan, err);
 }
 
 static int admission_write(struct apply *apply, struct wire_applied *plan, struct draft *txn,
@@ -551,18 +557,24 @@ int admission_decide(const struct admission_request *request, const struct api_f
 		.arena = facts->arena,
 		.req = jaco_arena_memdup(facts->arena, request->options, sizeof(*apply->req)),
 		.files = request->files,
+		.looks = request->looks,
 		.may_record = feature_gate_is_open(facts, JACO_FEATURE_VOLUMES),
 		.may_seal = feature_gate_is_open(facts, JACO_FEATURE_SECRETS)};
 	if (admission_read(apply, err) < 0 || admission_complete(apply, err) < 0 ||
 	    admission_check(apply, err) < 0)
 		return jaco_err_pass(err);
+	looks_want_paths(apply);
 	if (!request->tags->is_answered) {
 		images_list_questions(apply, request->tags);
 		if (request->tags->n > 0)
 			return ADMISSION_INQUIRE;
 	}
+	if (looks_are_pending(apply))
+		return ADMISSION_INQUIRE;
 	if (images_decide(apply, request->tags, err) < 0 ||
 	    admission_place(apply, err) < 0 || admission_plan(apply, out_plan, err) < 0)
 		return jaco_err_pass(err);
+	if (looks_are_pending(apply))
+		return ADMISSION_INQUIRE;
 	return admission_write(apply, out_plan, txn, err);
 }

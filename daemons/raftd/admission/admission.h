@@ -50,16 +50,32 @@ struct admission_tags {
 	bool is_answered;
 };
 
+/* A call of runtimed that tells what the nodes have now, and its events.  See looks.h. */
+struct admission_look {
+	const char *key;
+	const struct jaco_method *method;
+	const void *req;
+	const void **rows;
+	size_t n_rows;
+};
+
+struct admission_looks {
+	struct admission_look *v;
+	size_t n, n_answered;
+	unsigned n_rounds; /* of answers */
+};
+
 struct admission_request {
 	struct documents files;
 	const struct wire_apply *options; /* its two documents are not read */
 	const struct deploy_cause *cause;
 	const struct jaco_call *caller; /* only its identity and its rights are read */
 	struct admission_tags *tags;    /* empty at first */
+	struct admission_looks *looks;  /* the same; NULL: no node can be asked */
 };
 
 enum admission_outcome {
-	ADMISSION_INQUIRE,  /* get the answers for the tags of the request, and decide again */
+	ADMISSION_INQUIRE,  /* get the answers for the tags and looks, and decide again */
 	ADMISSION_NOTHING,  /* to write: a dry run, or the same upgrade is running */
 	ADMISSION_REVISION, /* a new revision */
 	ADMISSION_RESUME,   /* the same files again, which resumes what has stopped */

@@ -25,6 +25,7 @@ struct apply {
 	struct wire_apply *req; /* a copy; admission adds the volumes that it switches to */
 	struct documents files;
 	struct jaco_cluster_facts cluster; /* what the manifest is checked against */
+	struct admission_looks *looks;
 
 	/* What is in force. */
 	struct wire_deployment old; /* when had_old */
@@ -59,6 +60,8 @@ struct apply {
 	struct wire_deployment *after; /* its record, with the numbers of jaco scale */
 	struct wire_dict moves;        /* services that go to their data, each with that node */
 	struct jaco_diff diff;
+	struct wire_question *questions; /* guard.h */
+	size_t n_questions;
 	struct wire_revision next; /* what images.c and inherit.c decide about the new revision */
 };
 

@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "daemons/raftd/admission/guard.h"
 #include "daemons/raftd/data/move.h"
 #include "libjaco/base/str.h"
 #include "libjaco/model/manifest/data/pieces.h"
@@ -189,7 +190,7 @@ static void colocate_warn(struct apply *apply, const char *name, const char *tex
 			   name);
 }
 
-/* Only new files are refused: a revision that the cluster makes must not wait for the user. */
+/* A rollback is refused only if a move can help: its files cannot be edited. */
 static int colocate_report(struct apply *apply, const struct wire_service *service,
 			   const struct jaco_site *site, struct jaco_err *err)
 {
@@ -200,8 +201,7 @@ static int colocate_report(struct apply *apply, const struct wire_service *servi
 	const char *hint = colocate_find_move(apply, site->conflict, site->tie);
 
 	hint = hint ? hint : colocate_find_move(apply, site->tie, site->conflict);
-	if (cause->undoes || cause->upgrade || cause->secret || cause->moved ||
-	    is_same_release(apply) || apply->req->no_adopt ||
+	if (guard_warns(apply, GUARD_SPLIT) || is_same_release(apply) || apply->req->no_adopt ||
 	    service->placement == JACO_PLACE_HOSTS || (cause->restored && !hint)) {
 		colocate_warn(apply, service->name, text);
 		return 0;
@@ -213,7 +213,7 @@ static int colocate_report(struct apply *apply, const struct wire_service *servi
 		hint ? hint
 		     : "no command moves this data. To let the service start with an empty "
 		       "copy of one of them, add --no-adopt, or give it hosts: in jaco.yaml");
-	return jaco_err_pass(err);
+	return guard_judge(apply, GUARD_SPLIT, err);
 }
 
 /* @before: its site in the revision in force, or NULL.  What was wrong then is no reason to act. */

@@ -7,6 +7,7 @@
 #include "daemons/raftd/admission/claim_certificate.h"
 #include "daemons/raftd/admission/expand.h"
 #include "daemons/raftd/admission/inherit.h"
+#include "daemons/raftd/admission/original.h"
 #include "daemons/raftd/admission/renamed.h"
 #include "daemons/raftd/admission/rerun.h"
 #include "daemons/raftd/admission/revision.h"
@@ -115,6 +116,7 @@ static void note_apply(const struct apply *apply, struct wire_deployment *deploy
 	deployment->expanded = manifest->is_protected && expand_is_complete(apply->facts);
 	deployment->by_user = apply->cause->is_by_user;
 	deployment->renamed = apply->req->renamed || apply->old.renamed;
+	deployment->original = original_find(apply->req, apply_find_current(apply));
 	deployment->pushed = apply->req->pushed || (apply->old.pushed && !apply->old.deleting);
 	deployment->expires =
 		manifest->preview_of ? deployment->asked + (uint64_t)manifest->preview_ms : 0;

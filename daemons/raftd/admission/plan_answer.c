@@ -22,7 +22,7 @@
 #define CHANGE_FIELDS_MAX  64
 #define CHANGE_FIELD_BYTES 256                 /* a longer one tells people nothing */
 #define ROW_BYTES          24                  /* names and lengths around a text */
-#define LEFT_BYTES         (5 * JACO_PATH_MAX) /* one left_data */
+#define LEFT_BYTES         (10 * JACO_PATH_MAX) /* one left_data, and its question */
 #define ANSWER_RESERVE     65536               /* for everything else in it */
 
 #define MOVES_TO "it moves to %s to share data there"
@@ -361,7 +361,7 @@ void plan_answer_fill(const struct apply *apply, struct wire_applied *out)
 		plan_rows_add(&plan.mounts, arena, JACO_DIFF_CHANGED,
 			      jaco_arena_printf(arena, "service %s", apply->moves.v[i].key),
 			      jaco_arena_printf(arena, MOVES_TO, apply->moves.v[i].value));
-	room -= out->left.n * LEFT_BYTES + out->derived.n;
+	room -= JACO_MIN(room, out->left.n * LEFT_BYTES + out->derived.n);
 	out->deployment = apply->manifest->deployment;
 	out->findings.v = jaco_arena_alloc_n(arena, findings->n + 1, sizeof(*out->findings.v));
 	for (size_t i = 0; i < findings->n; i++)

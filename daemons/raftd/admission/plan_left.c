@@ -4,14 +4,17 @@
  * container shows before and after it.
  *
  * Nothing tells whether a service is renamed, so a new one is compared with all that are removed.
- * The caller of the apply decides what to do, see cli/deploy/left.h. */
+ * The node of the data says whether it has files, and guard.h decides what follows. */
 #include <string.h>
 
 #include "daemons/raftd/admission/colocate.h"
+#include "daemons/raftd/admission/database_files.h"
+#include "daemons/raftd/admission/looks.h"
 #include "daemons/raftd/admission/plan_mounts.h"
 #include "libjaco/base/path.h"
 #include "libjaco/model/manifest/data/mounts.h"
 #include "libjaco/model/manifest/data/pieces.h"
+#include "libjaco/wire/records.h"
 
 /* What a container of the revision in force has at one path. */
 struct left_path {
@@ -20,6 +23,7 @@ struct left_path {
 	const char *place, *node;
 	bool is_anonymous;
 	bool is_data;   /* the service would miss it */
+	bool is_doubtful; /* but only if its node finds files */
 	bool is_unused; /* no service of the new revision writes to @place */
 };
 
@@ -56,7 +60,8 @@ static bool left_is_anonymous(const struct jaco_manifest *manifest, const struct
 	       (!mount->source || jaco_manifest_volume(manifest, mount->source)->anonymous_at);
 }
 
-/* A node may not have looked yet.  That is no reason to keep a service that the user removes. */
+/* Without an answer from the node, its last report counts.  It may not have looked yet, which is no
+ * reason to keep a service that the user removes. */
 static struct left_path left_read_anonymous(const struct mount_plan *plan,
 					    const struct left_service *old, const char *path,
 					    struct wire_copy copy)
@@ -73,7 +78,8 @@ static struct left_path left_read_anonymous(const struct mount_plan *plan,
 		.place = copy.place,
 		.node = copy.node,
 		.is_anonymous = true,
-		.is_data = member && has_files && !jaco_mounts_is_scratch(path),
+		.is_data = member && !jaco_mounts_is_scratch(path),
+		.is_doubtful = !has_files,
 		.is_unused = !copy.place || !jaco_sources_find_writer(plan->now, copy.place)};
 }
 
@@ -263,6 +269,55 @@ static enum left_fate left_judge(struct mount_plan *plan, const struct left_path
 	return jaco_sources_is_precious(now) ? left_judge_writable(plan, old, now) : LEFT_NOTHING;
 }
 
+/* --- what the node has --- */
+
+/* Has @old files at @path, which is its own or below it?  A named volume that is replaced counts
+ * even while it is empty, since the user can simply keep it. */
+static bool left_finds_files(const struct mount_plan *plan, const struct left_path *old,
+			     const char *path, enum left_fate fate)
+{
+	const struct wire_service *record =
+		jaco_records_service(&plan->apply->old, old->use.service->name);
+	const struct jaco_mount *mount = old->use.mount;
+	const char *below = path + strlen(old->path);
+	const char *inner = jaco_arena_printf(plan->arena, "%s%s",
+					      mount && mount->subpath ? mount->subpath : "", below);
+	enum jaco_content content =
+		looks_find(plan->apply, (struct looks_spot){old->node, old->place, inner});
+
+	if (content != JACO_CONTENT_EMPTY)
+		return content == JACO_CONTENT_UNKNOWN ? !old->is_doubtful
+						       : content == JACO_CONTENT_FILLED;
+	return fate == LEFT_REPLACED &&
+	       ((!old->is_anonymous && mount && mount->type == JACO_MOUNT_VOLUME) ||
+		(record && jaco_records_has_copies(record)) ||
+		database_files_are_behind(plan->apply, old->use.service));
+}
+
+/* A push replaces its committed files, and a name with ${JACO_COMMIT} asks for a new volume. */
+static bool left_is_for_one_push(const struct wire_apply *req, const struct left_path *old,
+				 const struct jaco_use *now)
+{
+	return req->pushed &&
+	       ((req->committed && old->place && jaco_path_is_below(old->place, req->committed)) ||
+		(req->message && now->mount->engine_name &&
+		 strstr(now->mount->engine_name, req->message)));
+}
+
+static bool left_is_confirmed(const struct mount_plan *plan, const struct left_path *old,
+			      const struct jaco_use *now, enum left_fate fate)
+{
+	const char *target = now->mount->target;
+	bool hides_part = fate == LEFT_HIDDEN && jaco_path_is_below(target, old->path) &&
+			  left_stays(plan, old, now->service);
+
+	if (left_is_for_one_push(plan->apply->req, old, now))
+		return false;
+	if (now->mount->engine_name) /* the user may have only just created and filled it */
+		looks_want_volumes(plan->apply);
+	return left_finds_files(plan, old, hides_part ? target : old->path, fate);
+}
+
 /* --- the answer --- */
 
 /* --adopt can give a new name only to data that has one. */
@@ -356,6 +411,8 @@ static void left_compare(struct mount_plan *plan, const struct left_service *old
 		      jaco_path_is_below(one->path, target)))
 			continue;
 		fate = left_judge(plan, one, now, one == nearest);
+		if (fate && !left_is_confirmed(plan, one, now, fate))
+			continue;
 		if (fate > verdict->fate || (fate && fate == verdict->fate && is_at_path &&
 					     !jaco_str_eq(verdict->old->path, target)))
 			*verdict = (struct left_verdict){fate, one};
@@ -409,7 +466,7 @@ static void left_check_removed(const struct mount_plan *plan, const struct left_
 		    !left_find_mount(now, old->path))
 			heir = now;
 	}
-	if (heir)
+	if (heir && left_finds_files(plan, old, old->path, LEFT_HIDDEN))
 		left_add(old, heir, old->path, LEFT_HIDDEN, out);
 }
 

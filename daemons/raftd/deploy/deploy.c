@@ -2,11 +2,27 @@
 #include "daemons/raftd/deploy/deploy.h"
 
 #include "daemons/raftd/admission/env.h"
+#include "daemons/raftd/admission/original.h"
 #include "daemons/raftd/data/storage.h"
 #include "daemons/raftd/deploy/inquiry.h"
 #include "daemons/raftd/request/api.h"
 #include "libjaco/base/log.h"
 #include "libjaco/base/str.h"
+
+static void deploy_add_looks(struct api_facts *facts, const struct admission_request *request)
+{
+	for (size_t i = 0; i < request->options->seen.n; i++)
+		api_facts_add_look(facts, &request->options->seen.v[i]);
+	for (size_t i = 0; request->looks && i < request->looks->n; i++) {
+		const struct admission_look *look = &request->looks->v[i];
+
+		for (size_t k = 0; k < look->n_rows; k++)
+			if (look->method == &wire_runtimed_volume_look)
+				api_facts_add_look(facts, look->rows[k]);
+			else if (look->method == &wire_runtimed_volume_list)
+				api_facts_add_volumes(facts, look->rows[k]);
+	}
+}
 
 static const struct api_facts *deploy_read_facts(struct raftd *raftd, const struct jaco_call *call,
 						 const struct admission_request *request,
@@ -14,7 +30,7 @@ static const struct api_facts *deploy_read_facts(struct raftd *raftd, const stru
 {
 	struct api_facts *facts =
 		api_facts_read(raftd, request->files.deployment, call->arena, err);
-	const char *copied = request->options->secrets_of;
+	const char *copied = request->options->secrets_of, *original;
 
 	/* any other deployment may have what the files ask for */
 	if (!facts || census_check(&raftd->node.store.census, NULL, err) < 0 ||
@@ -24,7 +40,11 @@ static const struct api_facts *deploy_read_facts(struct raftd *raftd, const stru
 	if (copied && !jaco_str_eq(copied, request->files.deployment) &&
 	    api_facts_add_revisions(facts, &raftd->node.store, copied, err) < 0)
 		return NULL;
-	api_facts_add_looks(facts, request->options);
+	original = original_find(request->options,
+				 jaco_keys_find_deployment(facts->view, request->files.deployment));
+	if (original && api_facts_add_revisions(facts, &raftd->node.store, original, err) < 0)
+		return NULL;
+	deploy_add_looks(facts, request);
 	if (call->role & ROLE_ADMIN)
 		jaco_sshd_read("", &facts->sshd);
 	facts->exposes_storage_password = call->scope && storage_exposes_password(raftd);
@@ -39,6 +59,9 @@ static void deploy_on_committed(struct raftd *raftd, struct jaco_call *call, uin
 	if (!plan->upgrade)
 		jaco_log_notice("applied", KV_STR(deployment, plan->deployment),
 				KV_STR(identity, call->identity), KV_INT(revision, plan->revision));
+	for (size_t i = 0; i < plan->questions.n; i++)
+		jaco_log_warning("applied despite a warning", KV_STR(deployment, plan->deployment),
+				 KV_STR(reason, plan->questions.v[i].text));
 	plan->store_revision = revision;
 	jaco_call_reply(call, raftd_deploy_apply, plan);
 }
@@ -50,8 +73,28 @@ struct deploy_attempt {
 	struct wire_apply req;
 	struct deploy_cause cause;
 	struct admission_tags tags;
+	struct admission_looks looks;
+	uint64_t revision; /* of the deployment before the first inquiry */
+	bool was_stopped;
 	unsigned tries;
 };
+
+/* Stored files were chosen for the revision that was in force before the nodes were asked. */
+static int deploy_check_unchanged(struct deploy_attempt *attempt, const struct api_facts *facts,
+				  const char *name, struct jaco_err *err)
+{
+	const struct wire_deployment *now = jaco_keys_find_deployment(facts->view, name);
+	uint64_t revision = now && !now->deleting ? now->revision : 0;
+	bool is_stopped = now && now->stopped;
+
+	if (attempt->looks.n_rounds > 0 && !attempt->cause.is_by_user &&
+	    (revision != attempt->revision || is_stopped != attempt->was_stopped))
+		return jaco_err_set(err, JACO_CONFLICT, "%s has changed in the meantime. Try again",
+				    name);
+	attempt->revision = revision;
+	attempt->was_stopped = is_stopped;
+	return 0;
+}
 
 static void deploy_on_inquired(void *ctx);
 
@@ -66,16 +109,21 @@ static int deploy_decide(struct deploy_attempt *attempt, struct jaco_err *err)
 		.options = req,
 		.cause = cause,
 		.caller = call,
-		.tags = &attempt->tags};
+		.tags = &attempt->tags,
+		.looks = cause->upgrade ? NULL : &attempt->looks}; /* done when it was staged */
 	const struct api_facts *facts = deploy_read_facts(raftd, call, &request, err);
 	struct draft txn = api_begin(raftd, call);
 	struct wire_applied plan, *answer;
-	int outcome = facts ? admission_decide(&request, facts, &plan, &txn, err) : -1;
+	int outcome;
 
+	if (!facts || deploy_check_unchanged(attempt, facts, request.files.deployment, err) < 0)
+		return jaco_err_pass(err);
+	outcome = admission_decide(&request, facts, &plan, &txn, err);
 	if (outcome < 0)
 		return jaco_err_pass(err);
 	if (outcome == ADMISSION_INQUIRE) {
-		inquiry_begin(raftd, call, &attempt->tags, deploy_on_inquired, attempt);
+		inquiry_begin(raftd, call, &attempt->tags, &attempt->looks, deploy_on_inquired,
+			      attempt);
 		return 0;
 	}
 	if (outcome == ADMISSION_NOTHING) {
@@ -112,6 +160,9 @@ int deploy_run(struct raftd *raftd, struct jaco_call *call, const struct wire_ap
 {
 	struct deploy_attempt attempt = {raftd, call, *req, *cause, .tries = raftd->tries};
 
+	if (cause->restored)
+		attempt.cause.restored =
+			jaco_arena_memdup(call->arena, cause->restored, sizeof(*cause->restored));
 	return deploy_decide(jaco_arena_memdup(call->arena, &attempt, sizeof(attempt)), err);
 }
 

@@ -7,10 +7,12 @@
 #define LANES   8    /* calls at once */
 #define LIST_MS 5000 /* after which a node counts as hung, and later lists get HUNG_MS */
 #define HUNG_MS 500
+#define HASTY_MS 3000 /* instead of LIST_MS for a daemon, which waits 10 s for all rounds */
 
-/* Works on one tag at a time: first the list, and then the pull. */
+/* Works on one look or tag at a time.  For a tag, first the list, and then the pull. */
 struct inquiry_lane {
 	struct inquiry *inquiry;
+	struct admission_look *look; /* NULL: @tag */
 	struct admission_tag *tag;
 	struct jaco_pending *rpc;
 	struct jaco_timer deadline;
@@ -22,6 +24,8 @@ struct inquiry {
 	struct jaco_call *call;
 	struct jaco_client client;
 	struct admission_tags *tags;
+	struct admission_looks *looks;
+	size_t n_tags, n_tasks; /* without an answer; the tags come first */
 	size_t n_begun, n_ended, n_lanes;
 	int64_t list_ms;
 	struct inquiry_lane lanes[LANES];
@@ -63,15 +67,37 @@ static void inquiry_on_row(void *ctx, const void *event)
 		*JACO_ARENA_APPEND(arena, tag->rows, tag->n_rows) = row;
 }
 
+static void inquiry_on_seen(void *ctx, const void *event)
+{
+	struct inquiry_lane *lane = ctx;
+	struct jaco_arena *arena = lane->inquiry->call->arena;
+	struct admission_look *look = lane->look;
+	void *row;
+
+	if (look->n_rows > JACO_NODES_MAX)
+		return;
+	row = jaco_arena_alloc(arena, look->method->out->size);
+	if (jaco_copy_msg(look->method->out, event, arena, row, NULL) >= 0)
+		*JACO_ARENA_APPEND(arena, look->rows, look->n_rows) = row;
+}
+
 static jaco_reply_fn inquiry_on_reply;
 
 static void inquiry_list_next(struct inquiry_lane *lane)
 {
 	struct inquiry *inquiry = lane->inquiry;
+	size_t task = inquiry->n_begun++;
 
-	lane->tag = &inquiry->tags->v[inquiry->n_begun++];
 	lane->is_pulling = false;
 	jaco_timer_arm(&lane->deadline, inquiry->list_ms);
+	if (task >= inquiry->n_tags) {
+		lane->look = &inquiry->looks->v[inquiry->looks->n_answered++];
+		lane->rpc = jaco_client_stream(&inquiry->client, lane->look->method,
+					       lane->look->req, inquiry_on_seen, inquiry_on_reply,
+					       lane);
+		return;
+	}
+	lane->tag = &inquiry->tags->v[task];
 	lane->rpc = jaco_client_stream(&inquiry->client, &wire_runtimed_image_list,
 				       &(struct wire_image_query){.image = lane->tag->image},
 				       inquiry_on_row, inquiry_on_reply, lane);
@@ -95,7 +121,7 @@ static void inquiry_on_reply(void *ctx, const void *reply, const struct jaco_err
 
 	lane->rpc = NULL;
 	jaco_timer_disarm(&lane->deadline);
-	if (!lane->is_pulling && lane->tag->puller) {
+	if (!lane->look && !lane->is_pulling && lane->tag->puller) {
 		inquiry_pull(lane);
 		return;
 	}
@@ -107,11 +133,12 @@ static void inquiry_on_reply(void *ctx, const void *reply, const struct jaco_err
 	}
 	if (lane->is_pulling && err)
 		lane->tag->problem = jaco_arena_strdup(inquiry->call->arena, err->text);
-	if (inquiry->n_begun < inquiry->tags->n)
+	if (inquiry->n_begun < inquiry->n_tasks)
 		inquiry_list_next(lane);
-	if (++inquiry->n_ended < inquiry->tags->n)
+	if (++inquiry->n_ended < inquiry->n_tasks)
 		return;
 	inquiry->tags->is_answered = true;
+	inquiry->looks->n_rounds++;
 	jaco_call_on_cancel(inquiry->call, NULL, NULL);
 	jaco_life_end(&inquiry->life);
 	inquiry->done(inquiry->ctx);
@@ -127,15 +154,20 @@ static void inquiry_on_deadline(struct jaco_timer *timer, void *ctx)
 }
 
 void inquiry_begin(struct raftd *raftd, struct jaco_call *call, struct admission_tags *tags,
-		   void (*done)(void *ctx), void *ctx)
+		   struct admission_looks *looks, void (*done)(void *ctx), void *ctx)
 {
 	struct jaco_daemon *daemon = raftd->node.daemon;
 	struct inquiry *inquiry = jaco_alloc(sizeof(*inquiry));
+	size_t n_tags = tags->is_answered ? 0 : tags->n;
+	size_t n_tasks = n_tags + looks->n - looks->n_answered;
 
 	*inquiry = (struct inquiry){.call = call,
 				    .tags = tags,
-				    .n_lanes = JACO_MIN(tags->n, (size_t)LANES),
-				    .list_ms = LIST_MS,
+				    .looks = looks,
+				    .n_tags = n_tags,
+				    .n_tasks = n_tasks,
+				    .n_lanes = JACO_MIN(n_tasks, (size_t)LANES),
+				    .list_ms = call->role & ROLE_ADMIN ? LIST_MS : HASTY_MS,
 				    .done = done,
 				    .ctx = ctx};
 	jaco_life_begin(&inquiry->life, &daemon->loop, inquiry_on_over);

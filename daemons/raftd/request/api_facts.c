@@ -150,7 +150,7 @@ struct api_facts *api_facts_salvage(struct raftd *raftd, const char *deployment,
 	return facts;
 }
 
-static void api_facts_add_look(struct api_facts *facts, const struct wire_places_seen *seen)
+void api_facts_add_look(struct api_facts *facts, const struct wire_places_seen *seen)
 {
 	const char *key = jaco_arena_printf(facts->arena, "/obs/node/%s/places", seen->node);
 	const struct wire_obs_places *last = jaco_view_get(facts->view, key);
@@ -158,6 +158,8 @@ static void api_facts_add_look(struct api_facts *facts, const struct wire_places
 	struct wire_obs_place *all;
 	size_t n = 0;
 
+	if (seen->places.n == 0 || !jaco_keys_find_node(facts->view, seen->node))
+		return;
 	if (last)
 		*report = *last;
 	all = jaco_arena_alloc_n(facts->arena, report->places.n + seen->places.n + 1, sizeof(*all));
@@ -172,9 +174,10 @@ static void api_facts_add_look(struct api_facts *facts, const struct wire_places
 	api_facts_put(facts, key, 0, &wire_obs_places_desc, report);
 }
 
-void api_facts_add_looks(struct api_facts *facts, const struct wire_apply *req)
+void api_facts_add_volumes(struct api_facts *facts, const struct wire_volume_seen *row)
 {
-	for (size_t i = 0; i < req->seen.n; i++)
-		if (jaco_keys_find_node(facts->view, req->seen.v[i].node))
-			api_facts_add_look(facts, &req->seen.v[i]);
+	if (row->seen)
+		api_facts_put(facts,
+			      jaco_arena_printf(facts->arena, "/obs/node/%s/volumes", row->node), 0,
+			      &wire_obs_volumes_desc, row->seen);
 }

@@ -39,8 +39,9 @@ struct api_facts *api_facts_read(struct raftd *raftd, const char *deployment,
 struct api_facts *api_facts_salvage(struct raftd *raftd, const char *deployment,
 				    struct jaco_arena *arena, struct jaco_err *err);
 
-/* Put the nodes' fresh looks at paths, which @req has, in the place of their last reports. */
-void api_facts_add_looks(struct api_facts *facts, const struct wire_apply *req);
+/* Put a node's fresh look at paths, or at its volumes, in the place of its last report. */
+void api_facts_add_look(struct api_facts *facts, const struct wire_places_seen *seen);
+void api_facts_add_volumes(struct api_facts *facts, const struct wire_volume_seen *row);
 
 /* The store revision of the record at @key, for a transaction's condition; 0: it does not exist. */
 static inline uint64_t api_facts_get_version(const struct api_facts *facts, const char *key)

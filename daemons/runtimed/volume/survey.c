@@ -353,7 +353,8 @@ int runtimed_on_volume_look(struct runtimed *rt, struct jaco_call *call,
 int runtimed_on_volume_peek(struct runtimed *rt, struct jaco_call *call,
 			    const struct wire_volume_peek *req, struct jaco_err *err)
 {
-	if (req->volume ? !jaco_name_is_engine_volume(req->volume) : !req->path || *req->path != '/')
+	if (req->volume ? !jaco_name_is_engine_volume(req->volume)
+			: !req->path || *req->path != '/')
 		return jaco_err_set(err, JACO_VALIDATION_FAILED,
 				    "the name of a volume or an absolute path is required");
 	survey_begin_request(rt, call)->peek = peek_begin_inside(rt, req);

@@ -37,6 +37,22 @@ def test_redis_keeps_its_keys_when_it_gets_appendonly(host):
     assert ask("get", "order") == "paid"
 
 
+def test_directory_does_not_hide_files_that_were_just_written_to_the_volume_of_an_image(host):
+    """The node's last survey has found that volume empty."""
+    def write(*volumes):
+        service = {"image": "mariadb:test", "entrypoint": ["sleep", "999"], "stop_signal": "SIGKILL",
+                   "volumes": volumes, "healthcheck": {"disable": True}}
+        return lab.write_manifest(host, "fresh", json.dumps({"services": {"app": service}}),
+                                  "deployment: fresh\nservices: [{name: app, rollout: {monitor: 0s}}]\n")
+    lab_databases.make_image(host.socket, "mariadb")
+    host.apply(write())
+    path = write("./files:/var/lib/mysql")
+    assert "will stop" not in host.jaco("diff", path).stderr
+    host.do("exec", "fresh/app", "--", "sh", "-c", "echo row >/var/lib/mysql/rows")
+    assert "leave its data in the anonymous volume" in host.try_apply(path).stderr
+    host.delete("fresh")
+
+
 @pytest.mark.parametrize("old, new", [("mysql", "mariadb"), ("mariadb", "mysql")])
 def test_mysql_and_mariadb_do_not_get_each_others_files(host, old, new):
     keys = {"environment": {"MYSQL_ROOT_PASSWORD": "secret"}, "expose": [3306]}

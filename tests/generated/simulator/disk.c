@@ -248,7 +248,7 @@ struct peek *peek_begin(struct runtimed *rt, const char *path)
 }
 
 /* Marks are in every directory of their data.  A file that matches a pattern is an entry of its
- * own, PLACE/PATTERN. */
+ * own, PLACE/PATTERN.  The entry PLACE/closed keeps the node from looking. */
 struct peek *peek_begin_inside(struct runtimed *rt, const struct wire_volume_peek *query)
 {
 	const char *place = query->volume ? query->volume : query->path;
@@ -259,6 +259,8 @@ struct peek *peek_begin_inside(struct runtimed *rt, const struct wire_volume_pee
 	    jaco_str_format(name, sizeof(name), "%s/%s", place, query->pattern))
 		peek->seen.content =
 			disk_find_path(rt, name) ? JACO_CONTENT_FILLED : JACO_CONTENT_EMPTY;
+	if (jaco_str_format(name, sizeof(name), "%s/closed", place) && disk_find_path(rt, name))
+		peek->seen.content = JACO_CONTENT_UNKNOWN;
 	return peek;
 }
 

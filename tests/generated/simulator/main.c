@@ -4,6 +4,8 @@
  *
  *   ["jaco", WORD...]         run that command
  *   ["at", NODE, WORD...]     the same on that node
+ *   ["pasted", WORD...]       the same with compose.yaml as input and jaco.yaml as /dev/fd/3
+ *   ["env", NAME, VALUE]      for later commands; null removes it
  *   ["wait", SECONDS]
  *   ["write"]                 every running container writes a mark
  *   ["push"]                  every tag of the registry moves to a new version
@@ -24,6 +26,7 @@
  *
  * An answer has the command's status and output, the time, and what has happened meanwhile. */
 #include <execinfo.h>
+#include <fcntl.h>
 #include <signal.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -132,6 +135,30 @@ static int sim_run_jaco(const json_t *words, const struct sim_node *node)
 	return jaco_main(argc, argv);
 }
 
+/* Make @fd read the file @path.  Returns a copy of what it was. */
+static int sim_redirect(int fd, const char *path)
+{
+	int before = dup(fd), file = open(path, O_RDONLY | O_CLOEXEC);
+
+	SIM_MUST(dup2(file, fd));
+	(void)close(file);
+	return before;
+}
+
+static int sim_run_pasted(const json_t *words)
+{
+	int input = sim_redirect(STDIN_FILENO, "compose.yaml");
+	int third = sim_redirect(3, "jaco.yaml");
+	int status = sim_run_jaco(words, NULL);
+
+	SIM_MUST(dup2(input, STDIN_FILENO));
+	SIM_MUST(dup2(third, 3));
+	(void)close(input);
+	(void)close(third);
+	clearerr(stdin);
+	return status;
+}
+
 static bool sim_change_running(const char *verb, struct sim_node *node)
 {
 	if (jaco_str_eq(verb, "off"))
@@ -174,6 +201,13 @@ static int sim_obey(const json_t *words)
 		return sim_run_jaco(words, NULL);
 	if (jaco_str_eq(verb, "at") && node)
 		return sim_run_jaco(words, node);
+	if (jaco_str_eq(verb, "pasted"))
+		return sim_run_pasted(words);
+	if (jaco_str_eq(verb, "env")) {
+		const char *name = json_string_value(json_array_get(words, 1));
+
+		return word ? setenv(name, word, 1) : unsetenv(name);
+	}
 	if (jaco_str_eq(verb, "images") && node)
 		return json_object_size(node->images) > 0;
 	if (jaco_str_eq(verb, "wait"))

@@ -1,0 +1,13 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * original.h - finds a deployment with another --name that would write to a volume or a directory
+ * of the one that its jaco.yaml names. */
+#pragma once
+
+#include "daemons/raftd/admission/apply.h"
+
+/* The name of that one, or NULL.  Stored files have lost it.  @record, of the copy, may be NULL. */
+const char *original_find(const struct wire_apply *req, const struct wire_deployment *record);
+
+/* The facts must have its revisions.  Errors: CONFLICT, see guard.h. */
+int original_check(struct apply *apply, struct jaco_err *err);
