@@ -82,9 +82,11 @@ static const char *ages_format_command(const struct ages *ages)
 	struct cli *cli = ages->cli;
 	const char *context =
 		cli_opt(cli, "context") ? cli_opt(cli, "context") : getenv(AGES_CONTEXT);
-	const char *start = jaco_arena_printf(&cli->arena, "jaco%s%s backup restore %s",
+	const char *copy = cli_opt(cli, "as");
+	const char *start = jaco_arena_printf(&cli->arena, "jaco%s%s backup restore %s%s%s%s",
 					      context ? " --context " : "", context ? context : "",
-					      ages->deployment);
+					      copy ? "--as " : "", copy ? copy : "",
+					      copy ? " " : "", ages->deployment);
 	uint64_t at = ages->n == ages->all.n ? moment_find_at(ages->parts, ages->n) : 0;
 	const char *text = "";
 

@@ -8,6 +8,7 @@
 #include "cli/follow/revision.h"
 #include "cli/terminal/out.h"
 #include "libjaco/base/str.h"
+#include "libjaco/daemon/keys.h"
 #include "libjaco/model/manifest/compose/compose.h"
 #include "libjaco/model/manifest/yaml/yaml.h"
 #include "libjaco/model/name.h"
@@ -17,10 +18,36 @@
 
 /* Service keys that refer to other services or could conflict with them. */
 static const char *const dropped[] = {
-	"build",  "container_name", "depends_on",   "expose",       "external_links", "ipc",
-	"labels", "links",          "mac_address",  "network_mode", "networks",       "pid",
-	"ports",  "profiles",       "volumes_from",
+	"build", "container_name", "expose", "external_links", "ipc",
+	"labels", "links", "mac_address", "network_mode",
+	"networks", "pid", "ports", "profiles", "volumes_from",
 };
+
+/* The compose file that is being written. */
+struct clone_file {
+	struct cli *cli;
+	const struct clone *clone;
+	const struct jaco_yaml_node *old;
+	struct jaco_yaml_node *volumes;
+	struct jaco_pairs directories; /* path -> its volume, which the services share */
+};
+
+/* A second instance of a service that controls the host would disturb the first. */
+static bool clone_has(const struct clone *clone, const char *name)
+{
+	const struct jaco_service *service = jaco_manifest_service(clone->manifest, name);
+
+	if (JACO_FIND(clone->parts, clone->n_parts, .service, name))
+		return true;
+	if (clone->n_parts == 1 || !service || service->job || service->privileged ||
+	    service->n_devices > 0)
+		return false;
+	for (size_t i = 0; i < service->n_mounts; i++)
+		if (service->mounts[i].type == JACO_MOUNT_BIND &&
+		    jaco_str_ends(service->mounts[i].source, ".sock"))
+			return false;
+	return true;
+}
 
 /* Returns "/var/lib/data" for "data:/var/lib/data:z". */
 static const char *clone_mount_target(struct cli *cli, const struct jaco_yaml_node *item)
@@ -34,47 +61,72 @@ static const char *clone_mount_target(struct cli *cli, const struct jaco_yaml_no
 		     : item->text;
 }
 
-/* The service's data mount at @target, or NULL.  Files such as /etc/localtime are not data. */
-static const struct jaco_mount *clone_find_data_mount(const struct jaco_service *service,
-						      const char *target)
+/* The volume that replaces @mount; NULL: it stays.  Files such as /etc/localtime are not data. */
+static const char *clone_name_volume(struct clone_file *file, const struct jaco_mount *mount,
+				     size_t number)
 {
-	for (size_t i = 0; i < service->n_mounts; i++) {
-		const struct jaco_mount *mount = &service->mounts[i];
+	struct jaco_arena *arena = &file->cli->arena;
+	struct jaco_pairs *known = &file->directories;
+	bool is_bind = mount->type == JACO_MOUNT_BIND;
+	const char *name = is_bind ? jaco_pairs_get(known, mount->source) : mount->source;
 
-		if (jaco_str_eq(mount->target, target) &&
-		    (mount->type == JACO_MOUNT_VOLUME ||
-		     (mount->type == JACO_MOUNT_BIND && !mount->read_only &&
-		      !jaco_str_starts(mount->source, "/etc/"))))
-			return mount;
-	}
-	return NULL;
+	if (is_bind ? !name && (mount->read_only || jaco_str_starts(mount->source, "/etc/"))
+		    : mount->type != JACO_MOUNT_VOLUME)
+		return NULL;
+	if (name)
+		return name;
+	do
+		name = jaco_arena_printf(arena, "data%zu", number++);
+	while (jaco_yaml_get(file->volumes, name) ||
+	       jaco_manifest_volume(file->clone->manifest, name));
+	if (is_bind)
+		*JACO_ARENA_APPEND(arena, known->items, known->n) =
+			(struct jaco_pair){mount->source, name};
+	return name;
 }
 
-/* Replace each data mount with a new volume, and declare it in @volumes. */
-static int clone_replace_volumes(struct cli *cli, const struct jaco_service *service,
-				 struct jaco_yaml_node *own, struct jaco_yaml_node *volumes,
-				 const struct clone_filler *filler, struct jaco_err *err)
+static void clone_declare_volume(const struct clone_file *file, const char *name)
 {
+	struct jaco_arena *arena = &file->cli->arena;
+
+	jaco_yaml_set(arena, file->volumes, name, file->volumes->pos,
+		      jaco_yaml_new(arena, JACO_YAML_MAP, file->volumes->pos));
+}
+
+/* Replace each data mount with a new volume. */
+static int clone_replace_volumes(struct clone_file *file, const struct jaco_service *service,
+				 struct jaco_yaml_node *own, struct jaco_err *err)
+{
+	const struct clone_filler *filler = file->clone->filler;
 	struct jaco_yaml_node *list = jaco_yaml_get(own, "volumes");
+	struct cli *cli = file->cli;
 
 	for (size_t i = 0; list && i < list->n; i++) {
 		const char *target = jaco_compose_clean_path(
 			&cli->arena, clone_mount_target(cli, list->entries[i].value));
-		const struct jaco_mount *mount = clone_find_data_mount(service, target);
-		const char *name, *text;
+		const struct jaco_mount *mount =
+			JACO_FIND(service->mounts, service->n_mounts, .target, target);
+		const char *name = mount ? clone_name_volume(file, mount, i) : NULL;
 
-		if (!mount)
+		if (!name)
 			continue;
-		name = mount->type == JACO_MOUNT_VOLUME && mount->source
-			       ? mount->source
-			       : jaco_arena_printf(&cli->arena, "data%zu", i);
-		if (filler && !jaco_yaml_get(volumes, name) &&
+		if (filler && !jaco_yaml_get(file->volumes, name) &&
 		    filler->fill(filler->ctx, mount, name, err) < 0)
 			return jaco_err_pass(err);
-		text = jaco_arena_printf(&cli->arena, "%s:%s", name, target);
-		list->entries[i].value = jaco_yaml_new_text(&cli->arena, text, list->pos);
-		jaco_yaml_set(&cli->arena, volumes, name, list->pos,
-			      jaco_yaml_new(&cli->arena, JACO_YAML_MAP, list->pos));
+		clone_declare_volume(file, name);
+		if (!mount->subpath || file->clone->n_parts == 1)
+			list->entries[i].value = jaco_yaml_new_text(
+				&cli->arena, jaco_arena_printf(&cli->arena, "%s:%s", name, target),
+				list->pos);
+	}
+	for (size_t i = 0; list && i < file->clone->n_parts; i++) {
+		const struct clone_part *part = &file->clone->parts[i];
+
+		if (part->path && jaco_str_eq(part->service, service->name) &&
+		    !JACO_FIND(service->mounts, service->n_mounts, .target, part->target))
+			jaco_yaml_append_text(&cli->arena, list, NULL, list->pos,
+					      jaco_arena_printf(&cli->arena, "%s:%s", part->volume,
+								part->target));
 	}
 	return 0;
 }
@@ -153,37 +205,117 @@ static void clone_stop_archiving(struct cli *cli, const struct jaco_yaml_node *o
 		clone_rewrite_archive_mode(cli, command->entries[i].value);
 }
 
-static int clone_write_compose(struct cli *cli, const struct jaco_service *service,
-			       const struct wire_bin *compose, const struct clone_filler *filler,
-			       struct jaco_buf *out, struct jaco_err *err)
+static void clone_filter_dependencies(const struct clone *clone, struct jaco_yaml_node *own)
 {
-	static const char *const files[] = {"configs", "secrets"};
-	struct jaco_arena *arena = &cli->arena;
-	struct jaco_findings findings = JACO_FINDINGS_INIT(arena);
-	struct jaco_yaml_node *old =
-		jaco_yaml_parse("compose.yaml", compose->data, compose->n, arena, &findings);
-	struct jaco_yaml_node *own = jaco_yaml_get(jaco_yaml_get(old, "services"), service->name);
-	struct jaco_yaml_node *root, *services, *volumes;
-	struct jaco_pos pos = service->pos;
+	struct jaco_yaml_node *list = jaco_yaml_get(own, "depends_on");
+	size_t n = 0;
+
+	for (size_t i = 0; list && i < list->n; i++) {
+		const struct jaco_yaml_entry *one = &list->entries[i];
+
+		if (clone_has(clone, one->key ? one->key : one->value->text))
+			list->entries[n++] = *one;
+	}
+	if (n > 0)
+		list->n = n;
+	else
+		(void)jaco_yaml_remove(own, "depends_on");
+}
+
+static struct jaco_yaml_node *clone_add_node(struct jaco_arena *arena, struct jaco_yaml_node *map,
+					     const char *key, enum jaco_yaml_kind kind)
+{
+	struct jaco_yaml_node *node = jaco_yaml_new(arena, kind, map->pos);
+
+	jaco_yaml_set(arena, map, key, map->pos, node);
+	return node;
+}
+
+static struct jaco_yaml_node *clone_add_network(struct jaco_arena *arena,
+						struct jaco_yaml_node *map)
+{
+	return clone_add_node(arena, clone_add_node(arena, map, "networks", JACO_YAML_MAP),
+			      "default", JACO_YAML_MAP);
+}
+
+/* The services of an application find each other as before, on one network. */
+static void clone_connect(const struct clone_file *file, const struct jaco_service *service,
+			  const char *mode, struct jaco_yaml_node *own)
+{
+	struct jaco_arena *arena = &file->cli->arena;
+	struct jaco_yaml_node *aliases;
+
+	if (mode && jaco_str_starts(mode, "service:") &&
+	    clone_has(file->clone, mode + strlen("service:"))) {
+		jaco_yaml_set_text(arena, own, "network_mode", own->pos, mode);
+		return;
+	}
+	aliases = clone_add_node(arena, clone_add_network(arena, own), "aliases", JACO_YAML_SEQ);
+	for (size_t i = 0; i <= service->n_attachments; i++) {
+		const struct jaco_strings *names =
+			i ? &service->attachments[i - 1].aliases : &service->dns_names;
+
+		for (size_t k = 0; k < names->n; k++)
+			jaco_yaml_append_text(arena, aliases, NULL, own->pos, names->items[k]);
+	}
+}
+
+static int clone_write_service(struct clone_file *file, const struct jaco_service *service,
+			       struct jaco_yaml_node *services, struct jaco_err *err)
+{
+	struct jaco_yaml_node *own =
+		jaco_yaml_get(jaco_yaml_get(file->old, "services"), service->name);
+	const char *mode = jaco_yaml_text(own, "network_mode");
+	struct cli *cli = file->cli;
 
 	if (!own || own->kind != JACO_YAML_MAP)
 		return jaco_err_set(err, JACO_UNKNOWN_SERVICE, "there is no service %s",
 				    service->name);
-	root = jaco_yaml_new(arena, JACO_YAML_MAP, pos);
-	services = jaco_yaml_new(arena, JACO_YAML_MAP, pos);
-	volumes = jaco_yaml_new(arena, JACO_YAML_MAP, pos);
+	own = jaco_yaml_copy(&cli->arena, own);
 	clone_drop_keys(own);
+	clone_filter_dependencies(file->clone, own);
+	if (file->clone->n_parts > 1)
+		clone_connect(file, service, mode, own);
 	clone_stop_archiving(cli, own);
-	clone_add_imported(cli, service, old, own);
-	if (clone_replace_volumes(cli, service, own, volumes, filler, err) < 0)
-		return jaco_err_pass(err);
-	jaco_yaml_set_text(arena, own, "image", pos, service->image);
-	jaco_yaml_append(arena, services, service->name, pos, own);
-	jaco_yaml_append(arena, root, "services", pos, services);
-	jaco_yaml_append(arena, root, "volumes", pos, volumes);
+	clone_add_imported(cli, service, file->old, own);
+	jaco_yaml_set_text(&cli->arena, own, "image", own->pos, service->image);
+	jaco_yaml_append(&cli->arena, services, service->name, own->pos, own);
+	return clone_replace_volumes(file, service, own, err);
+}
+
+static int clone_write_compose(struct cli *cli, const struct clone *clone, struct jaco_buf *out,
+			       struct jaco_err *err)
+{
+	static const char *const files[] = {"configs", "secrets"};
+	const struct wire_bin *compose = &clone->revision->compose;
+	struct jaco_arena *arena = &cli->arena;
+	struct jaco_findings findings = JACO_FINDINGS_INIT(arena);
+	struct jaco_pos pos = clone->manifest->services->pos;
+	struct jaco_yaml_node *root = jaco_yaml_new(arena, JACO_YAML_MAP, pos);
+	struct jaco_yaml_node *services = clone_add_node(arena, root, "services", JACO_YAML_MAP);
+	struct clone_file file = {
+		.cli = cli,
+		.clone = clone,
+		.old = jaco_yaml_parse("compose.yaml", compose->data, compose->n, arena, &findings),
+		.volumes = clone_add_node(arena, root, "volumes", JACO_YAML_MAP)};
+
+	for (const struct clone_part *at = clone->parts; at < clone->parts + clone->n_parts; at++) {
+		if (at->volume)
+			clone_declare_volume(&file, at->volume);
+		if (at->path)
+			*JACO_ARENA_APPEND(arena, file.directories.items, file.directories.n) =
+				(struct jaco_pair){at->path, at->volume};
+	}
+	for (size_t i = 0; i < clone->manifest->n_services; i++)
+		if (clone_has(clone, clone->manifest->services[i].name) &&
+		    clone_write_service(&file, &clone->manifest->services[i], services, err) < 0)
+			return jaco_err_pass(err);
+	if (clone->n_parts > 1)
+		jaco_yaml_set_text(arena, clone_add_network(arena, root), "internal", pos, "true");
 	for (size_t i = 0; i < JACO_ARRAY_SIZE(files); i++)
-		if (jaco_yaml_get(old, files[i]))
-			jaco_yaml_append(arena, root, files[i], pos, jaco_yaml_get(old, files[i]));
+		if (jaco_yaml_get(file.old, files[i]))
+			jaco_yaml_append(arena, root, files[i], pos,
+					 jaco_yaml_get(file.old, files[i]));
 	jaco_yaml_render(out, root);
 	return 0;
 }
@@ -235,44 +367,44 @@ static void clone_add_certificates(struct cli *cli, const struct jaco_service *s
 		jaco_yaml_append(arena, own, "certificates", own->pos, list);
 }
 
-/* @node may be NULL. */
-static const char *clone_write_overlay(struct cli *cli, const struct jaco_service *service,
-				       const char *name, const char *node)
+static const char *clone_write_overlay(struct cli *cli, const struct clone *clone)
 {
 	struct jaco_arena *arena = &cli->arena;
-	struct jaco_pos pos = service->pos;
+	struct jaco_pos pos = clone->manifest->services->pos;
 	struct jaco_yaml_node *root = jaco_yaml_new(arena, JACO_YAML_MAP, pos);
-	struct jaco_yaml_node *services = jaco_yaml_new(arena, JACO_YAML_SEQ, pos);
-	struct jaco_yaml_node *own = jaco_yaml_new(arena, JACO_YAML_MAP, pos);
+	struct jaco_yaml_node *services = clone_add_node(arena, root, "services", JACO_YAML_SEQ);
 	jaco_auto(jaco_buf) struct jaco_buf text = JACO_BUF_INIT;
 
-	jaco_yaml_set_text(arena, own, "name", pos, service->name);
-	if (node) {
-		struct jaco_yaml_node *hosts = jaco_yaml_new(arena, JACO_YAML_SEQ, pos);
+	for (size_t i = 0; i < clone->manifest->n_services; i++) {
+		const struct jaco_service *service = &clone->manifest->services[i];
+		struct jaco_yaml_node *own = jaco_yaml_new(arena, JACO_YAML_MAP, pos);
 
-		jaco_yaml_append_text(arena, hosts, NULL, pos, node);
-		jaco_yaml_set_text(arena, own, "placement", pos, "hosts");
-		jaco_yaml_append(arena, own, "hosts", pos, hosts);
+		if (!clone_has(clone, service->name))
+			continue;
+		jaco_yaml_set_text(arena, own, "name", pos, service->name);
+		if (clone->filler) {
+			jaco_yaml_set_text(arena, own, "placement", pos, "hosts");
+			jaco_yaml_append_text(arena,
+					      clone_add_node(arena, own, "hosts", JACO_YAML_SEQ),
+					      NULL, pos, clone->filler->node);
+		}
+		clone_add_certificates(cli, service, own);
+		jaco_yaml_append(arena, services, NULL, pos, own);
 	}
-	clone_add_certificates(cli, service, own);
-	jaco_yaml_append(arena, services, NULL, pos, own);
-	jaco_yaml_append(arena, root, "services", pos, services);
 	jaco_yaml_render(&text, root);
-	return jaco_arena_printf(arena, "deployment: %s\nbackup: off\n%s", name,
+	return jaco_arena_printf(arena, "deployment: %s\nbackup: off\n%s", clone->name,
 				 jaco_buf_str(&text));
 }
 
-int clone_create(struct cli *cli, const struct jaco_service *service,
-		 const struct wire_revision *revision, const char *name,
-		 const struct clone_filler *filler, struct jaco_err *err)
+int clone_create(struct cli *cli, const struct clone *clone, struct jaco_err *err)
 {
-	const char *jaco = clone_write_overlay(cli, service, name, filler ? filler->node : NULL);
+	const char *jaco = clone_write_overlay(cli, clone);
 	jaco_auto(jaco_buf) struct jaco_buf text = JACO_BUF_INIT;
 	struct wire_apply req = {.jaco = {jaco, strlen(jaco)},
-				 .message = filler ? "loss open" : MESSAGE,
-				 .secrets_of = revision->deployment};
+				 .message = clone->filler ? "loss open" : MESSAGE,
+				 .secrets_of = clone->revision->deployment};
 
-	if (clone_write_compose(cli, service, &revision->compose, filler, &text, err) < 0)
+	if (clone_write_compose(cli, clone, &text, err) < 0)
 		return -(int)err->code;
 	req.compose = (struct wire_bin){text.data, text.n};
 	return cli_call(cli, &wire_raftd_deploy_apply, &req, NULL, err);
@@ -280,10 +412,19 @@ int clone_create(struct cli *cli, const struct jaco_service *service,
 
 bool clone_is_unused(struct cli *cli, const char *name)
 {
+	const char *prefix =
+		jaco_keys_operation(&cli->arena, jaco_arena_printf(&cli->arena, "%s/", name));
+	jaco_auto(jaco_view) struct jaco_view view = {.n = 0};
+	struct jaco_err ignored = JACO_ERR_INIT;
 	struct wire_deployment record;
 
-	return revision_current(cli, name, true, &record) &&
-	       record.revision == JACO_MAX(record.born, UINT64_C(1)) &&
+	if (!revision_current(cli, name, true, &record) ||
+	    deployment_view_open(cli, &view, name, &ignored) < 0)
+		return false;
+	JACO_VIEW_FOREACH_RECORD(&view, prefix, wire_operation, one)
+		if (one->switched && one->created == record.created)
+			return false;
+	return record.revision == JACO_MAX(record.born, UINT64_C(1)) &&
 	       jaco_str_eq(record.message, MESSAGE);
 }
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * clone.h - clones one service into a separate deployment, with empty volumes and without routes,
- * ports, jobs or backups. */
+ * clone.h - clones a service or an application into a separate deployment, with empty volumes and
+ * without routes, ports, jobs or backups. */
 #pragma once
 
 #include "cli/volume/data.h"
@@ -20,10 +20,27 @@ struct clone_filler {
 	void *ctx;
 };
 
-/* Call after clone_check().  @service belongs to @revision.  @filler may be NULL. */
-int clone_create(struct cli *cli, const struct jaco_service *service,
-		 const struct wire_revision *revision, const char *name,
-		 const struct clone_filler *filler, struct jaco_err *err);
+/* The data that a clone is made for. */
+struct clone_part {
+	const char *service; /* that uses it; NULL: none does */
+	const char *volume;  /* that gets its files; NULL: it is all data of @service */
+	const char *path;    /* the directory that @volume stands for; or NULL */
+	const char *target;  /* where @service then mounts that */
+};
+
+/* With one part, it has only that service.  With several, it has the whole application on an
+ * internal network: a copy must not send mail or charge cards with the keys of its original. */
+struct clone {
+	const char *name;
+	const struct wire_revision *revision;
+	const struct jaco_manifest *manifest;
+	const struct clone_part *parts;
+	size_t n_parts;
+	const struct clone_filler *filler; /* may be NULL */
+};
+
+/* Call after clone_check(). */
+int clone_create(struct cli *cli, const struct clone *clone, struct jaco_err *err);
 
 /* Is @name a clone into which nothing has been restored yet? */
 bool clone_is_unused(struct cli *cli, const char *name);

@@ -204,23 +204,26 @@ static int loss_create_clone(struct loss_opening *opening, struct jaco_err *err)
 {
 	const struct wire_operation *takeover = opening->takeover;
 	struct clone_filler filler = {takeover->from_node, loss_fill, opening};
-	const struct jaco_manifest *manifest;
-	const struct jaco_service *service;
 	struct cli *cli = opening->cli;
 	struct wire_revision revision;
+	struct clone clone = {.name = opening->name,
+			      .revision = &revision,
+			      .parts = &(struct clone_part){.service = takeover->part},
+			      .n_parts = 1,
+			      .filler = &filler};
 
 	if (revision_find(cli, opening->name, true, NULL, NULL) > 0)
 		return jaco_err_set(err, JACO_CONFLICT,
 				    "deployment %s already exists. Choose another name",
 				    opening->name);
 	if (clone_check(cli, opening->name, err) < 0 ||
-	    revision_read_current(cli, takeover->deployment, true, &revision, &manifest, err) < 0)
+	    revision_read_current(cli, takeover->deployment, true, &revision, &clone.manifest,
+				  err) < 0)
 		return jaco_err_pass(err);
-	service = jaco_manifest_service(manifest, takeover->part);
-	if (!service)
+	if (!jaco_manifest_service(clone.manifest, takeover->part))
 		return jaco_err_set(err, JACO_UNKNOWN_SERVICE, "%s no longer has a service %s",
 				    takeover->deployment, takeover->part);
-	if (clone_create(cli, service, &revision, opening->name, &filler, err) >= 0)
+	if (clone_create(cli, &clone, err) >= 0)
 		return 0;
 	if (opening->n_filled)
 		out_say(cli, "To delete what was copied, run: jaco delete %s --volumes",

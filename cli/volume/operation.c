@@ -214,10 +214,12 @@ int operation_follow(struct cli *cli, struct wire_operation *operations, size_t 
 		follower.all[i] =
 			(struct followed){.record = &operations[i], .since_ms = follower.drawn_ms};
 	await.what = jaco_arena_printf(&cli->arena, "the %s", operation_kind(operations->kind));
-	await.hint = jaco_arena_printf(
-		&cli->arena, "To follow it, run %s; to cancel it, run: %s",
-		operations->kind < JACO_OPERATION_IMPORT ? "the same command again" : "jaco status",
-		jaco_report_operation_cancel(operations, &cli->arena));
+	if (!jaco_operation_type(operations)->replaces ||
+	    operations->kind == JACO_OPERATION_RESTORE) /* a second undo would undo the first */
+		await.hint = jaco_arena_printf(
+			&cli->arena,
+			"To follow it, run the same command again; to cancel it, run: %s",
+			jaco_report_operation_cancel(operations, &cli->arena));
 	rc = await_until(&await, AWAIT_FOREVER, operation_watch, &follower, err);
 	if (follower.is_drawn)
 		fputs("\r\033[K", stderr);
@@ -315,7 +317,7 @@ void operation_say_unused(struct cli *cli, const struct wire_operation *operatio
 
 void operation_say_previous(struct cli *cli, const struct wire_operation *operation)
 {
-	bool is_directory = jaco_operation_is_directory(operation);
+	bool is_directory = jaco_operation_is_directory(operation), is_kept = false;
 
 	for (size_t i = 0; operation->from_node && i < operation->volumes.n; i++) {
 		const struct wire_operation_volume *one = &operation->volumes.v[i];
@@ -331,6 +333,7 @@ void operation_say_previous(struct cli *cli, const struct wire_operation *operat
 		}
 		if (!is_directory && operation_lacks_volume(cli, operation->from_node, kept))
 			continue;
+		is_kept = true;
 		if (!is_directory)
 			out_say(cli,
 				"the previous data is kept in volume %s. To delete it, run: jaco "
@@ -343,6 +346,9 @@ void operation_say_previous(struct cli *cli, const struct wire_operation *operat
 			out_say(cli, "if %s was replaced, its previous data is kept in %s on %s",
 				one->from, kept, operation->node);
 	}
+	if (is_kept && jaco_operation_type(operation)->replaces)
+		out_say(cli, "to take the %s back, run: jaco backup restore %s/%s --undo",
+			operation_kind(operation->kind), operation->deployment, operation->part);
 }
 
 int operation_hint_return(struct jaco_err *err)
@@ -365,6 +371,18 @@ void operation_say_loss(struct cli *cli, const struct wire_operation *operation)
 			"jaco status reports the lost changes until you run: jaco loss dismiss "
 			"%s/%s",
 			operation->deployment, operation->part);
+}
+
+int operation_finish(struct cli *cli, struct wire_operation *operation, struct jaco_err *err)
+{
+	if (operation_follow(cli, operation, 1, -1, err) < 0)
+		return jaco_err_pass(err);
+	if (operation->switched) {
+		out_say(cli, "%s", jaco_report_operation_outcome(operation, &cli->arena));
+		operation_say_previous(cli, operation);
+		operation_say_loss(cli, operation);
+	}
+	return operation_check(operation, err);
 }
 
 void operation_say_detached(struct cli *cli, const struct wire_operation *operation)

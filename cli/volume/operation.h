@@ -24,6 +24,9 @@ int operation_plan(struct cli *cli, const struct wire_operation_submit *req,
 int operation_follow(struct cli *cli, struct wire_operation *operations, size_t n, int64_t watch_ms,
 		     struct jaco_err *err);
 
+/* Follow a reset or an undo to its switch, and print the outcome.  Errors: operation_check(). */
+int operation_finish(struct cli *cli, struct wire_operation *operation, struct jaco_err *err);
+
 /* The outcome after operation_follow().  Errors: CONTAINER_EXITED - it failed. */
 int operation_check(const struct wire_operation *operation, struct jaco_err *err);
 
@@ -42,7 +45,7 @@ int operation_check_version(struct cli *cli, const char *what, struct jaco_err *
 /* "12.3 MB ", or "" if @operation has copied very little. */
 const char *operation_amount(struct cli *cli, const struct wire_operation *operation);
 
-/* Say where the data that @operation has replaced is kept. */
+/* Say where the data that @operation has replaced is kept, and how to return to it. */
 void operation_say_previous(struct cli *cli, const struct wire_operation *operation);
 
 /* After the restore of a directory's files: if its services do not use them, say so. */

@@ -4,6 +4,8 @@ import contextlib
 import json
 import os
 import pathlib
+import re
+import shlex
 
 import pytest
 
@@ -149,3 +151,86 @@ def test_device_that_an_existing_volume_ignores_is_left_alone(gen):
     deploy(gen, "device")
     import_marks(gen, GOOD, "--wait")
     assert GOOD in marks(gen)
+
+
+def undo(gen, said):
+    return gen.run(*re.search(r"run: jaco (.* --undo)", said)[1].split(), "--yes", "--wait")
+
+
+@pytest.mark.parametrize("kind", ["volume", "directory", "device"])
+def test_undo_returns_to_the_data_from_before_the_restore(gen, kind):
+    _, later = back_up(gen, kind)
+    assert "no record of one" in gen.refuse("backup", "restore", "gen", "--undo", "--yes")
+    said = gen.run("backup", "restore", "gen/data", "--wait")
+    restored = marks(gen)
+    assert "--yes" in gen.refuse("backup", "restore", "gen/data", "--undo") and gen.condition("writes_lost")
+    said = undo(gen, said)
+    assert later <= marks(gen)
+    gen.run("status", "--exit-code")
+    undo(gen, said)
+    assert restored <= marks(gen)
+
+
+def test_undo_needs_the_previous_volume(gen):
+    deploy(gen, "volume")
+    said = import_marks(gen, GOOD, "--wait")
+    gen.run(*re.search(r"jaco (volume remove .*)", said)[1].split())
+    assert "no longer exists" in gen.refuse("backup", "restore", "gen/data", "--undo", "--yes")
+    assert GOOD in marks(gen)
+
+
+def test_undo_that_is_cancelled_keeps_the_previous_volume_also_after_a_move(gen):
+    before = deploy(gen, "volume")
+    said = import_marks(gen, GOOD, "--wait")
+    gen.run("volume", "move", "gen/data", "n2")
+    gen.run("backup", "restore", "gen/data", "--undo", "--yes", "--detach")
+    gen.run("backup", "restore", "gen/data", "--cancel")
+    assert GOOD in marks(gen)
+    undo(gen, said)
+    assert before <= marks(gen) and gen.nodes("db") == ["n1"]
+
+
+def marks_of_copy(gen, service):
+    gen.settle()
+    start, = (one for one in gen.running(service) if "copy" in one["mounts"]["/data"]["source"])
+    return set(start["found"]["/data"])
+
+
+@pytest.mark.parametrize("kind", ["directory", "device"])
+def test_files_of_the_host_are_restored_as_another_deployment(gen, kind):
+    saved, later = back_up(gen, kind)
+    original, = gen.running("db")
+    assert "jaco exec copy/db -- ls /data" in gen.run("backup", "restore", "gen/data", "--as", "copy")
+    assert marks_of_copy(gen, "db") == saved and original in gen.running("db")
+
+
+def test_application_is_restored_as_another_deployment(gen):
+    gen.run("rpc", "backup.setup", STORAGE)
+    deploy(gen, "volume", BACKUP % "data, ./files",
+           {"web": server(volumes=["./files:/data"], depends_on=["db", "cache"]), "cache": server()})
+    gen.run("backup", "run", "gen")
+    saved = {one["part"]: set(one["marks"]) for one in gen.events("saved")}
+    for options in [], ["--yes"]:
+        gen.run("backup", "restore", "gen", "--as", "copy", "--wait", *options)
+        assert marks_of_copy(gen, "db") == saved["gen/data"] and marks_of_copy(gen, "web") == saved["gen/files"]
+        assert "replaces the data of copy/data, copy/files" in gen.refuse("backup", "restore", "gen", "--as", "copy")
+    assert len(gen.replicas("copy")) == 3
+    gen.cluster.settle(7200, None)
+    gen.run("backup", "run", "gen/data")
+    said = gen.run("backup", "restore", "gen", "--as", "copy", "--yes")
+    originals = [one for one in gen.running("db") if "copy" not in str(one["mounts"])]
+    gen.run(*shlex.split(re.search("later changes, run: jaco (.*)", said)[1]), "--yes")
+    assert marks_of_copy(gen, "db") == saved["gen/data"] and originals[0] in gen.running("db")
+
+
+def test_staging_gets_the_files_only_in_a_directory_of_its_own(gen):
+    gen.run("rpc", "backup.setup", STORAGE)
+    for name, path in ("gen", "/srv/data"), ("same", "/srv/data"), ("copy", "/srv/copy/data"):
+        gen.save({"db": server(volumes=[path + ":/data"])})
+        pathlib.Path(gen.cluster.directory, "jaco.yaml").write_text("deployment: %s\n" % name + BACKUP % path)
+        gen.run("apply", "--wait")
+    gen.run("backup", "run", "gen")
+    saved = [one for one in gen.events("saved") if one["part"].startswith("gen/")][-1]
+    assert "both use /srv/data" in gen.refuse("backup", "restore", "gen", "--as", "same", "--yes")
+    gen.run("backup", "restore", "gen", "--as", "copy", "--yes")
+    assert marks_of_copy(gen, "db") == set(saved["marks"])

@@ -180,6 +180,28 @@ int operation_data_add_part(const struct operation_draft *draft, struct jaco_err
 			    draft->out->deployment, name, draft->out->deployment);
 }
 
+/* The data that the same service has where that of @origin mounts @path; or NULL. */
+static const struct jaco_mount *operation_data_find_twin(const struct operation_draft *draft,
+							 const struct jaco_manifest *origin,
+							 const char *path)
+{
+	for (size_t i = 0; i < origin->n_services; i++) {
+		const struct jaco_service *theirs = &origin->services[i];
+		const struct jaco_service *own =
+			jaco_manifest_service(draft->manifest, theirs->name);
+		const struct jaco_mount *mount =
+			JACO_FIND(theirs->mounts, theirs->n_mounts, .source, path);
+
+		if (!own || !mount || own->backup)
+			continue;
+		mount = JACO_FIND(own->mounts, own->n_mounts, .target, mount->target);
+		if (mount && jaco_pieces_place(mount) && !mount->read_only && !mount->subpath &&
+		    !jaco_pieces_is_system(mount->source))
+			return mount;
+	}
+	return NULL;
+}
+
 /* In another deployment, a directory has its own path, or has become a volume. */
 int operation_data_add_files(const struct operation_draft *draft,
 			     const struct jaco_manifest *origin, const struct jaco_backup *backup,
@@ -188,14 +210,13 @@ int operation_data_add_files(const struct operation_draft *draft,
 	const char *path = backup->path;
 
 	if (path && draft->req->backup_of) {
-		const struct jaco_directory *theirs = jaco_manifest_directory(origin, path);
+		const struct jaco_mount *twin = operation_data_find_twin(draft, origin, path);
 		const struct jaco_directory *own =
-			theirs ? jaco_manifest_directory(draft->manifest, theirs->source) : NULL;
-		const struct jaco_service *job = jaco_manifest_service(
-			draft->manifest,
-			jaco_arena_printf(draft->call->arena, JACO_BACKUP_JOB "%s", backup->part));
+			jaco_manifest_directory(draft->manifest, backup->part);
 
-		path = own ? own->path : job && job->backup ? job->backup->path : NULL;
+		if (twin)
+			return operation_data_add_mount(draft, twin, err);
+		path = own ? own->path : NULL;
 	}
 	return path ? operation_data_add_directory(draft, path, path, err)
 		    : operation_data_add_volume(draft, backup->part, err);

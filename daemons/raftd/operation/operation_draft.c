@@ -166,27 +166,36 @@ static void draft_ask_about_others(const struct operation_draft *draft)
 	}
 }
 
-/* The restore to another deployment must leave the files of @origin alone. */
+/* @saved is the directory of the backup, or NULL. */
+static bool draft_is_shared(const struct wire_operation_volume *one,
+			    const struct jaco_manifest *origin, const char *saved)
+{
+	for (size_t i = 0; i < origin->n_volumes; i++) {
+		const char *device = jaco_mounts_find_bound(&origin->volumes[i]);
+
+		if (jaco_str_eq(origin->volumes[i].engine_name,
+				one->bound ? one->bound : one->from) ||
+		    (device && jaco_path_is_below(device, one->from)))
+			return true;
+	}
+	return saved &&
+	       (jaco_path_is_below(saved, one->from) || jaco_path_is_below(one->from, saved));
+}
+
+/* A switch reaches all users of the data, and --as promises to leave @origin alone. */
 static int draft_check_apart(const struct operation_draft *draft,
 			     const struct jaco_manifest *origin, const char *saved,
 			     struct jaco_err *err)
 {
-	const struct wire_operation_volume *one = &draft->out->volumes.v[0];
-	bool is_shared = saved && (jaco_path_is_below(saved, one->from) ||
-				   jaco_path_is_below(one->from, saved));
+	const struct wire_operation *out = draft->out;
 
-	for (size_t i = 0; one->bound && i < origin->n_volumes; i++) {
-		const char *device = jaco_mounts_find_bound(&origin->volumes[i]);
-
-		is_shared |= jaco_str_eq(origin->volumes[i].engine_name, one->bound) ||
-			     (device && jaco_path_is_below(device, one->from));
-	}
-	if (!is_shared)
-		return 0;
-	return jaco_err_set(err, JACO_CONFLICT,
-			    "%s and %s both use %.200s. Give %s a directory of its own first",
-			    origin->deployment, draft->out->deployment, one->from,
-			    draft->out->deployment);
+	for (size_t i = 0; i < out->volumes.n; i++)
+		if (draft_is_shared(&out->volumes.v[i], origin, saved))
+			return jaco_err_set(err, JACO_CONFLICT,
+					    "%s and %s both use %.200s. Give %s its own data first",
+					    origin->deployment, out->deployment,
+					    out->volumes.v[i].from, out->deployment);
+	return 0;
 }
 
 static int draft_restore(const struct operation_draft *draft, struct jaco_err *err)
@@ -221,7 +230,9 @@ static int draft_restore(const struct operation_draft *draft, struct jaco_err *e
 	draft->out->exchanges = backup->kind != JACO_BACKUP_DUMP &&
 				jaco_operation_is_directory(draft->out) &&
 				feature_gate_is_open(draft->facts, JACO_FEATURE_EXCHANGE);
-	return req->backup_of ? draft_check_apart(draft, origin, backup->path, err) : 0;
+	if (!req->backup_of || jaco_str_eq(req->backup_of, req->deployment))
+		return 0;
+	return draft_check_apart(draft, origin, backup->path, err);
 }
 
 static void draft_ask_about_standby(const struct operation_draft *draft)

@@ -153,8 +153,7 @@ def test_restore_from_storage_with_an_exclusive_lock_warns_is_recorded_later_and
     wait_for("the record", lambda: not shop.by.condition("restore_unrecorded", "still"))
     assert snapshots(shop, "still/data.restored")
 
-    for command in ("backup", "restore", "--undo", "--yes"), ("loss", "open", "--as", "old"):
-        assert "write its name as name:" in shop.by.jaco(*command, "still/data").stderr
+    assert "write its name as name:" in shop.by.jaco("loss", "open", "--as", "old", "still/data").stderr
     kept = re.search(r"jaco volume remove (\S+)", said)[1]
     compose = (COMPOSE % "data").replace("data: {}", "data: {name: %s}" % kept)
     shop.by.apply(write_manifest(shop.by, "still", compose, OVERLAY % ("still", "data")))

@@ -158,6 +158,28 @@ def test_older_volume_is_restored_as_a_separate_deployment(host):
     host.do("delete", "shop-old", "--volumes", "--yes", "--wait")
 
 
+def test_volumes_with_a_device_are_restored_there_and_as_another_application(host):
+    disk = pathlib.Path(host.dir, "disk")
+    compose = APP
+    for name in "data", "uploads":
+        (disk / name).mkdir(parents=True)
+        (disk / name / "dump").write_text("old\n")
+        compose = compose.replace(name + ": {}", "%s: {driver_opts: {type: none, o: bind, device: %s}}"
+                                  % (name, disk / name))
+    overlay = OVERLAY.replace("shop", "bound").replace("retries: 0", "drill: off")
+    host.apply(lab.write_manifest(host, "bound", compose, overlay))
+    host.do("backup", "run", "bound")
+    for path in disk.glob("*/dump"):
+        path.write_text("new\n")
+    for name, options in ("bound", ["--yes"]), ("bound-old", ["--as", "bound-old"]):
+        host.do("backup", "restore", "bound", "--wait", *options)
+        for service, path in ("db", "/data/dump"), ("web", "/srv/dump"):
+            assert host.do("exec", name + "/" + service, "--", "cat", path) == "old\n"
+    assert [path.read_text() for path in sorted(disk.glob("*/dump"))] == ["old\n", "new\n"] * 2
+    for name in "bound", "bound-old":
+        host.do("delete", name, "--volumes", "--yes", "--wait")
+
+
 def test_host_directory_is_exchanged_for_its_backup_and_kept(host):
     path = host.dir + "/files"
     part = "files/" + re.sub("[^a-zA-Z0-9]", "-", path[1:])
