@@ -8,12 +8,14 @@
 #include <string.h>
 
 #include "cli/backup/spans.h"
+#include "cli/command/ask.h"
 #include "cli/command/deployment_view.h"
 #include "cli/follow/await.h"
 #include "cli/follow/revision.h"
 #include "cli/image/ship.h"
 #include "cli/terminal/out.h"
 #include "cli/volume/inventory.h"
+#include "cli/volume/operation.h"
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/keys.h"
 #include "libjaco/model/manifest/service.h"
@@ -455,6 +457,26 @@ static int missing_list_names(const struct jaco_view *view, void *ctx, struct ja
 	return 1;
 }
 
+/* A released script expects a conflict here, and cannot have --yes. */
+static int missing_reset(struct cli *cli, const char *deployment, const char *part,
+			 struct jaco_err *err)
+{
+	struct wire_operation_submit req = {
+		.deployment = deployment, .kind = JACO_OPERATION_RESET, .part = part};
+	struct wire_operation record;
+
+	if (!part || (!cli_opt(cli, "yes") && !ask_is_possible(cli)))
+		return jaco_err_set(err, JACO_CONFLICT,
+				    "no data of %s%s%s is missing. To set the current data aside "
+				    "and start empty, run: jaco start %s/%s --empty%s",
+				    deployment, part ? "/" : "", part ? part : "", deployment,
+				    part ? part : "SERVICE", part ? " --yes" : "");
+	if (operation_check_version(cli, "emptying data", err) < 0 ||
+	    operation_submit(cli, &req, &record, err) < 0)
+		return jaco_err_pass(err);
+	return operation_finish(cli, &record, err);
+}
+
 int missing_start_empty(struct cli *cli, const char *deployment, const char *part,
 			struct jaco_err *err)
 {
@@ -481,8 +503,7 @@ int missing_start_empty(struct cli *cli, const char *deployment, const char *par
 					  : "its deleted data is no longer offered",
 			backups);
 	}
-	if (all.names.n > 0)
+	if (all.n_missing > 0 || (all.names.n > 0 && !(part && cli_opt(cli, "yes"))))
 		return 0;
-	return jaco_err_set(err, JACO_CONFLICT, "no data of %s%s%s is missing", deployment,
-			    part ? "/" : "", part ? part : "");
+	return missing_reset(cli, deployment, part, err);
 }

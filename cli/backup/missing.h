@@ -35,7 +35,8 @@ void missing_offer(struct cli *cli, const char *deployment);
 void missing_warn(struct cli *cli, const char *node, const struct backup_part *part);
 
 /* jaco start --empty: give up the missing data of @deployment, or of @part if that is not NULL.
- * Errors: CONFLICT - nothing is missing, or the data is on an unreachable member. */
+ * If @part has its data, ask, and then replace that with nothing.
+ * Errors: CONFLICT - nothing is missing and nobody agrees, or the data is on an unreachable member. */
 int missing_start_empty(struct cli *cli, const char *deployment, const char *part,
 			struct jaco_err *err);
 

@@ -234,3 +234,23 @@ def test_staging_gets_the_files_only_in_a_directory_of_its_own(gen):
     assert "both use /srv/data" in gen.refuse("backup", "restore", "gen", "--as", "same", "--yes")
     gen.run("backup", "restore", "gen", "--as", "copy", "--yes")
     assert marks_of_copy(gen, "db") == set(saved["marks"])
+
+
+@pytest.mark.parametrize("kind,name,overlay", [
+    ("volume", "db", "services: [{name: db, standby: true}]\n"), ("volume", "data", ""), ("device", "db", ""),
+    ("directory", "db", "services: [{name: db, standby: true}]\n"), ("directory", "./data", "")])
+def test_one_command_empties_data_and_keeps_the_old_copy(gen, kind, name, overlay):
+    before = deploy(gen, kind, overlay, {"web": server(volumes=["files:/data"])})
+    assert "is missing" in gen.run("start", "gen", "--empty", "--yes", status=1)
+    advice = re.search("run: jaco (.*)", gen.run("start", "gen/" + name, "--empty", status=1))[1]
+    assert json.loads(gen.run("rpc", "operation.submit", json.dumps(
+        {"deployment": "gen", "kind": "reset", "part": name})))["questions"]
+    assert before <= marks(gen)
+    said = gen.run(*advice.split(), "--wait")
+    assert not before & marks(gen) and len(gen.events("start", "web")) == 1
+    gen.run("status", "--exit-code")
+    undo(gen, said)
+    assert before <= marks(gen)
+    if overlay:
+        gen.run("promote", "gen/db")
+        assert before <= marks(gen)

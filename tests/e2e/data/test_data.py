@@ -309,3 +309,9 @@ def test_import_stays_on_the_device_and_switches_back_without_its_command(cluste
         child.kill()
     wait_for("the previous files", lambda: files() == ["new"])
     assert list(disk.glob("data.failed-*/bad"))
+
+    assert "jaco start bound/box --empty" in host.jaco("volume", "remove", "jaco_bound_data").stderr
+    host.do("start", "bound/box", "--empty", "--yes", "--wait")
+    assert os.listdir(disk / "data") == []
+    host.do("backup", "restore", "bound/box", "--undo", "--yes", "--wait")
+    assert files() == ["new"]
