@@ -49,30 +49,43 @@ json_t *advise_list_settings(struct jaco_arena *arena, const struct jaco_manifes
 	return out;
 }
 
-static void advise_about_hidden(struct cli *cli, const struct jaco_manifest *manifest)
+static void advise_about_path(struct cli *cli, const char *deployment, const char *path)
+{
+	if (jaco_pieces_is_hidden(path))
+		out_say(cli,
+			"warning: %s is in a temporary directory, which JACO does not monitor. If "
+			"it "
+			"is deleted, its service starts empty, and the empty data is backed up. "
+			"Use "
+			"a named volume, or a directory such as /srv/%s",
+			path, deployment);
+}
+
+static void advise_about_hidden(struct cli *cli, const struct jaco_manifest *manifest,
+				const struct wire_applied *got)
 {
 	const struct wire_deployment *record = jaco_records_deployment(manifest, &cli->arena);
 
+	for (size_t i = 0; i < got->protection.n; i++)
+		if (got->protection.v[i].backup)
+			advise_about_path(cli, got->deployment, got->protection.v[i].place);
 	for (size_t i = 0; i < record->services.n; i++) {
 		const struct wire_job *job = record->services.v[i].job;
 
 		for (size_t k = 0; job && k < job->data.n; k++)
-			if (jaco_pieces_is_hidden(job->data.v[k]))
-				out_say(cli,
-					"warning: %s is in a temporary directory, which JACO does "
-					"not monitor. If it is deleted, its service starts empty, "
-					"and the empty data is backed up. Use a named volume, or a "
-					"directory such as /srv/%s",
-					job->data.v[k], manifest->deployment);
+			advise_about_path(cli, got->deployment, job->data.v[k]);
 	}
 }
 
-bool advise_storage(struct cli *cli, const struct jaco_manifest *manifest)
+bool advise_storage(struct cli *cli, const struct jaco_manifest *manifest,
+		    const struct wire_applied *got)
 {
 	bool has_parts = false;
 
 	for (size_t i = 0; i < manifest->n_services; i++)
 		has_parts |= manifest->services[i].backup != NULL;
+	for (size_t i = 0; i < got->protection.n; i++)
+		has_parts |= got->protection.v[i].backup != NULL;
 	if (has_parts && protection_has_storage(cli) == 0)
 		out_say(cli,
 			"the data of %s is not backed up, because the cluster has no storage for "
@@ -81,15 +94,16 @@ bool advise_storage(struct cli *cli, const struct jaco_manifest *manifest)
 	return has_parts;
 }
 
-void advise_backup(struct cli *cli, const struct jaco_manifest *manifest)
+void advise_backup(struct cli *cli, const struct jaco_manifest *manifest,
+		   const struct wire_applied *got)
 {
 	bool has_data = false;
 
 	for (size_t i = 0; i < manifest->n_services; i++)
 		has_data |= *advise_format_parts(&cli->arena, manifest, &manifest->services[i],
 						 true) != 0;
-	if (advise_storage(cli, manifest)) {
-		advise_about_hidden(cli, manifest);
+	if (advise_storage(cli, manifest, got)) {
+		advise_about_hidden(cli, manifest, got);
 	} else if (has_data && !manifest->has_backup && !manifest->is_protected &&
 		   protection_has_storage(cli) > 0) {
 		out_say(cli,

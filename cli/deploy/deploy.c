@@ -271,7 +271,13 @@ static int apply(struct cli *cli, struct deploy_request *request, struct traffic
 					"in the env file of each deployment");
 		return rc;
 	}
-	protection_complete(cli, out_files, out->derived);
+	if (out->derived.n > 0) { /* the command has left protect: to the cluster */
+		struct jaco_manifest *own =
+			jaco_arena_memdup(&cli->arena, resolved.manifest, sizeof(*own));
+
+		own->is_protected = true;
+		out_files->manifest = own;
+	}
 	out->derived = (struct wire_bin){.n = 0};
 	out->has &= ~(UINT64_C(1) << wire_applied_derived_); /* -o json prints the rest */
 	warnings_relocate(&resolved, out);
@@ -294,7 +300,7 @@ int deploy_plan(struct cli *cli, struct deploy_request request, struct jaco_err 
 	if (rc != 0)
 		return rc;
 	plan_print_files(cli, &got, files.manifest);
-	protection_print_plan(cli, files.manifest);
+	protection_print_plan(cli, &got);
 	upgrade_say_plan(cli, &got);
 	(void)out_message(cli, &wire_applied_desc, &got);
 	out_say(cli, "%s: %s; plan %.12s", got.deployment, plan_describe(&got),
@@ -302,7 +308,7 @@ int deploy_plan(struct cli *cli, struct deploy_request request, struct jaco_err 
 	plan_print_overrides(cli, &got, files.manifest);
 	variables_print_kept(cli, &got);
 	if (files.manifest->is_protected)
-		(void)advise_storage(cli, files.manifest);
+		(void)advise_storage(cli, files.manifest, &got);
 	return got.changed && request.has_exit_code ? EXIT_CHANGES : 0;
 }
 
@@ -327,14 +333,14 @@ int deploy_submit(struct cli *cli, struct deploy_request request, struct jaco_er
 	if (!got.upgrade)
 		plan_print_files(cli, &got, files.manifest);
 	if (plan_changes_protection(&got))
-		protection_print_plan(cli, files.manifest);
+		protection_print_plan(cli, &got);
 	out_say(cli, "%s: revision %llu %s", got.deployment, (unsigned long long)got.revision,
 		plan_describe_result(&got));
 	plan_print_overrides(cli, &got, files.manifest);
 	variables_print_kept(cli, &got);
 	if (plan_changes_protection(&got))
-		advise_backup(cli, files.manifest);
-	if (got.changed && files.manifest->has_backup)
+		advise_backup(cli, files.manifest, &got);
+	if (got.changed && (files.manifest->has_backup || files.manifest->is_protected))
 		missing_offer(cli, got.deployment);
 	return release_finish(cli, &got, files.manifest, request.wait_ms, &traffic, err);
 }

@@ -63,16 +63,15 @@ static const struct {
 	{JACO_DIFF_ADDED, "mount *", "copy, sent to every node that needs it", SUMMARY_COPIES},
 };
 
-/* The backup or drill that @row adds; NULL for a job of the user's. */
-static const struct jaco_backup *summary_find_backup(const struct wire_change *row,
-						     const struct jaco_manifest *manifest)
+/* Does @row add a backup or a drill?  The cluster adds those of protect: to the files. */
+static bool summary_is_backup(const struct wire_change *row, const struct jaco_manifest *manifest)
 {
-	const struct jaco_service *job =
-		row->kind == JACO_DIFF_ADDED && jaco_str_starts(row->object, "job ")
-			? jaco_manifest_service(manifest, row->object + strlen("job "))
-			: NULL;
+	const struct jaco_service *job;
 
-	return job ? job->backup : NULL;
+	if (row->kind != JACO_DIFF_ADDED || !jaco_str_starts(row->object, "job "))
+		return false;
+	job = jaco_manifest_service(manifest, row->object + strlen("job "));
+	return !job || job->backup;
 }
 
 static enum summary_group summary_classify(const struct wire_change *row,
@@ -84,7 +83,7 @@ static enum summary_group summary_classify(const struct wire_change *row,
 		if (!jaco_str_starts(row->fields.v[i], "standby") &&
 		    !jaco_str_eq(row->fields.v[i], "failover"))
 			return SUMMARY_NONE;
-	if (summary_find_backup(row, manifest))
+	if (summary_is_backup(row, manifest))
 		return SUMMARY_JOBS;
 	for (size_t i = 0; i < JACO_ARRAY_SIZE(summary_rules); i++)
 		if (row->kind == summary_rules[i].kind &&
@@ -128,7 +127,7 @@ size_t summary_join(struct wire_change *rows, size_t n, const struct jaco_manife
 			continue;
 		if (group > SUMMARY_DROPPED) {
 			n_drills += group == SUMMARY_JOBS &&
-				    summary_find_backup(&rows[i], manifest)->is_drill;
+				    jaco_str_starts(rows[i].object, "job " JACO_DRILL_JOB);
 			jaco_strings_add(arena, &names[group], strchr(rows[i].object, ' ') + 1);
 			if (names[group].n > 1)
 				continue;

@@ -4,15 +4,10 @@
 #pragma once
 
 #include "cli/command/cli.h"
-#include "libjaco/model/manifest/manifest.h"
 #include "libjaco/wire/wire.h"
 
 /* 1 if the cluster has storage for backups, 0 if not, negative if that is unknown. */
 int protection_has_storage(struct cli *cli);
 
-/* With protect: true, give @resolved the manifest that the cluster makes of it.  @derived is from
- * the answer to its apply, and empty for an older cluster. */
-void protection_complete(struct cli *cli, struct jaco_resolved *resolved, struct wire_bin derived);
-
 /* Print what the files will give once they are in effect, if they have protect: true. */
-void protection_print_plan(struct cli *cli, const struct jaco_manifest *manifest);
+void protection_print_plan(struct cli *cli, const struct wire_applied *got);

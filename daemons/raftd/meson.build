@@ -58,7 +58,7 @@ libraftd = static_library('raftd',
           'request/network_members.c', 'request/remote.c'),
     files('store/takeover.c'),
     c_pch: '../..' / precompiled,
-    dependencies: [dep_rules, dep_raftd_store, dep_psl])
-dep_raftd = declare_dependency(link_with: libraftd, dependencies: [dep_rules, dep_raftd_store, dep_psl])
+    dependencies: [dep_status, dep_raftd_store, dep_psl])
+dep_raftd = declare_dependency(link_with: libraftd, dependencies: [dep_status, dep_raftd_store, dep_psl])
 daemon_programs += executable('jaco-raftd', build_version, files('main.c'), dependencies: dep_raftd, install: true,
     install_dir: libexecdir)

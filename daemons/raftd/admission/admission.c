@@ -512,8 +512,10 @@ static int admission_plan(struct apply *apply, struct wire_applied *plan, struct
 				      .store_revision = apply->facts->view->revision,
 				      .rolled_back = cause->rolled_back,
 				      .kept_secrets = apply->kept_secrets};
-	if (cause->is_by_user)
+	if (cause->is_by_user) {
 		plan->derived = expand_render(&apply->files);
+		protection_describe(apply, plan);
+	}
 	plan_answer_fill(apply, plan);
 	plan->changed = apply->diff.n > 0 || plan->changes.n > 0;
 	variables_describe(apply, plan);

@@ -51,14 +51,14 @@ void looks_want_paths(const struct apply *apply)
 		    !jaco_pieces_access_by_any(apply->old_manifest, piece->place))
 			looks_add_path(apply, piece->place, &query.paths);
 	}
-	for (size_t i = 0; apply->old_manifest && i < next->services.n; i++) {
+	for (size_t i = 0; i < next->services.n; i++) {
 		const struct wire_service *now = &next->services.v[i];
 		const struct wire_service *old = jaco_records_service(&apply->old, now->name);
 
 		for (size_t k = 0; k < now->needs.n; k++) {
 			const struct wire_need *need = &now->needs.v[k];
 
-			if (jaco_needs_is_path(need) &&
+			if (jaco_needs_is_path(need) && (apply->old_manifest || now->standby_of) &&
 			    !(old && JACO_FIND(old->needs.v, old->needs.n, .what, need->what)))
 				looks_add_path(apply, need->what, &query.paths);
 		}

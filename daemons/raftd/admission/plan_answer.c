@@ -8,6 +8,7 @@
 #include "daemons/raftd/admission/images.h"
 #include "daemons/raftd/admission/plan_mounts.h"
 #include "daemons/raftd/admission/together.h"
+#include "daemons/raftd/admission/protection.h"
 #include "libjaco/base/limits.h"
 #include "libjaco/base/str.h"
 #include "libjaco/rules/liveness.h"
@@ -361,6 +362,7 @@ void plan_answer_fill(const struct apply *apply, struct wire_applied *out)
 		plan_rows_add(&plan.mounts, arena, JACO_DIFF_CHANGED,
 			      jaco_arena_printf(arena, "service %s", apply->moves.v[i].key),
 			      jaco_arena_printf(arena, MOVES_TO, apply->moves.v[i].value));
+	room -= out->protection.n ? PROTECTION_BYTES : 0;
 	room -= JACO_MIN(room, out->left.n * LEFT_BYTES + out->derived.n);
 	out->deployment = apply->manifest->deployment;
 	out->findings.v = jaco_arena_alloc_n(arena, findings->n + 1, sizeof(*out->findings.v));

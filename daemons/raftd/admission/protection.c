@@ -4,8 +4,10 @@
 #include <string.h>
 
 #include "libjaco/base/str.h"
+#include "libjaco/daemon/keys.h"
 #include "libjaco/model/recipe/initial.h"
 #include "libjaco/rules/loss.h"
+#include "libjaco/status/report/protection.h"
 
 static void protection_add(struct apply *apply, const struct jaco_service *service,
 			   const char *message, const char *remedy)
@@ -93,4 +95,31 @@ void protection_warn(struct apply *apply)
 		if (service->standby)
 			protection_check_standby(apply, service, n++);
 	}
+}
+
+/* The rows are copied, since the answer outlives the facts. */
+void protection_describe(const struct apply *apply, struct wire_applied *plan)
+{
+	jaco_auto(jaco_buf) struct jaco_buf packed = JACO_BUF_INIT;
+	const struct jaco_view *view = apply->facts->view;
+	struct wire_deployment record = *apply->after;
+	struct jaco_protection rows = {
+		.manifest = apply->manifest,
+		.now_ms = (int64_t)apply->facts->now_ms,
+		.is_plan = true,
+		.has_storage = jaco_keys_find_deployment(view, JACO_BACKUP_DEPLOYMENT) != NULL};
+	struct wire_protection_row row;
+
+	if (!apply->manifest->is_protected)
+		return;
+	record.created = apply->old.created;
+	rows.copies = jaco_copies_read(view, &record, apply->arena);
+	jaco_protection_list(&rows);
+	for (size_t i = 0; i < rows.n && i < JACO_PIECES_MAX; i++)
+		if (jaco_pack(&packed, &wire_protection_row_desc, &rows.v[i], NULL) >= 0 &&
+		    packed.n <= PROTECTION_BYTES &&
+		    jaco_copy_msg(&wire_protection_row_desc, &rows.v[i], apply->arena, &row,
+				  NULL) >= 0)
+			*JACO_ARENA_APPEND(apply->arena, plan->protection.v, plan->protection.n) =
+				row;
 }
