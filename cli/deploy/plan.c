@@ -147,6 +147,7 @@ bool plan_changes_protection(const struct wire_applied *got)
 	for (size_t i = 0; i < got->changes.n; i++)
 		if (got->changes.v[i].kind != JACO_DIFF_CHANGED ||
 		    wire_strs_has(&got->changes.v[i].fields, "standby") ||
+		    wire_strs_has(&got->changes.v[i].fields, "standby.failover") ||
 		    wire_strs_has(&got->changes.v[i].fields, "standby.max_loss_ms"))
 			return true;
 	return false;

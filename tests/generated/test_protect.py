@@ -88,9 +88,15 @@ def application():
         yield Application(cluster)
 
 
+def cover_sockets(shape):
+    """A service that uses the engine's socket takes over only if the user allows it."""
+    names = [name for name, keys in shape.items() if any("docker.sock" in mount for mount in keys["volumes"])]
+    return "\nservices: " + json.dumps([{"name": name, "failover": "reschedule"} for name in names]) if names else ""
+
+
 @pytest.mark.parametrize("name", SHAPES)
 def test_application_survives_the_loss_of_each_server(application, name):
-    application.apply(SHAPES[name])
+    application.apply(SHAPES[name], "protect: true" + cover_sockets(SHAPES[name]))
     for node in NODES:
         assert not application.lose(node), application.cluster.jaco("status")[1]
         application.cluster.power(node, True)
@@ -161,6 +167,7 @@ def test_plan_says_what_it_cannot_protect(application, keys, more, note):
     (("files:/files",), "services: [{name: web, standby: true, failover: reschedule}]")])
 def test_volume_of_the_image_survives_a_switch_a_rollback_and_a_lost_server(application, volumes, more):
     shape = {"web": app(*volumes, image="example/volume")}
+    more += cover_sockets(shape)
     application.apply(shape, more)
     containers = dict(application.running)
     application.apply(shape, more)

@@ -163,6 +163,7 @@ static void protection_add_local(const struct jaco_protection *p, const struct w
 		return;
 	row->outage = "not covered";
 	protection_add_note(p, row, owner->standby->local);
+	protection_add_note(p, row, "failover: reschedule covers it");
 }
 
 static void protection_add_piece(struct jaco_protection *p, const struct wire_piece *piece)
