@@ -174,7 +174,8 @@ int pick_for_run(struct cli *cli, const char *ref, struct wire_exec_open *open,
 
 	for (const char *const *prefix = jaco_report_prefixes; *prefix; prefix++)
 		jaco_strings_add(&cli->arena, &prefixes, *prefix);
-	jaco_strings_add(&cli->arena, &prefixes, "/volume/"); /* where data was moved to */
+	jaco_strings_add(&cli->arena, &prefixes, "/data/");
+	jaco_strings_add(&cli->arena, &prefixes, "/volume/");
 	jaco_strings_add(&cli->arena, &prefixes, NULL);
 	if (pick_parse_ref(cli, ref, &wanted, err) < 0 ||
 	    deployment_view_load(cli, &view, prefixes.items, wanted.deployment, err) < 0)

@@ -3,12 +3,14 @@
 
 #include <string.h>
 
+#include "cli/command/deployment_view.h"
 #include "cli/connect/ssh.h"
 #include "cli/deploy/mounted.h"
 #include "cli/volume/inventory.h"
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/keys.h"
 #include "libjaco/model/manifest/yaml/read.h"
+#include "libjaco/rules/data.h"
 #include "libjaco/rules/liveness.h"
 
 /* jaco cp needs a running container, whose database would overwrite the files. */
@@ -148,30 +150,27 @@ static void left_add_path(struct cli *cli, const char *source, const char *path,
 int left_recall(struct cli *cli, struct manifest_request *files,
 		const struct jaco_manifest *manifest, struct jaco_err *err)
 {
-	struct wire_range req = {
-		.prefix = jaco_keys_volume(
-			&cli->arena,
-			jaco_arena_printf(&cli->arena,
-					  "%s/" JACO_DIRECTORY_MARK JACO_DIRECTORY_MARK,
-					  manifest->deployment))};
+	static const char *const prefixes[] = {JACO_DATA_PREFIXES, NULL};
+	jaco_auto(jaco_view) struct jaco_view view = {.n = 0};
 	size_t n_before = files->kept_paths.n;
-	struct wire_ranged got;
+	struct jaco_data data;
 
 	if (manifest->n_directories == 0 || files->is_imported ||
 	    mounted_deployed(cli, manifest->deployment))
 		return 0;
-	if (cli_call(cli, &wire_raftd_kv_range, &req, &got, err) < 0)
+	if (deployment_view_load(cli, &view, prefixes, manifest->deployment, err) < 0)
 		return jaco_err_pass(err);
-	for (size_t i = 0; i < got.entries.n; i++) {
-		const struct wire_bin *value = &got.entries.v[i].value;
-		struct wire_kept_volume kept;
+	data = jaco_data_read_named(&view, manifest->deployment, &cli->arena);
+	for (size_t i = 0; i < data.n; i++) {
+		const struct wire_data *record = &data.v[i];
+		const struct wire_data_name *name = JACO_FIND(record->names.v, record->names.n,
+							      .deployment, manifest->deployment);
 
-		if (jaco_unpack(&wire_kept_volume_desc, value->data, value->n, &cli->arena, &kept,
-				err) < 0)
-			return jaco_err_pass(err);
-		if (kept.instead && *kept.engine_name == '/' &&
-		    jaco_manifest_directory(manifest, kept.instead))
-			left_add_path(cli, kept.instead, kept.engine_name, &files->kept_paths);
+		if (name && name->instead && *record->place == '/' &&
+		    jaco_manifest_directory(manifest, name->instead))
+			left_add_path(cli, jaco_arena_strdup(&cli->arena, name->instead),
+				      jaco_arena_strdup(&cli->arena, record->place),
+				      &files->kept_paths);
 	}
 	return files->kept_paths.n > n_before;
 }

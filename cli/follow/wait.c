@@ -124,6 +124,22 @@ static bool wait_is_move_due(struct waiter *waiter, const struct jaco_view *view
 	return false;
 }
 
+/* Only an apply continues a paused release, so other commands are content with the earlier one. */
+static bool wait_is_release_paused(const struct waiter *waiter, const struct jaco_view *view,
+				   const struct wire_deployment *deployment,
+				   struct jaco_arena *arena)
+{
+	const char *prefix =
+		jaco_keys_rollout(arena, jaco_arena_printf(arena, "%s/", deployment->name));
+
+	JACO_VIEW_FOREACH_RECORD(view, prefix, wire_rollout, rollout)
+		if (!waiter->applied && deployment->release &&
+		    rollout->state == JACO_ROLLOUT_PAUSED &&
+		    rollout->to_revision == deployment->revision)
+			return true;
+	return false;
+}
+
 static void wait_look(struct waiter *waiter, const struct jaco_view *view)
 {
 	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
@@ -170,6 +186,8 @@ static void wait_look(struct waiter *waiter, const struct jaco_view *view)
 		waiter_check_service(waiter, view, deployment, service, &p, &arena);
 		is_ready = !waiter_is_rolling(waiter, view, deployment, service->name, &arena) &&
 			   p.ready >= p.wanted && p.old == 0;
+		is_ready |= p.old > 0 && p.replaced == 0 && p.ready + p.old_ready >= p.wanted &&
+			    wait_is_release_paused(waiter, view, deployment, &arena);
 		waiter_print_service(waiter, service, &p, is_ready, &arena);
 		if (!is_ready && is_done)
 			(void)jaco_str_copy(waiter->stuck, sizeof(waiter->stuck),

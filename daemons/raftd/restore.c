@@ -304,7 +304,10 @@ static int expect_data(struct restore *restore, struct machine *machine, struct 
 		if (jaco_unpack(&wire_deployment_desc, pair.value.data, pair.value.n,
 				&restore->arena, &record, err) < 0)
 			return -(int)err->code;
-		fresh = record.deleting ? NULL : resolve_again(restore, machine, &record);
+		/* after a switch, only the record has the current copies */
+		fresh = record.deleting ? NULL
+			: record.epoch  ? &record
+					: resolve_again(restore, machine, &record);
 		for (size_t i = 0; fresh && i < fresh->services.n; i++) {
 			const struct wire_service *job = &fresh->services.v[i];
 			struct wire_service *stored = deploy_service(&record, job->name);

@@ -11,6 +11,7 @@
 #include "daemons/schedd/world/requests.h"
 #include "libjaco/base/str.h"
 #include "libjaco/rules/gate.h"
+#include "libjaco/rules/group.h"
 #include "libjaco/rules/needs.h"
 #include "libjaco/rules/older_data.h"
 #include "libjaco/rules/shortage.h"
@@ -34,7 +35,7 @@ const char *const fill_prefixes[] = {
 	"/sleep/",
 	"/route/",
 	"/tcproute/",
-	"/volume/",
+	JACO_DATA_PREFIXES,
 	"/expected/",
 	"/remembered/",
 	"/obs/replica/",
@@ -124,31 +125,17 @@ static void fill_nodes(struct world *world, const struct jaco_view *view, const 
 	}
 }
 
-/* The last revision that switched a volume of @service.  A record with a later revision is from an
- * earlier deployment of that name. */
-static uint64_t fill_find_switch(const struct jaco_view *view, const struct world_service *service,
-				 struct jaco_arena *arena)
-{
-	const char *prefix = jaco_arena_printf(arena, "/volume/%s/", service->deployment);
-	uint64_t last = 0;
-
-	JACO_VIEW_FOREACH_RECORD(view, prefix, wire_kept_volume, kept)
-		if (kept->revision <= service->revision && !kept->renamed &&
-		    jaco_str_is_in(kept->engine_name, service->volumes, service->n_volumes))
-			last = JACO_MAX(last, kept->revision);
-	return last;
-}
-
 static void fill_site(struct world_service *service, const struct jaco_copies *copies,
 		      const struct jaco_site *site)
 {
 	struct wire_strs holders = jaco_sites_list(copies, site->nodes);
-	struct wire_strs spare = jaco_sites_list(copies, site->spare);
+	bool starts_empty =
+		service->is_stateful && service->is_rescheduled && !site->moved && !site->is_bound;
+	struct wire_strs spare = jaco_sites_list(copies, starts_empty ? 0 : site->spare);
 	struct wire_strs preferred = jaco_sites_list(copies, site->preferred);
 
 	service->holders = holders.v;
 	service->n_holders = holders.n;
-	service->moved_to = jaco_copies_name_first(copies, site->moved);
 	service->spare = spare.v;
 	service->n_spare = spare.n;
 	service->preferred = preferred.v;
@@ -286,8 +273,16 @@ static void take_sleep(const struct world *world, const struct jaco_view *view,
 static void fill_standby(struct world_service *service, const struct jaco_view *view,
 			 const struct wire_deployment *deployment)
 {
-	struct jaco_standby_seen seen = jaco_standby_find(view, deployment, service->name);
+	const struct wire_service *protector =
+		service->has_standby ? NULL
+				     : jaco_group_find_protector(view, &deployment, service->name);
+	struct jaco_standby_seen seen;
 
+	if (protector) /* that of another deployment, so it needs the same fence */
+		service->has_standby = service->is_single = true;
+	if (!service->has_standby)
+		return;
+	seen = jaco_standby_find(view, deployment, protector ? protector->name : service->name);
 	service->is_promotable =
 		seen.takeover.serves_drain || (seen.record && seen.record->operation);
 	service->needs_takeover = seen.takeover.cause && !seen.takeover.refusal;
@@ -322,10 +317,9 @@ static void fill_services(struct world *world, const struct jaco_view *view,
 			struct world_service *service = &world->services[world->n_services++];
 
 			*service = record_service(deployment, &deployment->services.v[i], arena);
-			if (service->n_volumes > 0)
-				service->switched_in = fill_find_switch(view, service, arena);
-			if (service->has_standby)
-				fill_standby(service, view, deployment);
+			service->epoch =
+				jaco_data_get_epoch(view, deployment, &deployment->services.v[i]);
+			fill_standby(service, view, deployment);
 			service->lacks_data =
 				expected_is_missing(view, deployment->name, service->name);
 			service->offers_backup =

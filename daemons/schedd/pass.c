@@ -82,5 +82,14 @@ bool pass_is_of_deleted(const struct world *world, const struct world_service *s
 
 bool pass_is_current(const struct plan_pass *pass, const struct world_shape *shape)
 {
-	return strcmp(shape->spec_hash, pass->service->spec_hash) == 0;
+	return world_is_current(pass->service, shape);
+}
+
+bool pass_is_stopped(const struct plan_pass *pass)
+{
+	if (!pass->has_rollout || pass->rollout.revision != pass->service->revision)
+		return false;
+	return pass->rollout.state == JACO_ROLLOUT_PAUSED ||
+	       pass->rollout.state == JACO_ROLLOUT_ABORTED ||
+	       pass->rollout.state == JACO_ROLLOUT_ROLLED_BACK;
 }

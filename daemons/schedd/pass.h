@@ -51,6 +51,9 @@ bool pass_is_under_way(enum world_phase phase);
 /* Is the service stopped or deleted, or does it have replicas of a deleted predecessor? */
 bool pass_is_of_deleted(const struct world *world, const struct world_service *service);
 
+/* Has a failure ended the rollout of the current revision? */
+bool pass_is_stopped(const struct plan_pass *pass);
+
 /* Does @shape match the service's current spec? */
 bool pass_is_current(const struct plan_pass *pass, const struct world_shape *shape);
 

@@ -45,8 +45,8 @@ static bool replica_eq(const struct world_replica *a, const struct world_replica
 
 static bool rollout_eq(const struct world_rollout *a, const struct world_rollout *b)
 {
-	return a->revision == b->revision && a->state == b->state && a->n_done == b->n_done &&
-	       a->n_failed == b->n_failed && a->n_total == b->n_total &&
+	return a->revision == b->revision && a->epoch == b->epoch && a->state == b->state &&
+	       a->n_done == b->n_done && a->n_failed == b->n_failed && a->n_total == b->n_total &&
 	       a->baseline.is_set == b->baseline.is_set && a->since_ms == b->since_ms &&
 	       a->trial.is_troubled == b->trial.is_troubled && jaco_str_eq(a->needs, b->needs) &&
 	       strcmp(a->code, b->code) == 0 && strcmp(a->message, b->message) == 0;

@@ -78,10 +78,9 @@ const struct world_operation *replica_find_takeover(const struct plan_pass *pass
 	for (size_t i = 0; i < pass->world->n_operations; i++) {
 		const struct world_operation *one = &pass->world->operations[i];
 
-		if (one->abandons && !one->is_orphan && shape->revision < one->switched &&
-		    jaco_str_eq(one->deployment, pass->deployment) &&
+		if (one->abandons && !one->is_orphan && world_is_before(shape, one->switched) &&
 		    jaco_str_eq(one->from_node, shape->host) &&
-		    jaco_str_is_in(pass->name, one->services, one->n_services))
+		    world_is_user(one, pass->deployment, pass->name))
 			return one;
 	}
 	return NULL;
@@ -130,16 +129,23 @@ static bool replica_is_release_held(const struct plan_pass *pass)
 				 strcmp(rollout->code, "depends_on_unmet") == 0;
 }
 
+/* A switch of data does not continue a release that is paused. */
 bool replica_keeps_release(const struct plan_pass *pass, const struct world_replica *replica)
 {
-	return replica->now.generation && replica_is_release_held(pass) &&
-	       !pass_is_current(pass, &replica->now) &&
-	       !data_is_replaced(pass->service, &replica->now);
+	const struct world_service *service = pass->service;
+	bool is_replaced = data_is_replaced(service, &replica->now);
+
+	if (!replica->now.generation || jaco_str_eq(replica->now.spec_hash, service->spec_hash) ||
+	    (is_replaced && !service->next_epoch))
+		return false;
+	return replica_is_release_held(pass) ||
+	       ((is_replaced || data_is_replaced(service, &replica->old)) && pass_is_stopped(pass));
 }
 
 bool replica_is_superseded(const struct plan_pass *pass, const struct world_replica *replica)
 {
-	return replica_is_outdated(pass, replica) && !replica_keeps_release(pass, replica);
+	return data_is_replaced(pass->service, &replica->now) ||
+	       (replica_is_outdated(pass, replica) && !replica_keeps_release(pass, replica));
 }
 
 /* The replica whose earlier release @replica gets: itself, or for a new one, one that serves. */
@@ -187,6 +193,7 @@ void replica_place(struct plan_pass *pass, size_t i, size_t node)
 		.image = release.image,
 		.generation = replica->last_generation,
 		.revision = release.revision,
+		.epoch = service->next_epoch,
 		.placed_ms = pass->world->now_ms,
 		.content = content,
 		.fence_ms = replica_fence_ms(pass),

@@ -63,7 +63,7 @@ bool jaco_view_is_shared(const struct wire_deployment *deployment)
 	for (size_t i = 0; deployment && i < deployment->networks.n; i++)
 		if (deployment->networks.v[i].shared)
 			return true;
-	return false;
+	return deployment && deployment->sharers.n > 0;
 }
 
 static void view_sift_one(struct jaco_view *view, const struct jaco_view_entry *entry)

@@ -243,7 +243,8 @@ struct jaco_copies jaco_copies_read(const struct jaco_view *view,
 {
 	const struct wire_expected *record =
 		jaco_view_getf(view, "/expected/%s/" JACO_COPIES_PART, deployment->name);
-	struct jaco_copies copies = {.view = view, .deployment = deployment, .arena = arena};
+	struct jaco_copies copies = {view, deployment, arena,
+				     jaco_data_read(view, deployment, arena)};
 	bool has_needs = false;
 
 	for (size_t i = 0; record && i < record->copies.n; i++) {

@@ -12,6 +12,7 @@
 
 #include "libjaco/daemon/view.h"
 #include "libjaco/model/ids.h"
+#include "libjaco/rules/data.h"
 #include "libjaco/wire/wire.h"
 
 #define JACO_COPIES_PART "-"
@@ -28,6 +29,7 @@ struct jaco_copies {
 	const struct jaco_view *view;
 	const struct wire_deployment *deployment;
 	struct jaco_arena *arena;
+	struct jaco_data data;
 	struct wire_copy *v;
 	size_t n;
 	struct jaco_copies_member *members; /* by name; read only if there is any data */
@@ -103,11 +105,6 @@ uint64_t jaco_copies_locate(const struct jaco_copies *copies, const char *servic
 /* The same, but for a volume of which there is no record, the members that report it. */
 uint64_t jaco_copies_find(const struct jaco_copies *copies, const char *service, const char *place);
 
-/* One of those members, by preference the last node of @service.  If there is none, that node
- * anyway, since it may be unable to report; or NULL (copies_update.c). */
-const char *jaco_copies_find_node(const struct jaco_copies *copies, const char *service,
-				  const char *place);
-
 /* The name of the first member in @nodes, or NULL. */
 const char *jaco_copies_name_first(const struct jaco_copies *copies, uint64_t nodes);
 
@@ -159,14 +156,6 @@ struct wire_copy *jaco_copies_add(struct jaco_copies *copies, struct wire_copy c
 
 /* Bring @copies up to date with the containers and the reports (copies_update.c). */
 void jaco_copies_update(struct jaco_copies *copies);
-
-/* The last move, restore or import of the data at @place to a node; or NULL (copies_update.c). */
-const struct wire_kept_volume *jaco_copies_find_move(const struct jaco_copies *copies,
-						     const char *place);
-
-/* The node that the records have for the data at @place, also for a directory of a deployment that
- * was deleted; NULL if they have none (copies_update.c). */
-const char *jaco_copies_recall(const struct jaco_copies *copies, const char *place);
 
 /* The node of the first replica of @service, or else of the last one that left data behind; NULL if
  * it was never placed (copies_update.c). */

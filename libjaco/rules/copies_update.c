@@ -5,8 +5,8 @@
  * 1. A container of the current spec that has run proves that its service uses the copy on its
  *    node.  The service then no longer needs the copies on the nodes that it has left.
  * 2. Jobs and completed one-shots follow the data.  They never establish a second copy.
- * 3. If no container shows where data is, the older records are asked: the last move, the last
- *    replica, then the last import or deletion.  No other file reads them to find data.
+ * 3. If no container shows where data is, it is sought on the node of its last switch, of the last
+ *    replica, and then of its adoption.
  * 4. A copy that the files no longer name is remembered for a rollback, while it exists. */
 #include <string.h>
 
@@ -47,10 +47,12 @@ static struct user update_read_user(struct jaco_copies *copies, const struct wir
 
 		if (!gen || gen->revision < copies->deployment->born)
 			continue;
-		one = (struct placed){.host = gen->host,
-				      .is_current =
-					      jaco_str_eq(gen->spec_hash, service->spec_hash) &&
-					      replica->restart_nonce == service->restart_nonce};
+		one = (struct placed){
+			.host = gen->host,
+			.is_current = jaco_str_eq(gen->spec_hash, service->spec_hash) &&
+				      replica->restart_nonce == service->restart_nonce &&
+				      !jaco_data_is_replaced(copies->view, copies->deployment,
+							     service, gen)};
 		if (one.is_current && seen && seen->container_id && jaco_copies_has_run(seen) &&
 		    !jaco_str_eq(seen->code, JACO_REPLICA_DATA_MISSING))
 			one.seen = seen;
@@ -242,47 +244,6 @@ static void update_settings(struct jaco_copies *copies, const struct user *user)
 
 /* --- data that no container shows --- */
 
-/* The record of a move, import or deletion that names a node for @place; or NULL. */
-static const struct wire_kept_volume *update_find_kept(const struct jaco_copies *copies,
-						       const char *place, bool is_switched)
-{
-	const char *prefix =
-		jaco_arena_printf(copies->arena, "/volume/%s/", copies->deployment->name);
-	const struct wire_kept_volume *last = NULL;
-
-	JACO_VIEW_FOREACH_RECORD(copies->view, prefix, wire_kept_volume, kept) {
-		bool is_match = kept->node && jaco_str_eq(kept->engine_name, place) &&
-				(kept->revision > 0) == is_switched;
-		bool is_of_directory = !is_switched && kept->volume[0] == JACO_DIRECTORY_MARK[0];
-
-		if (is_match && (!last || kept->revision > last->revision || is_of_directory))
-			last = kept;
-	}
-	return last;
-}
-
-/* A record with a later revision is from an earlier deployment of that name. */
-const struct wire_kept_volume *jaco_copies_find_move(const struct jaco_copies *copies,
-						     const char *place)
-{
-	const struct wire_kept_volume *kept = update_find_kept(copies, place, true);
-
-	return kept && kept->revision <= copies->deployment->revision ? kept : NULL;
-}
-
-const char *jaco_copies_recall(const struct jaco_copies *copies, const char *place)
-{
-	const char *node = jaco_copies_name_first(copies, jaco_copies_locate(copies, NULL, place));
-	const char *prefix = jaco_keys_volume(
-		copies->arena, jaco_arena_printf(copies->arena, "%s/" JACO_DIRECTORY_MARK,
-						 copies->deployment->name));
-
-	JACO_VIEW_FOREACH_RECORD(copies->view, prefix, wire_kept_volume, kept)
-		if (!node && jaco_str_eq(kept->engine_name, place))
-			node = kept->node;
-	return node;
-}
-
 const char *jaco_copies_find_last(const struct jaco_copies *copies, const char *service)
 {
 	const char *prefix = jaco_copies_replicas(copies, service);
@@ -293,17 +254,6 @@ const char *jaco_copies_find_last(const struct jaco_copies *copies, const char *
 		if (replica->generations.n > 0)
 			return replica->generations.v[replica->generations.n - 1].host;
 	return counter ? counter->home : NULL;
-}
-
-const char *jaco_copies_find_node(const struct jaco_copies *copies, const char *service,
-				  const char *place)
-{
-	uint64_t nodes = jaco_copies_find(copies, service, place);
-	const char *last = service ? jaco_copies_find_last(copies, service) : NULL;
-	const struct jaco_copies_member *member = jaco_copies_member(copies, last);
-	bool is_on_last = member && (nodes >> (member - copies->members) & 1);
-
-	return !nodes || is_on_last ? last : jaco_copies_name_first(copies, nodes);
 }
 
 /* Is the data of @piece on @host, as far as its reports tell?  Then record it for @writer. */
@@ -333,13 +283,11 @@ static bool update_seed(struct jaco_copies *copies, const struct wire_piece *pie
 static void update_search(struct jaco_copies *copies, const struct wire_piece *piece,
 			  const struct user *writer)
 {
-	const struct wire_kept_volume *moved = update_find_kept(copies, piece->place, true);
-	const struct wire_kept_volume *kept = update_find_kept(copies, piece->place, false);
-	const struct wire_counter *counter = jaco_view_getf(
-		copies->view, "/counter/%s/%s", copies->deployment->name, writer->service->name);
+	const struct wire_data *record = jaco_data_find(&copies->data, piece->place);
 	const struct placed *one = writer->n > 0 ? writer->v : NULL;
-	const char *hints[] = {moved ? moved->node : NULL, counter && !one ? counter->home : NULL,
-			       kept ? kept->node : NULL};
+	const char *hints[] = {record && record->epoch ? record->node : NULL,
+			       one ? NULL : jaco_copies_find_last(copies, writer->service->name),
+			       record ? record->node : NULL};
 	bool is_on_silent_node = one && one->is_current && (!one->member || one->member->is_lost);
 	struct wire_copy *copy;
 

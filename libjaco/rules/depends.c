@@ -6,7 +6,9 @@
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/keys.h"
 #include "libjaco/model/ids.h"
+#include "libjaco/rules/data.h"
 #include "libjaco/rules/liveness.h"
+#include "libjaco/wire/records.h"
 
 #define PREFIX_BYTES (JACO_DEPLOYMENT_MAX + JACO_NAME_MAX + 32)
 
@@ -40,6 +42,7 @@ static bool depends_replica_meets(const struct jaco_view *view, const struct wir
 				  enum jaco_condition condition, const char *spec_hash,
 				  uint64_t born, uint64_t revision)
 {
+	const struct wire_deployment *now = jaco_keys_find_deployment(view, replica->deployment);
 	bool is_job = condition == JACO_CONDITION_COMPLETED;
 
 	for (size_t i = 0; i < replica->generations.n; i++) {
@@ -47,6 +50,9 @@ static bool depends_replica_meets(const struct jaco_view *view, const struct wir
 		const struct wire_obs_gen *seen = depends_find_observed(view, replica->id, wanted);
 		bool is_newest = i + 1 == replica->generations.n;
 
+		if (jaco_data_is_replaced(view, now, jaco_records_service(now, replica->service),
+					  wanted))
+			continue;
 		if (is_job && is_newest && replica->done && wanted->intent == JACO_INTENT_RUN &&
 		    wanted->revision > revision)
 			return true;

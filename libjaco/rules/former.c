@@ -5,6 +5,7 @@
 #include "libjaco/daemon/holder.h"
 #include "libjaco/daemon/keys.h"
 #include "libjaco/rules/copies.h"
+#include "libjaco/rules/data.h"
 #include "libjaco/rules/operation.h"
 #include "libjaco/wire/records.h"
 
@@ -54,23 +55,6 @@ bool jaco_former_exists(const struct jaco_view *view, const struct wire_operatio
 	return operation->volumes.n > 0;
 }
 
-const struct wire_kept_volume *jaco_former_find_current(const struct jaco_view *view,
-							const struct wire_operation *takeover,
-							size_t index, struct jaco_arena *arena)
-{
-	const struct wire_operation_volume *volume = &takeover->volumes.v[index];
-	const char *prefix =
-		jaco_keys_volume(arena, jaco_arena_printf(arena, "%s/", takeover->deployment));
-	const struct wire_kept_volume *last = NULL; /* a path can have records under two names */
-
-	JACO_VIEW_FOREACH_RECORD(view, prefix, wire_kept_volume, kept)
-		if ((kept->engine_name[0] == '/' ? jaco_str_eq(kept->engine_name, volume->from)
-						 : jaco_str_eq(kept->volume, volume->name)) &&
-		    (!last || kept->revision > last->revision))
-			last = kept;
-	return last && last->node ? last : NULL;
-}
-
 bool jaco_former_is_comparable(const struct jaco_view *view, const struct wire_operation *takeover)
 {
 	const struct wire_service *owner = jaco_records_service(
@@ -89,15 +73,18 @@ bool jaco_former_is_equal(const struct wire_operation *takeover)
 bool jaco_former_is_redundant(const struct jaco_view *view, const struct wire_operation *takeover,
 			      struct jaco_arena *arena)
 {
+	struct jaco_data data;
+
 	if (!takeover->removes || !jaco_former_is_equal(takeover))
 		return false;
+	data = jaco_data_read_named(view, takeover->deployment, arena);
 	for (size_t i = 0; i < takeover->volumes.n; i++) {
-		const struct wire_kept_volume *current =
-			jaco_former_find_current(view, takeover, i, arena);
+		const struct wire_operation_volume *one = &takeover->volumes.v[i];
+		const struct wire_data *record = jaco_data_trace(&data, one->from, one->name);
 
-		if (!current || current->revision != takeover->switched ||
-		    !jaco_str_eq(jaco_former_find(view, takeover, i, arena),
-				 takeover->volumes.v[i].from))
+		if (!record ||
+		    record->epoch != jaco_data_epoch(takeover->epoch, takeover->switched) ||
+		    !jaco_str_eq(jaco_former_find(view, takeover, i, arena), one->from))
 			return false;
 	}
 	return true;

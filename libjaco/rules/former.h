@@ -18,11 +18,6 @@ const char *jaco_former_find(const struct jaco_view *view, const struct wire_ope
 bool jaco_former_exists(const struct jaco_view *view, const struct wire_operation *operation,
 			struct jaco_arena *arena);
 
-/* Where the data that has replaced volume @index is now; NULL: unknown. */
-const struct wire_kept_volume *jaco_former_find_current(const struct jaco_view *view,
-							const struct wire_operation *takeover,
-							size_t index, struct jaco_arena *arena);
-
 /* False for PostgreSQL's replication, whose files always differ and are useless on their own. */
 bool jaco_former_is_comparable(const struct jaco_view *view, const struct wire_operation *takeover);
 

@@ -87,6 +87,19 @@ bool jaco_operation_pauses(const struct wire_operation *operation)
 	       operation->phase != JACO_PHASE_FAILED;
 }
 
+struct wire_dict jaco_operation_list_places(const struct wire_operation *operation,
+					    struct jaco_arena *arena)
+{
+	struct wire_dict places = {.n = 0};
+
+	for (size_t i = 0; i < operation->volumes.n; i++) {
+		const struct wire_operation_volume *one = &operation->volumes.v[i];
+
+		wire_dict_add(&places, one->from, *one->from == '/' ? one->from : one->to, arena);
+	}
+	return places;
+}
+
 const char *jaco_operation_previous(const struct wire_operation *operation,
 				    const struct wire_operation_volume *volume,
 				    struct jaco_arena *arena)

@@ -64,6 +64,10 @@ bool jaco_operation_holds(const struct wire_operation *operation, const char *ho
  * ingress delays the deployment's requests instead of letting them fail. */
 bool jaco_operation_pauses(const struct wire_operation *operation);
 
+/* The place of each current copy, with the one that it has after the switch. */
+struct wire_dict jaco_operation_list_places(const struct wire_operation *operation,
+					    struct jaco_arena *arena);
+
 /* The name under which the previous data of @volume is kept after the switch.  For a directory,
  * that is the data which the operation's node had at its path. */
 const char *jaco_operation_previous(const struct wire_operation *operation,

@@ -4,7 +4,7 @@
  * later one that no remaining node satisfies is reported as the conflict.
  *
  * 1. A service stays with the anonymous volumes that it has used.
- * 2. It follows the volume or directory that a person has moved or restored last.
+ * 2. It follows the piece of its data that has the newest epoch (data.h).
  * 3. It stays with the other data that it has used.
  * 4. It goes to existing data that it has not used yet.
  * 5. It avoids the nodes that lack something else that it needs (needs.h).
@@ -15,12 +15,14 @@
  * nodes are spare: a new replica takes up such a copy before it starts empty elsewhere. */
 #include "libjaco/rules/sites.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 #include "libjaco/base/assert.h"
 #include "libjaco/base/str.h"
 #include "libjaco/model/feature.h"
 #include "libjaco/model/manifest/data/pieces.h"
+#include "libjaco/rules/group.h"
 #include "libjaco/rules/needs.h"
 #include "libjaco/wire/records.h"
 
@@ -148,34 +150,58 @@ static void sites_follow(const struct sites *sites, const struct wire_piece *pie
 	}
 }
 
-/* The volume or directory of @service that a person has moved or restored last; or NULL. */
-static const struct wire_kept_volume *sites_find_move(const struct sites *sites,
-						      const struct wire_service *service)
+/* Is a container of @service still on a copy that was replaced? */
+static bool sites_is_behind(const struct jaco_copies *copies, const struct wire_service *service)
 {
-	const struct wire_strs lists[] = {service->volumes, service->directories};
-	const struct wire_kept_volume *last = NULL;
+	const char *prefix = jaco_copies_replicas(copies, service->name);
 
-	for (size_t i = 0; i < JACO_ARRAY_SIZE(lists); i++)
-		for (size_t k = 0; k < lists[i].n; k++) {
-			const struct wire_kept_volume *move =
-				jaco_copies_find_move(sites->copies, lists[i].v[k]);
-
-			if (move && (!last || move->revision > last->revision))
-				last = move;
-		}
-	return last;
+	JACO_VIEW_FOREACH_RECORD(copies->view, prefix, wire_replica, replica)
+		for (size_t i = 0; i < replica->generations.n; i++)
+			if (jaco_data_is_replaced(copies->view, copies->deployment, service,
+						  &replica->generations.v[i]))
+				return true;
+	return false;
 }
 
-/* A restore may put one volume on a new node while the others are on a lost one. */
-static void sites_follow_move(const struct sites *sites, const struct wire_service *service)
+static int sites_compare_epochs(const void *a, const void *b)
 {
-	const struct wire_kept_volume *move = sites_find_move(sites, service);
-	const struct wire_piece *piece =
-		move ? jaco_records_piece(sites->deployment, move->engine_name) : NULL;
+	const struct wire_data *x = a, *y = b;
 
-	sites_of(sites, service)->moved = move ? sites_bit(sites->copies, move->node) : 0;
-	if (piece && jaco_records_is_user(piece, service->name))
-		sites_follow(sites, piece, service);
+	return (x->epoch < y->epoch) - (x->epoch > y->epoch);
+}
+
+/* A restore may put one volume on a new node while the others are on a lost one.  Data that binds
+ * nothing still gets the successors of its containers. */
+static void sites_follow_records(const struct sites *sites)
+{
+	const struct jaco_copies *copies = sites->copies;
+
+	if (copies->data.n > 1)
+		qsort(copies->data.v, copies->data.n, sizeof(*copies->data.v),
+		      sites_compare_epochs);
+	for (size_t i = 0; i < copies->data.n && copies->data.v[i].epoch; i++) {
+		const struct wire_data *record = &copies->data.v[i];
+		const struct wire_piece *piece =
+			jaco_records_piece(sites->deployment, record->place);
+		struct wire_strs users =
+			jaco_group_list_users(sites->deployment, record->place, copies->arena);
+
+		for (size_t k = 0; record->node && k < users.n; k++) {
+			const struct wire_service *service =
+				jaco_records_service(sites->deployment, users.v[k]);
+			struct jaco_site *site = sites_of(sites, service);
+
+			if (site->moved)
+				continue;
+			site->moved = sites_bit(copies, record->node);
+			if (jaco_records_is_user(piece, service->name))
+				sites_follow(sites, piece, service);
+			if (site->nodes == JACO_SITES_ANYWHERE &&
+			    jaco_records_fits_one_node(service) && sites_is_behind(copies, service))
+				sites_narrow(site,
+					     (struct jaco_sites_tie){record->place, site->moved});
+		}
+	}
 }
 
 static void sites_follow_all(const struct sites *sites, bool is_used)
@@ -526,10 +552,9 @@ struct jaco_site *jaco_sites_decide(const struct jaco_copies *copies, bool *out_
 		sites_follow_anonymous(&sites, &copies->v[i]);
 	for (size_t i = 0; i < n; i++)
 		sites_recall_anonymous(&sites, &deployment->services.v[i]);
-	for (size_t i = 0; i < n; i++) {
-		sites_follow_move(&sites, &deployment->services.v[i]);
+	sites_follow_records(&sites);
+	for (size_t i = 0; i < n; i++)
 		sites.v[i].spare = sites_list_spare(&sites, &deployment->services.v[i]);
-	}
 	sites_follow_all(&sites, true);
 	sites_follow_all(&sites, false);
 	for (size_t i = 0; i < n; i++) {

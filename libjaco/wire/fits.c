@@ -45,8 +45,8 @@ static void check_services(struct fits *fits)
 		struct wire_service *service = &deployment->services.v[i];
 		struct jaco_pos pos = jaco_manifest_service(manifest, service->name)->pos;
 
-		/* what `jaco restart` and `jaco scale` may add to it */
-		service->restart_nonce = UINT64_MAX;
+		/* what a switch, `jaco restart` and `jaco scale` may add to it */
+		service->restart_nonce = service->epoch = UINT64_MAX;
 		service->scaled = true;
 		fit &= try_record(
 			fits, &wire_service_desc, service, pos,

@@ -21,12 +21,3 @@ def find(life, violation):
     service = life.project and life.project.find(violation.facts.get("service"))
     return next((name for name, (rules, fits) in KNOWN.items()
                  if violation.rule in rules and fits(life, service, facts)), None)
-
-
-@known("data", "loss", "writers")
-def second_deployment_stays_on_the_old_copy(life, service, facts):
-    """A switch changes the volume's name in one deployment only."""
-    target = "/data/" + facts.piece
-    last = {one["env"]["SERVICE"] == "guest": one["mounts"][target].get("source") for one in life.ledger.started
-            if target in one["mounts"]}
-    return life.guest and facts.piece in life.guest.pieces and last.get(True) != last.get(False)

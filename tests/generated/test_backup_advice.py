@@ -76,13 +76,13 @@ def test_separate_copies_do_not_count_as_backed_up(site):
     assert "data_unprotected" in [row["code"] for row in site.status()["conditions"]]
 
 
-def test_restore_names_another_deployment_that_keeps_the_old_volume(site):
+def test_restore_names_another_deployment_that_switches_too(site):
     apply_with_backups(site)
     site.save({"web": app("files:/data:ro")}, "")
     declare_files(site, external=True, name="jaco_gen_files")
     pathlib.Path(site.cluster.directory, "jaco.yaml").write_text("deployment: reader\n")
     site.jaco("apply", "--wait")
-    assert "reader also mounts jaco_gen_files" in json.loads(request_restore(site, interactive=True))["questions"][0]
+    assert "reader/web uses this data too" in json.loads(request_restore(site, interactive=True))["questions"][0]
     errors = site.cluster.jaco("backup", "restore", "gen/files")[2]
-    assert "Warning: reader also mounts" in errors and "was not restored" in errors     # it ran, but has no storage
+    assert "Warning: reader/web uses this data too" in errors and "was not restored" in errors     # it ran, but has no storage
     assert json.loads(request_restore(site))["id"], "a script on the socket needs no confirmation either"

@@ -9,7 +9,6 @@ from generated_data import add_guest, import_piece, release_and_roll_back, resto
 from generated_failures import lose
 from generated_life import NODES, Life
 from generated_project import Project, Service
-from generated_rules import Violation
 from generated_simulator import Simulated
 
 SWITCHES = {
@@ -20,19 +19,17 @@ SWITCHES = {
     "takeover": lambda life: lose(life, random.Random(0))}
 
 
-@pytest.mark.parametrize("is_writer", [False, True])
+@pytest.mark.parametrize("is_writer, version", [(False, "new"), (True, "new"), (True, "old")])
 @pytest.mark.parametrize("switch", SWITCHES)
-def test_both_follow_a_switch(switch, is_writer):
+def test_both_follow_a_switch(switch, is_writer, version):
     with contextlib.closing(Simulated()) as cluster:
         life = Life(cluster)
+        cluster.ask("version", "n3", "new" if switch == "import" else version)
         life.apply(Project((Service("db", writes=("v1",), standby="failover"),)))
         volume = add_guest(life, "v1", is_writer)
         life.recover()
-        try:
-            SWITCHES[switch](life)
-            life.recover()
-            release_and_roll_back(life, volume)
-            life.recover()
-        except Violation as violation:
-            assert life.known or life.excuse(violation), "\n".join(life.transcript)
-        assert life.ledger.find_source("v1") != volume or life.known
+        SWITCHES[switch](life)
+        life.recover()
+        release_and_roll_back(life, volume)
+        life.recover()
+        assert life.ledger.find_source("v1") != volume

@@ -44,6 +44,7 @@
 #include "daemons/raftd/admission/upgrade.h"
 #include "daemons/raftd/admission/variables.h"
 #include "daemons/raftd/admission/volume_options.h"
+#include "daemons/raftd/data/switch.h"
 #include "libjaco/base/str.h"
 #include "libjaco/model/engine_api.h"
 #include "libjaco/model/manifest/compare/rerun.h"
@@ -142,8 +143,10 @@ static void admission_read_old(struct apply *apply)
 	apply->old_files = documents_parse_revision(revision, apply->arena);
 	(void)secret_open(apply->facts->seal_key, name, &apply->old_files, &unreadable);
 	(void)masked_reveal(apply->facts->seal_key, revision, &apply->old_files, NULL, &unreadable);
-	if (documents_resolve(&apply->old_files, &findings, &apply->old_manifest, &unreadable) >= 0)
-		jaco_pins_hash(revision, apply->old_manifest, apply->arena);
+	if (documents_resolve(&apply->old_files, &findings, &apply->old_manifest, &unreadable) < 0)
+		return;
+	jaco_pins_hash(revision, apply->old_manifest, apply->arena);
+	deploy_resolve(apply->facts->view, &apply->old, apply->old_manifest, apply->arena);
 }
 
 /* Files that say the same as before bring no old value back: that of secret.set stays. */
@@ -257,6 +260,19 @@ static int admission_check_bound_volumes(const struct apply *apply, struct jaco_
 	return 0;
 }
 
+static void admission_bind(struct apply *apply)
+{
+	struct volume_choice choice = volume_choose(apply->facts, apply->manifest,
+						    apply->old_manifest, &apply->req->volumes);
+
+	for (size_t i = 0; i < apply->covered.n; i++)
+		if (!wire_dict_get(&choice.current, apply->covered.v[i].key))
+			wire_dict_add(&choice.bound, apply->covered.v[i].key,
+				      apply->covered.v[i].value, apply->arena);
+	apply->files.volumes = choice.bound;
+	apply->files.copies = choice.current;
+}
+
 /* The records decide which data is used, whatever revision the files come from. */
 static int admission_choose_volumes(struct apply *apply, struct jaco_err *err)
 {
@@ -264,15 +280,11 @@ static int admission_choose_volumes(struct apply *apply, struct jaco_err *err)
 		return jaco_err_pass(err);
 	if (feature_gate_is_open(apply->facts, JACO_FEATURE_ANONYMOUS))
 		colocate_adopt(apply);
-	volume_choose(apply->facts, apply->manifest,
-		      apply->cause->restored ? NULL : apply->old_manifest, apply->req,
-		      &apply->files.volumes);
-	for (size_t i = 0; i < apply->covered.n; i++)
-		if (!wire_dict_get(&apply->files.volumes, apply->covered.v[i].key))
-			wire_dict_add(&apply->files.volumes, apply->covered.v[i].key,
-				      apply->covered.v[i].value, apply->arena);
+	volume_add_requests(apply->facts, apply->manifest, apply->old_manifest,
+			    apply->cause->restored != NULL, &apply->req->volumes);
+	admission_bind(apply);
 	expand_derive(apply->facts, apply->manifest, apply->old_manifest, &apply->files);
-	if ((apply->files.volumes.n > 0 || apply->files.derived) &&
+	if ((apply->files.volumes.n + apply->files.copies.n > 0 || apply->files.derived) &&
 	    admission_resolve(apply, err) < 0)
 		return jaco_err_pass(err);
 	return admission_check_bound_volumes(apply, err);
@@ -291,7 +303,10 @@ static int admission_complete(struct apply *apply, struct jaco_err *err)
 	if (admission_choose_volumes(apply, err) < 0)
 		return jaco_err_pass(err);
 	has_other_volumes = upgrade_decide(apply, err);
-	return has_other_volumes > 0 ? admission_resolve(apply, err) : has_other_volumes;
+	if (has_other_volumes <= 0)
+		return has_other_volumes;
+	admission_bind(apply);
+	return admission_resolve(apply, err);
 }
 
 /* --- 3. check --- */
@@ -346,12 +361,23 @@ static int admission_check_pull(const struct apply *apply, struct jaco_err *err)
 	return feature_gate_require(apply->facts, JACO_FEATURE_PINS, err);
 }
 
+static int admission_check_guests(const struct apply *apply, struct jaco_err *err)
+{
+	struct wire_dict places = volume_list_switched(apply->old_manifest, apply->manifest,
+						       &apply->req->volumes, apply->arena);
+	struct wire_strs guests;
+
+	if (apply->upgrade.volume)
+		wire_dict_add(&places, apply->upgrade.plan.data, "", apply->arena);
+	return switch_list_guests(apply->facts, apply->call, &apply->old, &places, &guests, err);
+}
+
 static int admission_check(struct apply *apply, struct jaco_err *err)
 {
 	const struct deploy_cause *cause = apply->cause;
 
 	if (admission_check_size(apply, err) < 0 || preview_check(apply, err) < 0 ||
-	    admission_check_pull(apply, err) < 0)
+	    admission_check_pull(apply, err) < 0 || admission_check_guests(apply, err) < 0)
 		return jaco_err_pass(err);
 	if (!cause->undoes)
 		cover_check_replicas(apply->manifest, &apply->findings);

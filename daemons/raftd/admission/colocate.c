@@ -81,8 +81,8 @@ static bool colocate_is_new(const struct apply *apply, const struct jaco_volume 
 {
 	return volume && !volume->is_external && !volume->is_kept && volume->driver_opts.n == 0 &&
 	       !wire_dict_get(&apply->req->volumes, volume->name) &&
-	       !jaco_view_getf(apply->copies.view, "/volume/%s/%s", apply->manifest->deployment,
-			       volume->name) &&
+	       !jaco_data_has_name(&apply->copies.data, apply->manifest->deployment,
+				   volume->name) &&
 	       !jaco_pieces_access_by_any(apply->old_manifest, volume->engine_name) &&
 	       !jaco_copies_list_reporters(&apply->copies, volume->engine_name, JACO_CONTENT_FILLED,
 					   false);

@@ -15,7 +15,6 @@
 #include "daemons/raftd/admission/together.h"
 #include "daemons/raftd/admission/upgrade.h"
 #include "daemons/raftd/admission/variables.h"
-#include "daemons/raftd/data/directory.h"
 #include "libjaco/rules/provenance.h"
 #include "libjaco/rules/removed_names.h"
 #include "libjaco/wire/records.h"
@@ -51,7 +50,7 @@ static void put_revision(struct draft *txn, const struct apply *apply,
 					 .message = apply->req->message};
 
 	if (!apply->may_record)
-		volume_append_list(&revision, txn->arena);
+		appendix_move_volumes(&revision, txn->arena);
 	draft_put(txn, deploy_revision_key(txn->arena, now->name, now->revision),
 		  &wire_revision_desc, &revision);
 	revision_prune(txn, apply->facts, now);
@@ -178,7 +177,7 @@ static struct wire_deployment *commit_make_deployment(struct apply *apply, struc
 	return deployment;
 }
 
-static int commit_put_data(const struct apply *apply, const struct wire_deployment *deployment,
+static int commit_put_data(const struct apply *apply, struct wire_deployment *deployment,
 			   struct draft *txn, struct jaco_err *err)
 {
 	const struct volume_change change = {.old = apply->old_manifest,
@@ -186,12 +185,9 @@ static int commit_put_data(const struct apply *apply, const struct wire_deployme
 					     .volumes = apply->req->volumes,
 					     .adopted = apply->adopted,
 					     .node = apply->req->volumes_at,
+					     .who = commit_author(apply),
 					     .keeps_old = apply->cause->upgrade != NULL};
 
-	if (!apply->had_old)
-		volume_inherit(txn, apply->facts, deployment->name);
-	directory_adopt(txn, apply->facts, apply->had_old ? &apply->old : NULL, deployment,
-			apply->req->volumes_at);
 	return volume_put(txn, apply->facts, deployment, &change, err);
 }
 
@@ -200,14 +196,14 @@ int commit_revision(struct apply *apply, struct wire_applied *answer, struct dra
 {
 	struct wire_deployment *deployment = commit_make_deployment(apply, txn);
 
+	if (commit_put_data(apply, deployment, txn, err) < 0)
+		return jaco_err_pass(err);
 	answer->revision = deployment->revision;
 	draft_replace(txn, deploy_key(apply->arena, deployment->name), apply->old_revision,
 		      &wire_deployment_desc, deployment);
 	put_revision(txn, apply, deployment);
 	if (apply->env.deployment)
 		env_put(txn, apply->facts, &apply->env);
-	if (commit_put_data(apply, deployment, txn, err) < 0)
-		return jaco_err_pass(err);
 	renamed_put(txn, apply);
 	claim_ingress(txn, apply, deployment);
 	upgrade_put(txn, apply, deployment);

@@ -10,6 +10,7 @@
 
 #include "daemons/raftd/admission/documents.h"
 #include "daemons/raftd/request/api_facts.h"
+#include "daemons/raftd/store/draft.h"
 
 /* Add to @files the volumes that @old has covered and @manifest mounts.  @old may be NULL. */
 void cover_keep(const struct api_facts *facts, const struct jaco_manifest *old,
@@ -24,6 +25,7 @@ void cover_check_replicas(const struct jaco_manifest *manifest, struct jaco_find
 /* Should @deployment get more protection, and is nothing else happening to it? */
 bool cover_is_due(const struct api_facts *facts, const struct wire_deployment *deployment);
 
-/* Give @revision, the current one of @deployment, that protection.  Errors: it does not load. */
-int cover_revise(const struct api_facts *facts, const struct wire_deployment *deployment,
-		 struct wire_revision *revision, struct jaco_err *err);
+/* Give the deployment @name that protection.  If that changes its files, they make a revision that
+ * continues the release, and replaces no container.  Errors: they do not load. */
+int cover_put(struct draft *txn, const struct api_facts *facts, const char *name,
+	      struct jaco_err *err);

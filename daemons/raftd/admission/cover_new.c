@@ -4,6 +4,10 @@
 #include "daemons/raftd/admission/cover.h"
 #include "daemons/raftd/admission/expand.h"
 #include "daemons/raftd/admission/feature_gate.h"
+#include "daemons/raftd/admission/revision.h"
+#include "daemons/raftd/admission/secret.h"
+#include "daemons/raftd/admission/together.h"
+#include "daemons/raftd/data/volume.h"
 #include "daemons/raftd/request/deployment.h"
 #include "libjaco/base/str.h"
 #include "libjaco/rules/liveness.h"
@@ -126,8 +130,8 @@ static struct wire_dict cover_read_list(const struct documents *stored, const ch
 }
 
 /* The secrets stay sealed: they do not change what is protected. */
-int cover_revise(const struct api_facts *facts, const struct wire_deployment *deployment,
-		 struct wire_revision *revision, struct jaco_err *err)
+static int cover_revise(const struct api_facts *facts, const struct wire_deployment *deployment,
+			struct wire_revision *revision, struct jaco_err *err)
 {
 	struct documents stored = documents_parse_revision(revision, facts->arena);
 	struct documents files = documents_parse(revision->jaco, revision->compose, facts->arena);
@@ -138,14 +142,90 @@ int cover_revise(const struct api_facts *facts, const struct wire_deployment *de
 		return jaco_err_pass(err);
 	files.images = cover_read_list(&stored, JACO_FOLLOWED_KEY);
 	files.anonymous = cover_read_list(&stored, JACO_ANONYMOUS_KEY);
-	for (size_t i = 0; i < manifest->n_volumes; i++)
-		if (manifest->volumes[i].is_kept)
-			wire_dict_add(&files.volumes,
-				      jaco_manifest_volume_key(&manifest->volumes[i], facts->arena),
-				      manifest->volumes[i].engine_name, facts->arena);
+	files.volumes = appendix_list_volumes(manifest, facts->arena);
 	cover_add_new(facts, deployment, manifest, &files);
 	JACO_SORT(files.anonymous.v, files.anonymous.n, key);
 	expand_derive(facts, manifest, manifest, &files);
 	revision->volumes = files.volumes;
 	return documents_write(&files, &revision->compose, err);
+}
+
+/* @now, with the containers and the overrides of @before. */
+static void cover_keep_containers(struct wire_service *now, const struct wire_service *before)
+{
+	if (now->job && before->job) {
+		now->job->asked = before->job->asked;
+		now->job->required = before->job->required;
+	}
+	if (!now->job || !(now->job->backup || jaco_str_starts(now->name, JACO_DRILL_JOB)))
+		now->spec_hash = before->spec_hash;
+	now->replicas = before->replicas;
+	now->scaled = before->scaled;
+	now->restart_nonce = before->restart_nonce;
+	now->epoch = before->epoch;
+	now->followed = before->followed;
+	now->networks = before->networks;
+}
+
+static int cover_update_services(const struct api_facts *facts, struct wire_deployment *deployment,
+				 struct wire_revision *next, struct jaco_err *err)
+{
+	struct jaco_arena *arena = facts->arena;
+	const struct jaco_manifest *manifest =
+		secret_read_revision(facts->seal_key, next, arena, err);
+	struct wire_deployment *fresh;
+
+	if (!manifest)
+		return jaco_err_pass(err);
+	deploy_resolve(facts->view, deployment, manifest, arena);
+	fresh = jaco_records_deployment(manifest, arena);
+	next->specs = (struct wire_dict){.n = 0};
+	secret_hide_hashes(facts->seal_key, manifest, deployment, NULL, next->masked.n > 0, fresh,
+			   arena, &next->specs);
+	for (size_t i = 0; i < fresh->services.n; i++) {
+		struct wire_service *now = &fresh->services.v[i];
+		const struct wire_service *before = deploy_service(deployment, now->name);
+
+		if (before)
+			cover_keep_containers(now, before);
+		together_copy(facts, now, before ? before : now);
+		if (now->scaled && deploy_may_scale(fresh, now, now->replicas, err) < 0)
+			return jaco_err_pass(err);
+		deploy_list_hash(jaco_manifest_service(manifest, now->name), now, &next->specs,
+				 arena);
+	}
+	deployment->services = fresh->services;
+	deployment->pieces = fresh->pieces;
+	return 0;
+}
+
+int cover_put(struct draft *txn, const struct api_facts *facts, const char *name,
+	      struct jaco_err *err)
+{
+	static const char why[] = "more data is protected";
+	struct wire_revision before, next;
+	struct wire_deployment now;
+	uint64_t version = 0;
+
+	if (deploy_read(facts, name, &now, &version, err) < 0 ||
+	    deploy_read_revision(facts, name, now.revision, &before, err) < 0)
+		return jaco_err_pass(err);
+	next = before;
+	if (cover_revise(facts, &now, &next, err) < 0)
+		return jaco_err_pass(err);
+	now.expanded = now.protect && expand_is_complete(facts);
+	if (!volume_is_same_release(&before, &next, txn->arena)) {
+		const char *number =
+			jaco_arena_printf(txn->arena, "%llu", (unsigned long long)now.revision + 1);
+
+		if (cover_update_services(facts, &now, &next, err) < 0)
+			return jaco_err_pass(err);
+		deploy_continue(txn, facts, &now, next, "raftd", why);
+		revision_prune(txn, facts, &now);
+		draft_audit_at(txn, facts->now_ms, JACO_AUDIT_APPLY, "raftd",
+			       (const char *const[]){"deployment", name, "revision", number,
+						     "message", why, NULL});
+	}
+	draft_replace(txn, deploy_key(txn->arena, name), version, &wire_deployment_desc, &now);
+	return 0;
 }

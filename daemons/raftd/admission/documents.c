@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "daemons/raftd/admission/documents.h"
 
-#include "daemons/raftd/data/volume.h"
+#include "daemons/raftd/data/appendix.h"
 #include "libjaco/base/str.h"
+#include "libjaco/model/manifest/data/pieces.h"
 #include "libjaco/model/manifest/load/load.h"
 
 #define COMPOSE "compose.yaml"
@@ -34,7 +35,7 @@ static struct documents documents_parse_whole(struct wire_bin jaco, struct wire_
 struct documents documents_parse(struct wire_bin jaco, struct wire_bin compose,
 				 struct jaco_arena *arena)
 {
-	return documents_parse_whole(jaco, volume_strip(compose), arena);
+	return documents_parse_whole(jaco, appendix_strip(compose), arena);
 }
 
 struct documents documents_parse_revision(const struct wire_revision *revision,
@@ -84,8 +85,12 @@ int documents_resolve(const struct documents *files, struct jaco_findings *findi
 		      const struct jaco_manifest **out, struct jaco_err *err)
 {
 	*findings = files->malformed;
-	return jaco_load_trees(files->jaco_tree, documents_complete_tree(files), findings, false,
-			       out, err);
+	if (jaco_load_trees(files->jaco_tree, documents_complete_tree(files), findings, false, out,
+			    err) < 0)
+		return jaco_err_pass(err);
+	for (size_t i = 0; i < files->copies.n; i++)
+		jaco_pieces_redirect(*out, files->copies.v[i].key, files->copies.v[i].value);
+	return 0;
 }
 
 /* --- writing --- */
@@ -137,8 +142,8 @@ int documents_write(const struct documents *files, struct wire_bin *out, struct 
 	*out = documents_write_own(files);
 	if (files->anonymous.n == 0 && files->images.n == 0 && !files->derived)
 		return 0;
-	*out = volume_append(*out, ANONYMOUS_MARK, &files->anonymous, files->arena);
-	*out = volume_append(*out, FOLLOWED_MARK, &files->images, files->arena);
+	*out = appendix_add(*out, ANONYMOUS_MARK, &files->anonymous, files->arena);
+	*out = appendix_add(*out, FOLLOWED_MARK, &files->images, files->arena);
 	if (files->derived)
 		*out = documents_append_derived(files, *out);
 	return jaco_yaml_parse(COMPOSE, out->data, out->n, files->arena, &findings)

@@ -23,7 +23,8 @@ struct documents {
 	struct wire_dict anonymous; /* an imported or covered volume -> "<service>:<path>" */
 	struct wire_dict images;    /* a service -> the digest that follow_tag has found */
 	struct jaco_yaml_node *derived; /* the keys of protect:, if the document has others */
-	struct wire_dict volumes;   /* a volume -> the engine name of its data */
+	struct wire_dict volumes;       /* a volume -> the engine name that it is bound to */
+	struct wire_dict copies;        /* a volume -> that of its current copy; not stored */
 };
 
 /* Parse the files of a request.  What the cluster has appended to @compose earlier is dropped.

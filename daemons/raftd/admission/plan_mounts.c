@@ -6,7 +6,6 @@
 
 #include <string.h>
 
-#include "daemons/raftd/data/directory.h"
 #include "libjaco/daemon/keys.h"
 #include "libjaco/model/manifest/data/mounts.h"
 #include "libjaco/model/manifest/data/pieces.h"
@@ -50,7 +49,8 @@ const struct wire_mount_source *mounts_find_source(const struct mount_plan *plan
 /* A node that is down reports nothing, so the last user of the data counts too. */
 const char *mounts_find_place(struct mount_plan *plan, const char *place)
 {
-	const char *node = jaco_copies_recall(plan->copies, place);
+	const char *node =
+		jaco_copies_name_first(plan->copies, jaco_copies_locate(plan->copies, NULL, place));
 
 	if (!node && *place != '/')
 		node = jaco_copies_name_first(plan->copies, mounts_list_filled(plan, place));
@@ -156,7 +156,7 @@ static bool mounts_is_unseen_part(const struct mount_plan *plan, const struct ja
 	       jaco_sources_find_user(plan->old, use->place) &&
 	       !jaco_sources_is_known(plan->old, use) &&
 	       !jaco_manifest_directory(plan->old, use->name) &&
-	       !jaco_copies_recall(plan->copies, use->place);
+	       !jaco_copies_locate(plan->copies, NULL, use->place);
 }
 
 static const char *mounts_describe_data(struct mount_plan *plan, const struct jaco_use *use)
@@ -350,7 +350,7 @@ bool mounts_starts_empty(struct mount_plan *plan, const struct jaco_use *use, co
 		       !mounts_find_data(plan, use);
 	return mounts_get_use(plan, plan->now, use->service->name, use->mount->target).kind ==
 		       JACO_USE_DATA &&
-	       !jaco_copies_recall(plan->copies, use->mount->source) &&
+	       !jaco_copies_locate(plan->copies, NULL, use->mount->source) &&
 	       !jaco_sites_has(plan->copies, mounts_list_filled(plan, use->mount->source),
 			       old_node) &&
 	       !(source && jaco_str_eq(source->node, old_node));

@@ -4,38 +4,8 @@
 #include <string.h>
 
 #include "daemons/raftd/request/deployment.h"
-#include "libjaco/base/digest.h"
 #include "libjaco/base/str.h"
 #include "libjaco/model/manifest/compare/rerun.h"
-
-void rerun_list_hash(const struct jaco_manifest *manifest, const struct wire_service *service,
-		     struct wire_dict *specs, struct jaco_arena *arena)
-{
-	const struct jaco_service *written = jaco_manifest_service(manifest, service->name);
-	struct wire_pair *pairs;
-
-	for (size_t i = 0; i < specs->n; i++)
-		if (jaco_str_eq(specs->v[i].key, service->name)) {
-			specs->v[i].value = service->spec_hash;
-			return;
-		}
-	if (!written || jaco_str_eq(written->spec_hash, service->spec_hash))
-		return;
-	pairs = jaco_arena_alloc_n(arena, specs->n + 1, sizeof(*pairs));
-	for (size_t i = 0; i < specs->n; i++)
-		pairs[i] = specs->v[i];
-	pairs[specs->n++] = (struct wire_pair){service->name, service->spec_hash};
-	specs->v = pairs;
-}
-
-const char *rerun_derive_hash(const char *hash, uint64_t revision, struct jaco_arena *arena)
-{
-	const char *text = jaco_arena_printf(arena, "%s %llu", hash, (unsigned long long)revision);
-	char *derived = jaco_arena_alloc(arena, JACO_SHA256_TEXT_BYTES);
-
-	jaco_sha256_text(text, strlen(text), derived);
-	return derived;
-}
 
 /* Such a container may have been created before the volume had a name, see cover.h. */
 static bool rerun_has_covered(const struct jaco_service *service)
@@ -68,7 +38,7 @@ static const char *rerun_choose_hash(const struct rerun_release *release,
 	if (!jaco_str_eq(before->spec_hash, after->spec_hash))
 		return service->spec_hash;
 	return change && change->recreates
-		       ? rerun_derive_hash(old->spec_hash, release->old->revision, arena)
+		       ? deploy_derive_hash(old->spec_hash, release->old->revision, arena)
 		       : old->spec_hash;
 }
 
@@ -79,7 +49,8 @@ void rerun_set_hashes(const struct rerun_release *release, struct wire_deploymen
 		struct wire_service *service = &deployment->services.v[i];
 
 		service->spec_hash = rerun_choose_hash(release, service, arena);
-		rerun_list_hash(release->after, service, specs, arena);
+		deploy_list_hash(jaco_manifest_service(release->after, service->name), service,
+				 specs, arena);
 	}
 }
 

@@ -21,13 +21,6 @@ struct rerun_release {
 void rerun_set_hashes(const struct rerun_release *release, struct wire_deployment *deployment,
 		      struct wire_dict *specs, struct jaco_arena *arena);
 
-/* Another hash than @hash, and another one in each @revision. */
-const char *rerun_derive_hash(const char *hash, uint64_t revision, struct jaco_arena *arena);
-
-/* List in @specs the hash of @service, unless it is the one that @manifest gives. */
-void rerun_list_hash(const struct jaco_manifest *manifest, const struct wire_service *service,
-		     struct wire_dict *specs, struct jaco_arena *arena);
-
 /* `jaco restart` of @service also restarts its dependents with `restart: true`, and theirs.
  * Returns a flag for each service of @deployment. */
 const bool *rerun_find_restarted(const struct wire_deployment *deployment, const char *service,

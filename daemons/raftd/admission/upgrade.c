@@ -109,26 +109,6 @@ static bool upgrade_is_same_data(const struct database *db)
 
 /* --- back to the old data --- */
 
-static void upgrade_use_volume(struct apply *apply, const char *name, const char *engine_name)
-{
-	const struct jaco_volume *volume = jaco_manifest_volume(apply->manifest, name);
-	struct jaco_arena *arena = apply->arena;
-	struct wire_pair *chosen =
-		jaco_arena_alloc_n(arena, apply->files.volumes.n + 1, sizeof(*chosen));
-	struct wire_pair pair = {name, engine_name};
-	const char *key = jaco_manifest_volume_key(volume, arena);
-	size_t n = 0;
-
-	for (size_t i = 0; i < apply->files.volumes.n; i++)
-		if (!jaco_str_eq(apply->files.volumes.v[i].key, key))
-			chosen[n++] = apply->files.volumes.v[i];
-	if (!jaco_str_eq(engine_name, volume->is_kept ? volume->said_name : volume->engine_name))
-		chosen[n++] = (struct wire_pair){key, engine_name};
-	apply->files.volumes = (struct wire_dict){.v = chosen, .n = n};
-	apply->req->volumes =
-		(struct wire_dict){.v = jaco_arena_memdup(arena, &pair, sizeof(pair)), .n = 1};
-}
-
 /* A volume that @db needs, and that the node of its old data lacks.  A directory does not draw the
  * service to its node, so the data in use must still be there. */
 static const char *upgrade_find_missing(const struct apply *apply, const struct database *db)
@@ -201,7 +181,7 @@ static int upgrade_go_back(struct apply *apply, const struct database *db, struc
 						.is_back = true};
 	if (!is_volume)
 		return 0;
-	upgrade_use_volume(apply, db->new->source, db->last.data);
+	wire_dict_add(&apply->req->volumes, db->new->source, db->last.data, apply->arena);
 	apply->req->volumes_at = db->last.node;
 	return 1;
 }
@@ -314,7 +294,7 @@ static int upgrade_decide_switch(struct apply *apply, struct jaco_err *err)
 		return jaco_err_set(err, JACO_CONFLICT, "its data was replaced in the meantime");
 	if (upgrade_plan(apply, &db, err) < 0)
 		return jaco_err_pass(err);
-	upgrade_use_volume(apply, volume->name, volume->to);
+	wire_dict_add(&apply->req->volumes, volume->name, volume->to, apply->arena);
 	apply->req->volumes_at = operation->node;
 	return 1;
 }
@@ -609,6 +589,7 @@ void upgrade_put(struct draft *txn, const struct apply *apply, const struct wire
 		operation.phase = JACO_PHASE_WATCH;
 		operation.since = now->updated;
 		operation.switched = now->revision;
+		operation.epoch = now->epoch;
 		draft_replace(txn, jaco_operation_key(now->name, operation.id, txn->arena),
 			      apply->cause->upgrade_revision, &wire_operation_desc, &operation);
 		record.previous = plan->from;

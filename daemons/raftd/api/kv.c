@@ -8,7 +8,7 @@
 
 #include "daemons/raftd/access/scope.h"
 #include "daemons/raftd/admission/masked.h"
-#include "daemons/raftd/data/volume.h"
+#include "daemons/raftd/data/legacy.h"
 #include "daemons/raftd/kv/access.h"
 #include "daemons/raftd/request/api.h"
 #include "libjaco/base/str.h"
@@ -206,23 +206,6 @@ void api_veil(const struct jaco_call *call, struct wire_entry *entry, struct jac
 	scope_veil(call, entry, arena);
 }
 
-/* A remote command line may have an older version, which would export or move the wrong volume. */
-static void list_volumes(const struct jaco_call *call, struct wire_entry *entry)
-{
-	jaco_auto(jaco_buf) struct jaco_buf packed = JACO_BUF_INIT;
-	struct wire_revision revision;
-
-	if (!call->is_remote || !jaco_str_starts(entry->key, "/revision/") ||
-	    jaco_unpack(&wire_revision_desc, entry->value.data, entry->value.n, call->arena,
-			&revision, NULL) < 0 ||
-	    revision.volumes.n == 0)
-		return;
-	volume_append_list(&revision, call->arena);
-	if (jaco_pack(&packed, &wire_revision_desc, &revision, NULL) >= 0)
-		entry->value = (struct wire_bin){
-			jaco_arena_memdup(call->arena, packed.data, packed.n), packed.n};
-}
-
 static int answer_get(struct raftd *raftd, struct jaco_call *call, const void *request,
 		      struct jaco_err *err)
 {
@@ -230,8 +213,11 @@ static int answer_get(struct raftd *raftd, struct jaco_call *call, const void *r
 	struct wire_entry entry = {.key = req->key};
 	struct wire_got got = {.revision = raftd->node.store.machine.applied};
 	struct kv_bytes value = {.data = NULL};
+	const struct jaco_view *census = NULL;
 	int rc = 0;
 
+	if (legacy_completes(req->key) && !(census = store_census(&raftd->node.store, err)))
+		return jaco_err_pass(err);
 	if (is_observed(req->key)) {
 		const struct record *record = records_find(&raftd->node.records, req->key);
 
@@ -246,9 +232,11 @@ static int answer_get(struct raftd *raftd, struct jaco_call *call, const void *r
 	}
 	if (rc < 0)
 		return rc;
-	if (rc > 0) {
+	if (rc > 0)
 		JACO_SET(&entry, entry, value, ((struct wire_bin){value.data, value.n}));
-		list_volumes(call, &entry);
+	if (census)
+		legacy_answer(census, &entry, call->is_remote, call->arena);
+	if (rc > 0 || entry.value.data) {
 		api_veil(call, &entry, call->arena);
 		got.entry = &entry;
 	}

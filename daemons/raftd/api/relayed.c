@@ -7,6 +7,7 @@
 #include "daemons/raftd/access/node_path.h"
 #include "daemons/raftd/access/rights.h"
 #include "daemons/raftd/data/expected.h"
+#include "daemons/raftd/data/ledger.h"
 #include "daemons/raftd/forward/relay.h"
 #include "daemons/raftd/request/api.h"
 #include "libjaco/base/str.h"
@@ -23,7 +24,7 @@ static void relayed_on_audited(struct raftd *raftd, struct jaco_call *call, uint
 		jaco_call_fail(call, &err);
 }
 
-/* Removing volumes is irreversible and leaves no other trace, so audit it and drop their /volume/
+/* Removing volumes is irreversible and leaves no other trace, so audit it and drop their
  * records.  A deployment that was applied again keeps its data, even on nodes without replicas. */
 static int relayed_audit_removal(struct raftd *raftd, struct jaco_call *call, const void *request,
 				 struct jaco_err *err)
@@ -43,7 +44,7 @@ static int relayed_audit_removal(struct raftd *raftd, struct jaco_call *call, co
 	draft_compare(&txn, key, api_facts_get_version(facts, key));
 	draft_audit(&txn, JACO_AUDIT_DELETE, call->identity,
 		    (const char *const[]){"volumes_of", query->deployment, NULL});
-	draft_delete_prefix(&txn, jaco_arena_printf(call->arena, "/volume/%s/", query->deployment));
+	ledger_forget(&txn, facts, query->deployment);
 	expected_delete_volumes(&txn, facts, query->deployment);
 	return api_commit(&txn, call, query, relayed_on_audited, NULL, err);
 }

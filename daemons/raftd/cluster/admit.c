@@ -231,6 +231,24 @@ static int admit_check_variables(struct raftd *raftd, struct jaco_arena *arena,
 			    msg->host, msg->version);
 }
 
+/* An older version would mount the copies that the revisions name, which may have been replaced. */
+static int admit_check_data(struct raftd *raftd, const struct wire_raft_join *msg,
+			    struct jaco_err *err)
+{
+	const struct jaco_view *census = store_census(&raftd->node.store, err);
+
+	if (!census)
+		return jaco_err_pass(err);
+	if (jaco_feature_is_supported(JACO_FEATURE_DATA, msg->knows) ||
+	    !jaco_view_count(census, "/data/"))
+		return 0;
+	return jaco_err_set(
+		err, JACO_VALIDATION_FAILED,
+		"%s runs jaco %s, which would not find the restored or moved volumes of "
+		"this cluster. Upgrade it to the version of the other nodes",
+		msg->host, msg->version);
+}
+
 static int check_version(struct raftd *raftd, struct jaco_arena *arena,
 			 const struct wire_raft_join *msg, struct jaco_err *err)
 {
@@ -242,7 +260,8 @@ static int check_version(struct raftd *raftd, struct jaco_arena *arena,
 			"%s runs jaco %s, which is too old for this cluster. Install %s or newer",
 			msg->host, msg->version, JOIN_VERSION_OLDEST);
 	if (admit_check_zone(raftd, arena, msg, err) < 0 ||
-	    admit_check_variables(raftd, arena, msg, err) < 0)
+	    admit_check_variables(raftd, arena, msg, err) < 0 ||
+	    admit_check_data(raftd, msg, err) < 0)
 		return jaco_err_pass(err);
 	if (jaco_feature_is_supported(JACO_FEATURE_DASHBOARD, msg->knows))
 		return 0;

@@ -73,18 +73,16 @@ static bool expected_uses_any(const struct wire_deployment *deployment, const ch
 
 /* Does the switch take data away from @host?  The users on other nodes stay where they are. */
 static bool expected_is_source(const struct jaco_copies *copies, const char *host,
-			       const struct expected_switch *change)
+			       const struct data_switch *change)
 {
 	for (const struct wire_copy *copy = copies->v; copy < copies->v + copies->n; copy++)
-		if (jaco_str_eq(copy->node, host) &&
-		    (wire_strs_has(&change->replaced, copy->place) ||
-		     wire_strs_has(&change->places, copy->place)))
+		if (jaco_str_eq(copy->node, host) && wire_dict_get(&change->places, copy->place))
 			return true;
 	return false;
 }
 
 static void expected_leave_rest(const struct jaco_copies *copies, struct wire_copy *copy,
-				const struct expected_switch *change)
+				const struct wire_strs *places, const struct data_switch *change)
 {
 	struct wire_strs staying = {
 		.v = jaco_arena_alloc_n(copies->arena, copy->users.n + 1, sizeof(*staying.v))};
@@ -95,41 +93,48 @@ static void expected_leave_rest(const struct jaco_copies *copies, struct wire_co
 	    !expected_is_source(copies, copy->node, change))
 		return;
 	for (size_t i = 0; i < copy->users.n; i++)
-		if (!expected_uses_any(copies->deployment, copy->users.v[i], &change->places))
+		if (!expected_uses_any(copies->deployment, copy->users.v[i], places))
 			staying.v[staying.n++] = copy->users.v[i];
 	copy->users = staying;
 }
 
 int expected_switch(struct draft *txn, const struct api_facts *facts,
-		    const struct wire_deployment *deployment, const struct expected_switch *change,
+		    const struct wire_deployment *deployment, const struct data_switch *change,
 		    struct jaco_err *err)
 {
+	struct wire_strs places = {.n = 0}, replaced = {.n = 0};
 	const struct jaco_copies_member *member;
 	struct jaco_copies copies;
 	size_t n = 0;
 
-	if (change->places.n == 0)
+	for (size_t i = 0; i < change->places.n; i++) {
+		const struct wire_pair *one = &change->places.v[i];
+
+		wire_strs_add(&places, one->value, txn->arena);
+		if (!change->keeps_old && !jaco_str_eq(one->key, one->value))
+			wire_strs_add(&replaced, one->key, txn->arena);
+	}
+	if (places.n == 0)
 		return 0;
 	copies = api_facts_get_copies(facts, deployment);
 	member = jaco_copies_member(&copies, change->node);
 	if (change->node && !member)
 		return jaco_err_set(err, JACO_NODE_NOT_FOUND, "there is no node %s", change->node);
 	for (size_t i = 0; change->leaves_rest && i < copies.n; i++)
-		expected_leave_rest(&copies, &copies.v[i], change);
+		expected_leave_rest(&copies, &copies.v[i], &places, change);
 	for (size_t i = 0; i < copies.n; i++) {
 		struct wire_copy copy = copies.v[i];
 
-		if (!jaco_path_is_below_any(copy.place, change->replaced.v, change->replaced.n) &&
-		    !(member &&
-		      jaco_path_is_below_any(copy.place, change->places.v, change->places.n)))
+		if (!jaco_path_is_below_any(copy.place, replaced.v, replaced.n) &&
+		    !(member && jaco_path_is_below_any(copy.place, places.v, places.n)))
 			copies.v[n++] = copy;
 	}
 	copies.n = n;
 	for (size_t i = 0; member && i < deployment->pieces.n; i++)
 		if (!deployment->pieces.v[i].disposable &&
-		    wire_strs_has(&change->places, deployment->pieces.v[i].place))
+		    wire_strs_has(&places, deployment->pieces.v[i].place))
 			expected_add_copy(&copies, &deployment->pieces.v[i], member->node);
-	expected_accept(txn, &copies, &change->places, facts->now_ms);
+	expected_accept(txn, &copies, &places, facts->now_ms);
 	return 0;
 }
 

@@ -4,81 +4,21 @@
 #include <string.h>
 
 #include "daemons/raftd/data/expected.h"
+#include "daemons/raftd/data/legacy.h"
+#include "daemons/raftd/data/switch.h"
+#include "daemons/raftd/request/deployment.h"
 #include "libjaco/base/str.h"
+#include "libjaco/daemon/holder.h"
+#include "libjaco/daemon/keys.h"
 #include "libjaco/model/ids.h"
 #include "libjaco/model/manifest/data/pieces.h"
 #include "libjaco/model/name.h"
 #include "libjaco/rules/copies.h"
+#include "libjaco/rules/group.h"
 #include "libjaco/wire/pins.h"
+#include "libjaco/wire/records.h"
 
-#define OVERRIDES_MARK                                                                             \
-	VOLUME_APPENDED_MARK "where data is that was taken over.\n" VOLUME_LIST_KEY ":\n"
-#define KEY "/volume/%s/%s"
-
-struct wire_bin volume_strip(struct wire_bin compose)
-{
-	const char *mark = compose.n ? memmem(compose.data, compose.n, VOLUME_APPENDED_MARK,
-					      strlen(VOLUME_APPENDED_MARK))
-				     : NULL;
-
-	return mark ? (struct wire_bin){compose.data, (size_t)(mark - (const char *)compose.data)}
-		    : compose;
-}
-
-struct wire_bin volume_strip_list(struct wire_bin compose, struct jaco_arena *arena)
-{
-	const char *text = compose.data;
-	const char *list =
-		compose.n ? memmem(text, compose.n, OVERRIDES_MARK, strlen(OVERRIDES_MARK)) : NULL;
-	size_t before, after;
-	char *rest;
-
-	if (!list)
-		return compose;
-	before = (size_t)(list - text);
-	after = before + 1 + volume_strip((struct wire_bin){list + 1, compose.n - before - 1}).n;
-	rest = jaco_arena_alloc(arena, before + compose.n - after + 1);
-	memcpy(rest, text, before);
-	memcpy(rest + before, text + after, compose.n - after);
-	return (struct wire_bin){rest, before + compose.n - after};
-}
-
-static void volume_append_quoted(struct jaco_buf *text, const char *value)
-{
-	jaco_buf_add_char(text, '"');
-	for (const unsigned char *at = (const unsigned char *)value; *at; at++)
-		if (*at < ' ' || *at == '"' || *at == '\\' || *at == 0x7f)
-			jaco_buf_printf(text, "\\x%02x", *at);
-		else
-			jaco_buf_add_char(text, (char)*at);
-	jaco_buf_add_char(text, '"');
-}
-
-struct wire_bin volume_append(struct wire_bin compose, const char *mark,
-			      const struct wire_dict *list, struct jaco_arena *arena)
-{
-	jaco_auto(jaco_buf) struct jaco_buf text = JACO_BUF_INIT;
-
-	if (list->n == 0)
-		return compose;
-	jaco_buf_add(&text, compose.data, compose.n);
-	if (text.n > 0 && text.data[text.n - 1] != '\n')
-		jaco_buf_add_char(&text, '\n');
-	jaco_buf_add_str(&text, mark);
-	for (size_t i = 0; i < list->n; i++) {
-		jaco_buf_printf(&text, "  \"%s\": ", list->v[i].key);
-		volume_append_quoted(&text, list->v[i].value);
-		jaco_buf_add_char(&text, '\n');
-	}
-	return (struct wire_bin){jaco_arena_memdup(arena, text.data, text.n + 1), text.n};
-}
-
-void volume_append_list(struct wire_revision *revision, struct jaco_arena *arena)
-{
-	revision->compose =
-		volume_append(revision->compose, OVERRIDES_MARK, &revision->volumes, arena);
-	revision->volumes.n = 0;
-}
+#define SOURCE_MAX 255 /* data_name.instead in state.def */
 
 static bool volume_is_same_text(struct wire_bin a, struct wire_bin b)
 {
@@ -90,12 +30,12 @@ bool volume_is_same_release(const struct wire_revision *a, const struct wire_rev
 {
 	return a->pooled == b->pooled && jaco_pins_have_same_updates(a, b) &&
 	       volume_is_same_text(a->jaco, b->jaco) && volume_is_same_text(a->masked, b->masked) &&
-	       volume_is_same_text(volume_strip_list(a->compose, arena),
-				   volume_strip_list(b->compose, arena));
+	       volume_is_same_text(appendix_strip_volumes(a->compose, arena),
+				   appendix_strip_volumes(b->compose, arena));
 }
 
-int volume_check_names(const struct jaco_manifest *manifest, const struct wire_dict *volumes,
-		       struct jaco_err *err)
+static int volume_check_names(const struct jaco_manifest *manifest, const struct wire_dict *volumes,
+			      struct jaco_err *err)
 {
 	for (size_t i = 0; i < volumes->n; i++) {
 		const struct wire_pair *pair = &volumes->v[i];
@@ -124,69 +64,17 @@ int volume_check_request(const struct jaco_call *call, const struct jaco_manifes
 	return 0;
 }
 
-static bool volume_is_default_name(const char *deployment, const char *volume,
-				   const char *engine_name)
-{
-	char name[JACO_ENGINE_NAME_BYTES];
-
-	(void)jaco_engine_name_render(name, deployment, volume);
-	return jaco_str_eq(name, engine_name);
-}
-
-/* The name: of @volume in the compose file; NULL: none, or the default name. */
-static const char *volume_explicit_name(const char *deployment, const struct jaco_volume *volume)
-{
-	const char *name = volume->said_name ? volume->said_name : volume->engine_name;
-
-	return volume_is_default_name(deployment, volume->name, name) ? NULL : name;
-}
-
 bool volume_is_replaced(const struct jaco_manifest *manifest)
 {
 	for (size_t i = 0; i < manifest->n_volumes; i++)
 		if (manifest->volumes[i].is_kept &&
-		    volume_explicit_name(manifest->deployment, &manifest->volumes[i]))
+		    jaco_data_name(manifest->deployment, &manifest->volumes[i]).instead)
 			return true;
 	return false;
 }
 
-/* Did the default name appear as name: since @old?  One that stays there asks for nothing, or each
- * apply would undo a restore. */
-static bool volume_is_asked_back(const struct jaco_manifest *old, const struct jaco_volume *volume)
-{
-	const struct jaco_volume *before = old ? jaco_manifest_volume(old, volume->name) : NULL;
-
-	return before && volume->has_name && !volume_explicit_name(old->deployment, volume) &&
-	       (!before->has_name || volume_explicit_name(old->deployment, before));
-}
-
-/* The recorded engine name of @volume, or NULL.  A record lapses while the compose file has another
- * name: for the volume. */
-static const char *volume_find_recorded(const struct api_facts *facts, const char *deployment,
-					const struct jaco_volume *volume)
-{
-	const struct wire_kept_volume *kept =
-		jaco_view_getf(facts->view, KEY, deployment, volume->name);
-
-	return kept && jaco_str_eq(kept->instead, volume_explicit_name(deployment, volume))
-		       ? kept->engine_name
-		       : NULL;
-}
-
-/* Has an older version recorded a switch of the volume @name, and kept using the data before it? */
-static bool volume_is_record_stale(const struct api_facts *facts, const struct jaco_manifest *old,
-				   const char *name)
-{
-	const struct jaco_volume *used = old ? jaco_manifest_volume(old, name) : NULL;
-	const char *recorded = used && used->is_undeclared && !used->is_kept
-				       ? volume_find_recorded(facts, old->deployment, used)
-				       : NULL;
-
-	return recorded && !jaco_str_eq(recorded, used->engine_name);
-}
-
 static bool volume_is_mount_requested(const struct wire_apply *req,
-				      const struct wire_kept_volume *kept)
+				      const struct wire_data_name *kept)
 {
 	for (size_t i = 0; i < req->anonymous.n; i++)
 		if (jaco_str_eq(req->anonymous.v[i].key, kept->volume) ||
@@ -205,7 +93,8 @@ static bool volume_is_mounted(const struct jaco_manifest *manifest, const char *
 int volume_list_anonymous(const struct api_facts *facts, const struct jaco_manifest *manifest,
 			  const struct wire_apply *req, struct wire_dict *out, struct jaco_err *err)
 {
-	const char *prefix = jaco_arena_printf(facts->arena, KEY, manifest->deployment, "");
+	struct jaco_data data =
+		jaco_data_read_named(facts->view, manifest->deployment, facts->arena);
 
 	for (size_t i = 0; i < req->anonymous.n; i++) {
 		const struct wire_pair *pair = &req->anonymous.v[i];
@@ -216,176 +105,284 @@ int volume_list_anonymous(const struct api_facts *facts, const struct jaco_manif
 					    "anonymous: cannot import %.63s", pair->key);
 		*JACO_ARENA_APPEND(facts->arena, out->v, out->n) = *pair;
 	}
-	JACO_VIEW_FOREACH_RECORD(facts->view, prefix, wire_kept_volume, kept)
-		if (kept->mount && !volume_is_mount_requested(req, kept) &&
-		    !volume_is_mounted(manifest, kept->volume))
-			*JACO_ARENA_APPEND(facts->arena, out->v, out->n) =
-				(struct wire_pair){kept->volume, kept->mount};
+	for (size_t i = 0; i < data.n; i++)
+		for (size_t k = 0; k < data.v[i].names.n; k++) {
+			const struct wire_data_name *name = &data.v[i].names.v[k];
+
+			if (name->mount && jaco_str_eq(name->deployment, manifest->deployment) &&
+			    !volume_is_mount_requested(req, name) &&
+			    !volume_is_mounted(manifest, name->volume) &&
+			    !wire_dict_get(out, name->volume))
+				wire_dict_add(out, name->volume, name->mount, facts->arena);
+		}
+	JACO_SORT(out->v, out->n, key);
 	return 0;
 }
 
-void volume_choose(const struct api_facts *facts, const struct jaco_manifest *manifest,
-		   const struct jaco_manifest *old, struct wire_apply *req, struct wire_dict *out)
-{
-	size_t n = manifest->n_volumes + 1, n_asked = 0;
-	struct wire_pair *chosen = jaco_arena_alloc_n(facts->arena, n, sizeof(*chosen));
-	struct wire_pair *asked = jaco_arena_alloc_n(facts->arena, n, sizeof(*asked));
+/* --- which copy an apply gets --- */
 
-	*out = (struct wire_dict){.v = chosen};
+/* Does a new name: of @volume name a copy that its data had before?  One that stays in the file
+ * asks for nothing, or each apply would undo a restore. */
+static bool volume_is_asked_back(const struct jaco_data *data, const struct jaco_manifest *old,
+				 const struct jaco_volume *volume)
+{
+	const struct jaco_volume *before = jaco_manifest_volume(old, volume->name);
+	const struct wire_data *had =
+		before ? jaco_data_lookup(data, old->deployment, before, NULL) : NULL;
+	const struct wire_data *has = jaco_data_lookup(data, old->deployment, volume, NULL);
+
+	if (!before || !volume->has_name ||
+	    (before->has_name && jaco_str_eq(jaco_pieces_get_written(before), volume->engine_name)))
+		return false;
+	if (had && JACO_FIND(had->former.v, had->former.n, .place, volume->engine_name))
+		return true;
+	return has && !jaco_data_name(old->deployment, volume).instead &&
+	       !jaco_str_eq(has->place, volume->engine_name);
+}
+
+/* The current copy of the data that the files of another deployment call @written.  NULL: there is
+ * none, or a deployment mounts that very volume. */
+static const char *volume_find_shared(const struct jaco_view *view, const char *own,
+				      const char *written)
+{
+	char usual[JACO_ENGINE_NAME_BYTES];
+
+	JACO_VIEW_FOREACH_RECORD(view, "/data/", wire_data, record)
+		for (size_t i = 0; *record->place != '/' && i < record->names.n; i++) {
+			const struct wire_data_name *name = &record->names.v[i];
+			const struct wire_deployment *other =
+				jaco_keys_find_deployment(view, name->deployment);
+
+			(void)jaco_engine_name_render(usual, name->deployment, name->volume);
+			if (jaco_str_eq(name->instead ? name->instead : usual, written) &&
+			    !jaco_str_eq(name->deployment, own) &&
+			    jaco_records_piece(other, record->place) && !other->renamed)
+				return jaco_holder_find(view, written).kind == JACO_HOLDER_SERVICE
+					       ? NULL
+					       : record->place;
+		}
+	return NULL;
+}
+
+void volume_add_requests(const struct api_facts *facts, const struct jaco_manifest *manifest,
+			 const struct jaco_manifest *old, bool is_rollback, struct wire_dict *asked)
+{
+	const char *own = manifest->deployment;
+	struct jaco_data data = jaco_data_read_named(facts->view, own, facts->arena);
+
 	for (size_t i = 0; i < manifest->n_volumes; i++) {
 		const struct jaco_volume *volume = &manifest->volumes[i];
-		const char *name = wire_dict_get(&req->volumes, volume->name);
-		const char *recorded = volume_find_recorded(facts, manifest->deployment, volume);
+		const char *place = NULL;
 
-		if (volume_is_record_stale(facts, old, volume->name))
-			recorded = NULL;
-		if (!name && recorded && !jaco_str_eq(recorded, volume->engine_name) &&
-		    volume_is_asked_back(old, volume))
-			name = volume->engine_name;
-		if (name)
-			asked[n_asked++] = (struct wire_pair){volume->name, name};
-		else
-			name = recorded;
-		if (name && !jaco_str_eq(name, volume->engine_name))
-			chosen[out->n++] = (struct wire_pair){
-				jaco_manifest_volume_key(volume, facts->arena), name};
+		if (old && !is_rollback && volume_is_asked_back(&data, old, volume))
+			place = volume->engine_name;
+		else if (jaco_data_name(own, volume).instead && !manifest->preview_of &&
+			 !jaco_data_lookup(&data, own, volume, NULL) &&
+			 jaco_pieces_access_by_any(manifest, volume->engine_name) &&
+			 !jaco_pieces_access_by_any(old, volume->engine_name))
+			place = volume_find_shared(facts->view, own, volume->engine_name);
+		if (place && !wire_dict_get(asked, volume->name))
+			wire_dict_add(asked, volume->name, place, facts->arena);
 	}
-	req->volumes = (struct wire_dict){.v = asked, .n = n_asked};
 }
 
-static void volume_put_record(struct draft *txn, struct wire_kept_volume kept)
+/* Data that only gets another name keeps the spec hashes of its services. */
+struct volume_choice volume_choose(const struct api_facts *facts,
+				   const struct jaco_manifest *manifest,
+				   const struct jaco_manifest *old, const struct wire_dict *asked)
 {
-	draft_put(txn, jaco_arena_printf(txn->arena, KEY, kept.deployment, kept.volume),
-		  &wire_kept_volume_desc, &kept);
-}
+	struct jaco_data data =
+		jaco_data_read_named(facts->view, manifest->deployment, facts->arena);
+	struct volume_choice choice = {.bound.n = 0};
 
-/* A rollback may bring back the name that a volume had before --adopt renamed it.  That name gets a
- * record, so that volume_follow_switch() finds it. */
-static void volume_keep_old_names(struct draft *txn, const struct jaco_manifest *old,
-				  const struct jaco_manifest *manifest,
-				  struct wire_kept_volume kept)
-{
-	for (size_t i = 0; i < old->n_volumes; i++) {
-		const struct jaco_volume *volume = &old->volumes[i];
+	legacy_drop_ignored(&data, old);
+	for (size_t i = 0; i < manifest->n_volumes; i++) {
+		const struct jaco_volume *volume = &manifest->volumes[i], *same = NULL;
+		const struct wire_data_name *name = NULL;
+		const struct wire_data *record =
+			jaco_data_lookup(&data, manifest->deployment, volume, &name);
+		const char *place = wire_dict_get(asked, volume->name), *bound;
 
-		if (volume->is_kept || !jaco_str_eq(volume->engine_name, kept.engine_name) ||
-		    jaco_manifest_volume(manifest, volume->name))
+		if (!place && !record)
 			continue;
-		kept.volume = volume->name;
-		kept.mount = NULL;
-		kept.instead = volume_explicit_name(old->deployment, volume);
-		volume_put_record(txn, kept);
+		if (place && old)
+			same = JACO_FIND(old->volumes, old->n_volumes, .engine_name, place);
+		bound = same ? jaco_pieces_get_bound(same) : place ? place : name->bound;
+		if (!jaco_str_eq(bound, jaco_pieces_get_written(volume)))
+			wire_dict_add(&choice.bound, jaco_manifest_volume_key(volume, facts->arena),
+				      bound, facts->arena);
+		wire_dict_add(&choice.current, volume->name, place ? place : record->place,
+			      facts->arena);
 	}
+	return choice;
 }
 
-/* The earlier names of a volume follow it from @before to the data of @now. */
-static void volume_follow_switch(struct draft *txn, const struct api_facts *facts,
-				 const struct jaco_manifest *manifest, const char *before,
-				 const struct wire_kept_volume *now)
+/* --- the records of an apply --- */
+
+/* A volume that gets another name: is other data, unless that names an earlier copy. */
+struct wire_dict volume_list_switched(const struct jaco_manifest *old,
+				      const struct jaco_manifest *manifest,
+				      const struct wire_dict *asked, struct jaco_arena *arena)
 {
-	const char *prefix = jaco_arena_printf(txn->arena, KEY, now->deployment, "");
+	struct wire_dict places = {.n = 0};
 
-	JACO_VIEW_FOREACH_RECORD(facts->view, prefix, wire_kept_volume, stored) {
-		struct wire_kept_volume kept = *stored;
+	for (size_t i = 0; old && i < asked->n; i++) {
+		const struct wire_pair *pair = &asked->v[i];
+		const struct jaco_volume *before = jaco_manifest_volume(old, pair->key);
+		const char *written =
+			jaco_pieces_get_written(jaco_manifest_volume(manifest, pair->key));
 
-		if (!jaco_str_eq(kept.engine_name, before) ||
-		    jaco_manifest_volume(manifest, kept.volume))
+		if (volume_is_mounted(old, pair->key) &&
+		    (jaco_str_eq(written, pair->value) ||
+		     jaco_str_eq(written, jaco_pieces_get_written(before))) &&
+		    !jaco_str_eq(before->engine_name, pair->value) &&
+		    !jaco_pieces_access_by_any(manifest, before->engine_name) &&
+		    !wire_dict_get(&places, before->engine_name))
+			wire_dict_add(&places, before->engine_name, pair->value, arena);
+	}
+	return places;
+}
+
+/* A rollback may bring back the name that the data had before --adopt renamed it. */
+static void volume_bind(struct ledger *ledger, const struct volume_change *change,
+			const struct jaco_volume *volume)
+{
+	const struct jaco_manifest *old = change->old;
+	struct wire_data_name name = jaco_data_name(change->manifest->deployment, volume);
+	struct wire_data *record = ledger_get(ledger, name.deployment, volume->engine_name);
+
+	if (record->names.n == 0 && !change->node) /* another deployment may have one */
+		record = jaco_data_find(&ledger->data, volume->engine_name);
+	if (change->node && record->epoch < ledger->epoch)
+		jaco_data_switch(record, record->place, change->node, ledger->epoch,
+				 ledger->txn->arena);
+	for (size_t i = 0; old && i < old->n_volumes; i++)
+		if (!old->volumes[i].is_kept &&
+		    jaco_str_eq(old->volumes[i].engine_name, record->place) &&
+		    !jaco_manifest_volume(change->manifest, old->volumes[i].name))
+			ledger_bind(ledger, record,
+				    jaco_data_name(name.deployment, &old->volumes[i]));
+	name.mount = name.mount ? name.mount : wire_dict_get(&change->adopted, volume->name);
+	ledger_bind(ledger, record, name);
+}
+
+/* An import finds the directories where docker compose has used them. */
+static void volume_bind_directories(struct ledger *ledger, const struct volume_change *change)
+{
+	const struct jaco_manifest *manifest = change->manifest;
+
+	for (size_t i = 0; change->node && i < manifest->n_directories; i++) {
+		const struct jaco_directory *one = &manifest->directories[i];
+		struct wire_data *record = ledger_get(ledger, manifest->deployment, one->path);
+
+		if (record->names.n > 0 ||
+		    (change->old && jaco_manifest_directory(change->old, one->path)))
 			continue;
-		kept.engine_name = now->engine_name;
-		kept.node = now->node;
-		kept.revision = now->revision;
-		volume_put_record(txn, kept);
+		record->node = change->node;
+		ledger_bind(ledger, record,
+			    (struct wire_data_name){.deployment = manifest->deployment,
+						    .volume = one->name});
 	}
 }
 
-/* Once the volume is declared or unused, nothing would show that its record is stale. */
-static void volume_delete_stale(struct draft *txn, const struct api_facts *facts,
-				const struct volume_change *change)
+static void volume_put_sharers(struct draft *txn, const struct api_facts *facts,
+			       struct wire_deployment *now)
 {
-	for (size_t i = 0; change->old && i < change->old->n_volumes; i++) {
-		const char *name = change->old->volumes[i].name;
-		const struct jaco_volume *now = jaco_manifest_volume(change->manifest, name);
+	now->sharers = jaco_group_list_sharers(facts->view, now, txn->arena);
+	for (size_t i = 0; i < now->sharers.n; i++) {
+		struct wire_deployment other;
+		uint64_t version = 0;
 
-		if (volume_is_record_stale(facts, change->old, name) && !(now && now->is_kept) &&
-		    !wire_dict_get(&change->volumes, name))
-			draft_delete(txn, jaco_arena_printf(txn->arena, KEY,
-							    change->old->deployment, name));
+		if (deploy_read(facts, now->sharers.v[i], &other, &version, &JACO_ERR_INIT) < 0 ||
+		    wire_strs_has(&other.sharers, now->name))
+			continue;
+		other.sharers = jaco_group_list_sharers(facts->view, &other, txn->arena);
+		wire_strs_add(&other.sharers, now->name, txn->arena);
+		draft_replace(txn, deploy_key(txn->arena, other.name), version,
+			      &wire_deployment_desc, &other);
 	}
 }
 
-/* The way back to the default name is recorded too: schedd needs the revision of every switch. */
-int volume_put(struct draft *txn, const struct api_facts *facts, const struct wire_deployment *now,
+int volume_put(struct draft *txn, const struct api_facts *facts, struct wire_deployment *now,
 	       const struct volume_change *change, struct jaco_err *err)
 {
-	const struct jaco_manifest *old = change->old, *manifest = change->manifest;
-	size_t n = change->volumes.n + change->directories.n + 1;
-	struct expected_switch data = {
-		.places.v = jaco_arena_alloc_n(txn->arena, n, sizeof(char *)),
-		.replaced.v = jaco_arena_alloc_n(txn->arena, n, sizeof(char *)),
-		.node = change->node,
-		.leaves_rest = change->leaves_rest};
+	struct wire_deployment before = {.name = now->name};
+	struct ledger ledger = ledger_open(txn, facts);
+	struct data_switch data = {.places = volume_list_switched(change->old, change->manifest,
+								  &change->volumes, txn->arena),
+				   .node = change->node,
+				   .keeps_old = change->keeps_old,
+				   .who = change->who,
+				   .why = "shared data was switched"};
 
-	volume_delete_stale(txn, facts, change);
+	(void)deploy_read(facts, now->name, &before, NULL, &JACO_ERR_INIT);
+	ledger_enter(&ledger, &before, change->old);
+	now->epoch = before.epoch;
+	for (size_t i = 0; i < now->services.n; i++) {
+		const struct wire_service *old = deploy_service(&before, now->services.v[i].name);
+
+		now->services.v[i].epoch = old ? old->epoch : 0;
+	}
+	volume_put_sharers(txn, facts, now);
+	for (size_t i = 0; data.places.n > 0 && i < facts->sharers.n; i++)
+		wire_strs_add(&now->sharers, facts->sharers.v[i], txn->arena);
+	if (switch_records(&ledger, &before, change->old, &data, err) < 0)
+		return jaco_err_pass(err);
+	(void)switch_services(&ledger, now, change->old, &data);
 	for (size_t i = 0; i < change->volumes.n; i++) {
 		const struct wire_pair *pair = &change->volumes.v[i];
-		const struct jaco_volume *volume = jaco_manifest_volume(manifest, pair->key);
-		const struct jaco_volume *before =
-			old ? jaco_manifest_volume(old, pair->key) : NULL;
-		const struct wire_kept_volume *stored =
-			jaco_view_getf(facts->view, KEY, now->name, pair->key);
-		const char *mount =
-			stored ? stored->mount : wire_dict_get(&change->adopted, pair->key);
-		struct wire_kept_volume kept = {.deployment = now->name,
-						.volume = pair->key,
-						.engine_name = pair->value,
-						.node = change->node,
-						.mount = volume->anonymous_at ? volume->anonymous_at
-									      : mount,
-						.revision = now->revision,
-						.instead = volume_explicit_name(now->name, volume)};
 
-		kept.renamed =
-			!before && !change->node && jaco_pieces_access_by_any(old, pair->value);
-		volume_put_record(txn, kept);
-		if (old && !before)
-			volume_keep_old_names(txn, old, manifest, kept);
-		if (before)
-			volume_follow_switch(txn, facts, manifest, before->engine_name, &kept);
-		data.places.v[data.places.n++] = pair->value;
-		if (before && !change->keeps_old && !jaco_str_eq(before->engine_name, pair->value))
-			data.replaced.v[data.replaced.n++] = before->engine_name;
+		volume_bind(&ledger, change, jaco_manifest_volume(change->manifest, pair->key));
+		wire_dict_add(&data.places, pair->value, pair->value, txn->arena);
 	}
-	for (size_t i = 0; i < change->directories.n; i++)
-		data.places.v[data.places.n++] = change->directories.v[i];
+	volume_bind_directories(&ledger, change);
+	ledger_leave(&ledger, now);
+	ledger_close(&ledger);
 	return expected_switch(txn, facts, now, &data, err);
 }
 
-void volume_rehome(struct draft *txn, const struct api_facts *facts, const char *deployment,
-		   const struct wire_strs *paths, const char *node)
+/* The source of the directory @one, if it was adopted under that name; else NULL. */
+static const char *volume_find_new_source(const struct jaco_directory *one,
+					  struct jaco_arena *arena)
 {
-	const char *prefix = jaco_arena_printf(txn->arena, KEY, deployment, JACO_DIRECTORY_MARK);
-	const struct jaco_view_entry *entry;
+	const char *tail = one->source;
 
-	JACO_VIEW_FOREACH(facts->view, prefix, entry) {
-		struct wire_kept_volume kept = *(const struct wire_kept_volume *)entry->msg;
-
-		kept.node = node;
-		if (wire_strs_has(paths, kept.engine_name))
-			draft_replace(txn, entry->key, entry->revision, entry->desc, &kept);
-	}
+	while (jaco_str_starts(tail, "./") || jaco_str_starts(tail, "../"))
+		tail = strchr(tail, '/') + 1;
+	return *tail != '/' && tail[strspn(tail, ".")] && strlen(one->source) <= SOURCE_MAX &&
+			       !jaco_str_ends(one->path, jaco_arena_printf(arena, "/%s", tail))
+		       ? one->source
+		       : NULL;
 }
 
-void volume_inherit(struct draft *txn, const struct api_facts *facts, const char *deployment)
+/* The sources of an earlier deletion lapse: they may mean other directories by now. */
+void volume_keep_sources(struct draft *txn, const struct api_facts *facts,
+			 struct wire_deployment *deleted, const struct jaco_manifest *manifest)
 {
-	const char *prefix = jaco_arena_printf(txn->arena, KEY, deployment, "");
-	const struct jaco_view_entry *entry;
+	struct ledger ledger = ledger_open(txn, facts);
 
-	JACO_VIEW_FOREACH(facts->view, prefix, entry) {
-		struct wire_kept_volume kept = *(const struct wire_kept_volume *)entry->msg;
+	ledger_enter(&ledger, deleted, manifest);
+	for (size_t i = 0; i < ledger.data.n; i++) {
+		struct wire_data *record = &ledger.data.v[i];
+		const struct wire_data_name *name =
+			JACO_FIND(record->names.v, record->names.n, .deployment, deleted->name);
 
-		kept.revision = 0;
-		draft_replace(txn, entry->key, entry->revision, entry->desc, &kept);
+		if (name && name->instead && *record->place == '/')
+			ledger_bind(&ledger, record,
+				    (struct wire_data_name){.deployment = deleted->name,
+							    .volume = name->volume});
 	}
+	for (size_t i = 0; manifest && i < manifest->n_directories; i++) {
+		const struct jaco_directory *one = &manifest->directories[i];
+		struct wire_data_name name = {.deployment = deleted->name,
+					      .volume = one->name,
+					      .instead = volume_find_new_source(one, txn->arena)};
+
+		if (name.instead)
+			ledger_bind(&ledger, ledger_get(&ledger, deleted->name, one->path), name);
+	}
+	ledger_leave(&ledger, deleted);
+	ledger_close(&ledger);
 }
 
 bool volume_is_on_node(const struct api_facts *facts, const char *host, const char *engine_name)

@@ -12,7 +12,7 @@
 #include "daemons/raftd/admission/rerun.h"
 #include "daemons/raftd/admission/revision.h"
 #include "daemons/raftd/admission/together.h"
-#include "daemons/raftd/data/directory.h"
+#include "daemons/raftd/data/volume.h"
 #include "daemons/raftd/data/expected.h"
 #include "daemons/raftd/data/storage.h"
 #include "daemons/raftd/request/api.h"
@@ -79,7 +79,7 @@ int raftd_on_deploy_delete(struct raftd *raftd, struct jaco_call *call,
 	if (!entry)
 		return jaco_err_set(err, JACO_DEPLOYMENT_NOT_FOUND, "there is no deployment %s",
 				    req->deployment);
-	deployment = *(const struct wire_deployment *)entry->msg;
+	deployment = *(struct wire_deployment *)jaco_view_copy(entry, call->arena);
 	runs = jaco_view_count(facts->view,
 			       deploy_replicas_prefix(call->arena, req->deployment, NULL)) > 0;
 	/* it only finishes a deletion, and begins that of a preview whose time is over */
@@ -97,8 +97,8 @@ int raftd_on_deploy_delete(struct raftd *raftd, struct jaco_call *call,
 				    req->volumes || deployment.expires ? "true" : "false", NULL});
 	/* a manifest that cannot be read must not prevent a deletion */
 	if (!deployment.expires && !deployment.deleting)
-		directory_keep_deleted(&txn, facts, &deployment,
-				       deploy_read_manifest(facts, &deployment, &JACO_ERR_INIT));
+		volume_keep_sources(&txn, facts, &deployment,
+				    deploy_read_manifest(facts, &deployment, &JACO_ERR_INIT));
 	if (req->volumes || deployment.expires)
 		operate_forget_values(raftd, &txn, facts, req->deployment);
 	deployment.deleting = true;

@@ -5,18 +5,18 @@
 #include <inttypes.h>
 
 #include "daemons/raftd/admission/feature_gate.h"
-#include "daemons/raftd/data/expected.h"
 #include "daemons/raftd/data/move.h"
-#include "daemons/raftd/data/volume.h"
+#include "daemons/raftd/data/switch.h"
 #include "daemons/raftd/deploy/deploy.h"
 #include "daemons/raftd/operation/operation_draft.h"
 #include "daemons/raftd/operation/promotion.h"
 #include "daemons/raftd/operation/rewind.h"
-#include "daemons/raftd/operation/volume_switch.h"
 #include "daemons/raftd/request/api.h"
 #include "daemons/raftd/request/deployment.h"
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"
+#include "libjaco/daemon/keys.h"
+#include "libjaco/model/manifest/data/pieces.h"
 #include "libjaco/rules/operation.h"
 #include "libjaco/wire/records.h"
 
@@ -229,69 +229,6 @@ int raftd_on_operation_cancel(struct raftd *raftd, struct jaco_call *call,
 	return operation_commit(&txn, call, req, &operation, revision, err);
 }
 
-/* The services that use a directory have no volume record to follow.  So make @operation->node
- * their home, and drop their replicas on the node that is lost. */
-static void operation_rehome(struct draft *txn, const struct api_facts *facts,
-			     const struct wire_deployment *deployment,
-			     const struct wire_operation *operation, const char *name)
-{
-	const char *book = jaco_arena_printf(txn->arena, "/counter/%s/%s", deployment->name, name);
-	const char *prefix = deploy_replicas_prefix(txn->arena, deployment->name, name);
-	const struct wire_service *service = deploy_service(deployment, name);
-	const struct wire_counter *stored = jaco_view_get(facts->view, book);
-	struct wire_counter counter = stored ? *stored : (struct wire_counter){.next = 0};
-	const struct jaco_view_entry *entry;
-
-	if (!service || jaco_records_has_copies(service))
-		return;
-	counter.home = operation->node;
-	draft_replace(txn, book, api_facts_get_version(facts, book), &wire_counter_desc, &counter);
-	JACO_VIEW_FOREACH(facts->view, prefix, entry) {
-		const struct wire_replica *replica = entry->msg;
-		size_t n = replica->generations.n;
-
-		if (!service->job && n > 0 &&
-		    !jaco_str_eq(replica->generations.v[n - 1].host, operation->node))
-			draft_delete(txn, entry->key);
-	}
-}
-
-static int operation_switch_directories(struct draft *txn, const struct api_facts *facts,
-					struct wire_deployment *deployment,
-					struct wire_operation *operation, struct jaco_err *err)
-{
-	const char *key = deploy_key(txn->arena, deployment->name);
-	const char **paths =
-		jaco_arena_alloc_n(txn->arena, operation->volumes.n + 1, sizeof(*paths));
-
-	for (size_t i = 0; i < operation->volumes.n; i++)
-		paths[i] = operation->volumes.v[i].from;
-	operation->switched = deployment->revision;
-	if (operation->from_node && !jaco_str_eq(operation->from_node, operation->node))
-		return 0; /* a copy on another node; the services stay with the original */
-	if (operation->source == JACO_SOURCE_FILES) {
-		operation->exchanges = jaco_operation_exchanges(operation);
-		operation->result = operation->exchanges ? paths[0] : operation->result;
-		if (!jaco_str_eq(operation->result, paths[0]))
-			return 0; /* it is next to the original, which stays in use */
-	}
-	if (expected_switch(txn, facts, deployment,
-			    &(struct expected_switch){.places = {paths, operation->volumes.n},
-						      .node = operation->node},
-			    err) < 0)
-		return -(int)err->code;
-	if (rewind_mark(facts, operation) && rewind_request_jobs(deployment, &operation->services))
-		draft_replace(txn, key, api_facts_get_version(facts, key), &wire_deployment_desc,
-			      deployment);
-	if (operation->from_node)
-		return 0;
-	volume_rehome(txn, facts, deployment->name,
-		      &(struct wire_strs){paths, operation->volumes.n}, operation->node);
-	for (size_t i = 0; i < operation->services.n; i++)
-		operation_rehome(txn, facts, deployment, operation, operation->services.v[i]);
-	return 0;
-}
-
 /* Replicas on several nodes each have a volume of that name, and stay where they are. */
 static bool operation_is_per_node(const struct wire_deployment *deployment,
 				  const struct wire_operation *operation)
@@ -306,64 +243,92 @@ static bool operation_is_per_node(const struct wire_deployment *deployment,
 	return false;
 }
 
-static int operation_switch_volumes(struct draft *txn, const struct api_facts *facts,
-				    struct jaco_call *call,
-				    const struct wire_deployment *deployment,
-				    struct wire_operation *operation, struct jaco_err *err)
+/* Restored files can stay next to their directory, or go to another node than its services. */
+static bool operation_keeps_original(struct wire_operation *operation)
 {
-	const struct jaco_manifest *manifest = deploy_read_manifest(facts, deployment, err);
-	struct wire_pair *pairs =
-		jaco_arena_alloc_n(call->arena, operation->volumes.n + 1, sizeof(*pairs));
-	struct volume_switch change = {
-		.deployment = deployment->name,
-		.volumes = {.v = pairs},
-		.directories.v = jaco_arena_alloc_n(call->arena, operation->volumes.n + 1,
-						    sizeof(*change.directories.v)),
-		.node = operation_is_per_node(deployment, operation) ? NULL : operation->node,
-		.who = call->identity,
-		.leaves_rest = jaco_operation_type(operation)->changes_node,
-		.why = jaco_operation_type(operation)->message};
+	const char *path = operation->volumes.v[0].from;
 
-	if (!manifest)
-		return -(int)err->code;
-	for (size_t i = 0; i < operation->volumes.n; i++) {
+	if (operation->from_node && !jaco_str_eq(operation->from_node, operation->node))
+		return true;
+	if (operation->source != JACO_SOURCE_FILES)
+		return false;
+	operation->exchanges = jaco_operation_exchanges(operation);
+	operation->result = operation->exchanges ? path : operation->result;
+	return !jaco_str_eq(operation->result, path);
+}
+
+/* Does @manifest still mount the copies that @operation replaces, and can all members mount the new
+ * ones? */
+static int operation_check_copies(const struct api_facts *facts,
+				  const struct wire_deployment *deployment,
+				  const struct jaco_manifest *manifest,
+				  const struct wire_operation *operation, struct jaco_err *err)
+{
+	const struct jaco_manifest *after = deploy_read_manifest(facts, deployment, err);
+
+	if (!after)
+		return jaco_err_pass(err);
+	for (size_t i = 0; !jaco_operation_is_directory(operation) && i < operation->volumes.n;
+	     i++) {
 		const struct wire_operation_volume *one = &operation->volumes.v[i];
 		const struct jaco_volume *volume = jaco_manifest_volume(manifest, one->name);
 
-		if (one->from[0] == '/' && jaco_manifest_directory(manifest, one->from)) {
-			change.directories.v[change.directories.n++] = one->from;
+		if (one->deployment
+			    ? jaco_records_piece(
+				      jaco_keys_find_deployment(facts->view, one->deployment),
+				      one->from) != NULL
+			    : *one->from == '/' && jaco_manifest_directory(manifest, one->from))
 			continue;
-		}
 		if (!volume || !jaco_str_eq(volume->engine_name, one->from))
 			return jaco_err_set(err, JACO_CONFLICT,
 					    "volume %s was replaced or removed in the meantime",
 					    one->name);
-		pairs[change.volumes.n++] = (struct wire_pair){one->name, one->to};
+		jaco_pieces_redirect(after, one->name, one->to);
 	}
-	if (operation->kind == JACO_OPERATION_MOVE &&
-	    move_recheck(facts, operation, deployment, manifest, err) < 0)
-		return -(int)err->code;
-	if (operation->standby &&
-	    promotion_finish(txn, facts, deployment, manifest, operation, err) < 0)
-		return -(int)err->code;
-	if (rewind_mark(facts, operation))
-		change.rewound = operation->services;
-	return volume_switch(txn, facts, &change, &operation->switched, err);
+	return feature_gate_check(facts, after, manifest, err);
 }
 
 static int operation_switch(struct draft *txn, const struct api_facts *facts,
 			    struct jaco_call *call, struct wire_operation *operation,
 			    struct jaco_err *err)
 {
+	const struct jaco_operation_type *type = jaco_operation_type(operation);
+	bool is_directory = jaco_operation_is_directory(operation);
+	struct data_switch change = {.places = jaco_operation_list_places(operation, call->arena),
+				     .node = operation->node,
+				     .is_in_place = is_directory && operation->from_node,
+				     .is_alone = operation->backup_of != NULL,
+				     .leaves_rest = type->changes_node,
+				     .who = call->identity,
+				     .why = type->message};
+	const struct jaco_manifest *manifest;
 	struct wire_deployment deployment;
 
 	if (deploy_read(facts, operation->deployment, &deployment, NULL, err) < 0)
-		return -(int)err->code;
+		return jaco_err_pass(err);
 	if (deployment.created != operation->created)
 		return jaco_err_set(err, JACO_CONFLICT, "%s was deleted", operation->deployment);
-	return jaco_operation_is_directory(operation)
-		       ? operation_switch_directories(txn, facts, &deployment, operation, err)
-		       : operation_switch_volumes(txn, facts, call, &deployment, operation, err);
+	operation->switched = deployment.revision;
+	if (is_directory && operation_keeps_original(operation))
+		return 0;
+	manifest = deploy_read_manifest(facts, &deployment, err);
+	if (!manifest || operation_check_copies(facts, &deployment, manifest, operation, err) < 0 ||
+	    operation_draft_guests(facts, call, &deployment, operation, err) < 0)
+		return jaco_err_pass(err);
+	if (operation->kind == JACO_OPERATION_MOVE &&
+	    move_recheck(facts, operation, &deployment, manifest, err) < 0)
+		return jaco_err_pass(err);
+	if (operation->standby &&
+	    promotion_finish(txn, facts, &deployment, manifest, operation, err) < 0)
+		return jaco_err_pass(err);
+	if (!is_directory && operation_is_per_node(&deployment, operation))
+		change.node = NULL;
+	change.is_older = rewind_mark(facts, operation);
+	if (switch_put(txn, facts, &deployment, &change, err) < 0)
+		return jaco_err_pass(err);
+	operation->switched = deployment.revision;
+	operation->epoch = deployment.epoch;
+	return 0;
 }
 
 /* Apply the staged files with the new volume.  That commits the record too, and replies. */

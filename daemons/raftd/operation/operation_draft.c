@@ -7,6 +7,7 @@
 #include "daemons/raftd/data/move.h"
 #include "daemons/raftd/data/storage.h"
 #include "daemons/raftd/admission/feature_gate.h"
+#include "daemons/raftd/data/switch.h"
 #include "daemons/raftd/operation/operation_data.h"
 #include "daemons/raftd/operation/promotion.h"
 #include "daemons/raftd/request/deployment.h"
@@ -14,7 +15,6 @@
 #include "libjaco/base/skew.h"
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"
-#include "libjaco/daemon/holder.h"
 #include "libjaco/daemon/keys.h"
 #include "libjaco/model/ids.h"
 #include "libjaco/model/manifest/data/mounts.h"
@@ -141,31 +141,6 @@ static void draft_warn(const struct operation_draft *draft, const char *warning)
 		wire_strs_add(draft->warnings, warning, draft->call->arena);
 }
 
-/* Only this deployment switches to the new volumes. */
-static void draft_ask_about_others(const struct operation_draft *draft)
-{
-	const char *all = jaco_keys_deployment(draft->call->arena, "");
-
-	for (size_t i = 0; i < draft->out->volumes.n; i++) {
-		const char *from = draft->out->volumes.v[i].from;
-
-		JACO_VIEW_FOREACH_RECORD(draft->facts->view, all, wire_deployment, other) {
-			if (*from == '/' || jaco_str_eq(other->name, draft->req->deployment) ||
-			    !jaco_holder_of(&wire_deployment_desc, other, from).part)
-				continue;
-			draft_warn(draft,
-				   jaco_arena_printf(
-					   draft->call->arena,
-					   "%s also mounts %.200s, and keeps the old data "
-					   "until its compose file names the new volume; "
-					   "jaco volume list shows that.",
-					   draft->call->scope ? "Another deployment" : other->name,
-					   from));
-			return;
-		}
-	}
-}
-
 /* @saved is the directory of the backup, or NULL. */
 static bool draft_is_shared(const struct wire_operation_volume *one,
 			    const struct jaco_manifest *origin, const char *saved)
@@ -174,7 +149,7 @@ static bool draft_is_shared(const struct wire_operation_volume *one,
 		const char *device = jaco_mounts_find_bound(&origin->volumes[i]);
 
 		if (jaco_str_eq(origin->volumes[i].engine_name,
-				one->bound ? one->bound : one->from) ||
+				one->bound) ||
 		    (device && jaco_path_is_below(device, one->from)))
 			return true;
 	}
@@ -182,7 +157,7 @@ static bool draft_is_shared(const struct wire_operation_volume *one,
 	       (jaco_path_is_below(saved, one->from) || jaco_path_is_below(one->from, saved));
 }
 
-/* A switch reaches all users of the data, and --as promises to leave @origin alone. */
+/* A directory is exchanged for all its users, and --as promises to leave @origin alone. */
 static int draft_check_apart(const struct operation_draft *draft,
 			     const struct jaco_manifest *origin, const char *saved,
 			     struct jaco_err *err)
@@ -484,6 +459,30 @@ static const struct draft_kind {
 	[JACO_OPERATION_UNDO] = {draft_undo, NULL, "returning to the previous data"},
 };
 
+int operation_draft_guests(const struct api_facts *facts, const struct jaco_call *call,
+			   const struct wire_deployment *deployment,
+			   struct wire_operation *operation, struct jaco_err *err)
+{
+	struct wire_dict places = jaco_operation_list_places(operation, facts->arena);
+
+	if (operation->backup_of) /* it fills a copy, such as staging, and never the original */
+		return 0;
+	if (switch_list_guests(facts, call, deployment, &places, &operation->guests, err) < 0)
+		return jaco_err_pass(err);
+	JACO_VIEW_FOREACH_RECORD(facts->view, "/operation/", wire_operation, other)
+		for (size_t i = 0; operation->guests.n > 0 && i < other->volumes.n; i++)
+			if (jaco_operation_is_pending(other) && other->id < operation->id &&
+			    wire_strs_has(&facts->sharers, other->deployment) &&
+			    wire_dict_get(&places, other->volumes.v[i].from))
+				return jaco_err_set(
+					err, JACO_CONFLICT,
+					"the %s of %s/%s has the same data. Try again when it "
+					"has ended",
+					jaco_enum_word(&jaco_operation_kind_enum, other->kind),
+					other->deployment, other->part);
+	return 0;
+}
+
 int operation_draft(struct raftd *raftd, const struct api_facts *facts, struct jaco_call *call,
 		    const struct wire_operation_submit *req,
 		    const struct wire_deployment *deployment, uint64_t id,
@@ -517,12 +516,17 @@ int operation_draft(struct raftd *raftd, const struct api_facts *facts, struct j
 		jaco_arena_alloc_n(call->arena, OPERATION_VOLUMES_MAX, sizeof(*out->volumes.v));
 	draft.manifest = deploy_read_manifest(facts, deployment, err);
 	if (!draft.manifest || (req->node && draft_check_node(&draft, req->node, err) < 0) ||
-	    kind->begin(&draft, err) < 0 || draft_add_services(&draft, err) < 0)
+	    kind->begin(&draft, err) < 0 || draft_add_services(&draft, err) < 0 ||
+	    operation_draft_guests(facts, call, deployment, out, err) < 0)
 		return jaco_err_pass(err);
 	out->patience_ms = JACO_MIN(out->patience_ms, (uint64_t)PATIENCE_MAX_MS);
 	if (kind->ask)
 		kind->ask(&draft);
-	if (jaco_operation_type(out)->replaces)
-		draft_ask_about_others(&draft);
+	if (out->guests.n > 0)
+		draft_warn(&draft, jaco_arena_printf(call->arena,
+						     "%s%s this data too, and will switch with it.",
+						     out->guests.v[0],
+						     out->guests.n > 1 ? " and other services use"
+								       : " uses"));
 	return 0;
 }

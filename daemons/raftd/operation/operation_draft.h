@@ -14,3 +14,9 @@ int operation_draft(struct raftd *raftd, const struct api_facts *facts, struct j
 		    const struct wire_deployment *deployment, uint64_t id,
 		    struct wire_operation *out, struct wire_strs *out_questions,
 		    struct wire_strs *out_warnings, struct jaco_err *err);
+
+/* Set @operation->guests.  Errors: those of switch_list_guests(); CONFLICT - an earlier operation
+ * of their deployments has the same data. */
+int operation_draft_guests(const struct api_facts *facts, const struct jaco_call *call,
+			   const struct wire_deployment *deployment,
+			   struct wire_operation *operation, struct jaco_err *err);

@@ -214,16 +214,6 @@ int promotion_claim(struct draft *txn, const struct api_facts *facts,
 	return 0;
 }
 
-/* Does another deployment mount @data? */
-static bool promotion_is_shared(const struct api_facts *facts, const char *own, const char *data)
-{
-	JACO_VIEW_FOREACH_RECORD(facts->view, "/deployment/", wire_deployment, other)
-		if (!jaco_str_eq(other->name, own) &&
-		    jaco_holder_of(&wire_deployment_desc, other, data).kind != JACO_HOLDER_NONE)
-			return true;
-	return false;
-}
-
 /* JACO overwrites and deletes the copy of a standby, so that is never a volume of somebody else. */
 static bool promotion_owns_original(const struct api_facts *facts,
 				    const struct wire_standby *standby,
@@ -242,8 +232,6 @@ static bool promotion_owns_original(const struct api_facts *facts,
 		if (one->from[0] != '/' &&
 		    (!volume || !jaco_str_starts(one->from, own) ||
 		     (!volume->is_kept && (volume->is_external || volume->driver_opts.n > 0))))
-			return false;
-		if (promotion_is_shared(facts, standby->deployment, one->from))
 			return false;
 	}
 	return true;

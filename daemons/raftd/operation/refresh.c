@@ -5,11 +5,13 @@
 
 #include "daemons/raftd/admission/cover.h"
 #include "daemons/raftd/admission/feature_gate.h"
-#include "daemons/raftd/operation/volume_switch.h"
+#include "daemons/raftd/data/ledger.h"
+#include "daemons/raftd/data/legacy.h"
 #include "daemons/raftd/request/api.h"
 #include "daemons/raftd/request/deployment.h"
 #include "libjaco/base/log.h"
 #include "libjaco/base/str.h"
+#include "libjaco/rules/group.h"
 #include "libjaco/wire/records.h"
 
 #define POLL_MS  1000 /* for this node to lead, and for all members to have this version */
@@ -43,7 +45,9 @@ static bool refresh_is_backup(const char *service)
 }
 
 /* Build the deployment record from the current manifest with this version; NULL if unreadable. */
-static const struct wire_deployment *refresh_resolve(struct raftd *raftd, struct jaco_arena *arena,
+static const struct wire_deployment *refresh_resolve(struct raftd *raftd,
+						     const struct jaco_view *view,
+						     struct jaco_arena *arena,
 						     const struct wire_deployment *old)
 {
 	const struct jaco_manifest *manifest;
@@ -54,7 +58,10 @@ static const struct wire_deployment *refresh_resolve(struct raftd *raftd, struct
 		      &wire_revision_desc, arena, &revision, NULL, &err) <= 0)
 		return NULL;
 	manifest = deploy_manifest(&revision, arena, &err);
-	return manifest ? jaco_records_deployment(manifest, arena) : NULL;
+	if (!manifest)
+		return NULL;
+	deploy_resolve(view, old, manifest, arena);
+	return jaco_records_deployment(manifest, arena);
 }
 
 static bool refresh_is_equal(const struct wire_deployment *a, const struct wire_deployment *b)
@@ -81,10 +88,11 @@ static struct wire_deployment refresh_merge(const struct wire_deployment *old,
 	for (size_t i = 0; i < old->services.n; i++)
 		now.services.v[i] = old->services.v[i];
 	for (size_t i = 0; i < fresh->services.n; i++) {
-		const struct wire_service *job = &fresh->services.v[i];
+		struct wire_service *job = &fresh->services.v[i];
 		struct wire_service *before = deploy_service(&now, job->name);
 
 		if (before) {
+			job->epoch = before->epoch;
 			before->disposable = job->disposable;
 			before->needs = job->needs;
 			before->covers = job->covers;
@@ -102,7 +110,7 @@ static struct wire_deployment refresh_merge(const struct wire_deployment *old,
 	return now;
 }
 
-static void refresh_deployment(struct raftd *raftd, const char *key,
+static void refresh_deployment(struct raftd *raftd, const struct jaco_view *view, const char *key,
 			       const struct wire_deployment *old, uint64_t revision,
 			       struct jaco_arena *arena)
 {
@@ -110,10 +118,11 @@ static void refresh_deployment(struct raftd *raftd, const char *key,
 	const struct wire_deployment *fresh;
 	struct wire_deployment now;
 
-	fresh = old->deleting ? NULL : refresh_resolve(raftd, arena, old);
+	fresh = old->deleting ? NULL : refresh_resolve(raftd, view, arena, old);
 	if (!fresh)
 		return;
 	now = refresh_merge(old, fresh, arena);
+	now.sharers = jaco_group_list_sharers(view, &now, arena);
 	if (refresh_is_equal(old, &now))
 		return;
 	jaco_log_notice("record updated", KV_STR(deployment, old->name));
@@ -121,31 +130,55 @@ static void refresh_deployment(struct raftd *raftd, const char *key,
 	(void)refresh_propose(raftd, &txn, old->name);
 }
 
-static bool refresh_cover(struct raftd *raftd, const char *deployment)
+/* The spec hashes stay, so no container is replaced. */
+static int refresh_convert(struct draft *txn, const struct api_facts *facts, const char *name,
+			   struct jaco_err *err)
 {
-	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
-	struct draft txn = {.raftd = raftd, .arena = &arena};
-	const struct api_facts *facts = api_facts_read(raftd, deployment, &arena, &txn.err);
+	const char *key = deploy_key(txn->arena, name);
+	struct wire_deployment record = {.name = name};
+	struct ledger ledger = ledger_open(txn, facts);
+	uint64_t version = 0;
 
-	if (facts)
-		(void)volume_switch_cover(&txn, facts, deployment, &txn.err);
-	return refresh_propose(raftd, &txn, deployment);
+	(void)deploy_read(facts, name, &record, &version, &JACO_ERR_INIT); /* it may be deleted */
+	ledger_enter(&ledger, &record, deploy_read_manifest(facts, &record, &JACO_ERR_INIT));
+	ledger_leave(&ledger, &record);
+	ledger_close(&ledger);
+	draft_compare(txn, key, version);
+	if (version)
+		draft_put(txn, key, &wire_deployment_desc, &record);
+	return 0;
+}
+
+static bool refresh_each(struct raftd *raftd, struct wire_strs deployments,
+			 int (*update)(struct draft *txn, const struct api_facts *facts,
+				       const char *name, struct jaco_err *err))
+{
+	bool is_good = true;
+
+	for (size_t i = 0; i < deployments.n; i++) {
+		jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
+		struct draft txn = {.raftd = raftd, .arena = &arena};
+		const struct api_facts *facts =
+			api_facts_read(raftd, deployments.v[i], &arena, &txn.err);
+
+		if (facts)
+			(void)update(&txn, facts, deployments.v[i], &txn.err);
+		is_good &= refresh_propose(raftd, &txn, deployments.v[i]);
+	}
+	return is_good;
 }
 
 /* Reading the facts again ends the life of @facts. */
-static bool refresh_cover_all(struct raftd *raftd, const struct api_facts *facts)
+static bool refresh_data(struct raftd *raftd, const struct api_facts *facts)
 {
-	const char *prefix = jaco_keys_deployment(facts->arena, "");
-	struct wire_strs due = {.n = 0};
-	bool is_good = true;
+	struct wire_strs due = legacy_list_due(facts);
 
-	JACO_VIEW_FOREACH_RECORD(facts->view, prefix, wire_deployment, deployment)
+	if (due.n > 0)
+		return refresh_each(raftd, due, refresh_convert);
+	JACO_VIEW_FOREACH_RECORD(facts->view, "/deployment/", wire_deployment, deployment)
 		if (cover_is_due(facts, deployment))
-			wire_strs_add(&due, jaco_arena_strdup(facts->arena, deployment->name),
-				      facts->arena);
-	for (size_t i = 0; i < due.n; i++)
-		is_good &= refresh_cover(raftd, due.v[i]);
-	return is_good;
+			wire_strs_add(&due, deployment->name, facts->arena);
+	return refresh_each(raftd, due, cover_put);
 }
 
 static void refresh_on_timer(struct jaco_timer *timer, void *ctx)
@@ -164,8 +197,11 @@ static void refresh_on_timer(struct jaco_timer *timer, void *ctx)
 	facts = api_facts_read(raftd, NULL, &arena, &err);
 	if (!facts || !feature_gate_is_open(facts, JACO_FEATURE_VOLUMES))
 		return;
+	/* an older member may have written a deployment since */
+	raftd->is_refreshed &= raftd->was_mixed == legacy_is_needed(facts->view);
+	raftd->was_mixed = legacy_is_needed(facts->view);
 	if (raftd->is_refreshed) {
-		if (!refresh_cover_all(raftd, facts))
+		if (!refresh_data(raftd, facts))
 			jaco_timer_arm(timer, RETRY_MS);
 		return;
 	}
@@ -173,7 +209,8 @@ static void refresh_on_timer(struct jaco_timer *timer, void *ctx)
 	JACO_VIEW_FOREACH(facts->view, "/deployment/", entry) {
 		jaco_auto(jaco_arena) struct jaco_arena scratch = JACO_ARENA_INIT;
 
-		refresh_deployment(raftd, entry->key, entry->msg, entry->revision, &scratch);
+		refresh_deployment(raftd, facts->view, entry->key, entry->msg, entry->revision,
+				   &scratch);
 	}
 }
 

@@ -41,30 +41,6 @@ void rewind_settle_undone(struct draft *txn, const struct api_facts *facts,
 	draft_replace(txn, key, api_facts_get_version(facts, key), &wire_operation_desc, &done);
 }
 
-static bool rewind_reaches(const struct wire_service *service, const struct wire_strs *services)
-{
-	for (size_t i = 0; service && i < service->depends_on.n; i++)
-		if (wire_strs_has(services, service->depends_on.v[i].service))
-			return true;
-	return service && wire_strs_has(services, service->name);
-}
-
-bool rewind_request_jobs(struct wire_deployment *deployment, const struct wire_strs *services)
-{
-	bool has_any = false;
-
-	for (size_t i = 0; i < deployment->services.n; i++) {
-		struct wire_job *job = deployment->services.v[i].job;
-
-		if (!job || !job->prepares ||
-		    !rewind_reaches(deploy_service(deployment, job->prepares), services))
-			continue;
-		job->required = ++job->asked;
-		has_any = true;
-	}
-	return has_any;
-}
-
 /* Read the record, and make @txn fail if that changes first. */
 static int rewind_read(struct raftd *raftd, struct draft *txn, const char *key,
 		       struct wire_operation *out, struct jaco_err *err)

@@ -10,10 +10,6 @@
 /* Call this when the services get the data of @operation.  False: it loses no writes. */
 bool rewind_mark(const struct api_facts *facts, struct wire_operation *operation);
 
-/* Request a run of each job with the schedule @older-data whose service is among @services, or
- * depends on one of them.  False: there is none. */
-bool rewind_request_jobs(struct wire_deployment *deployment, const struct wire_strs *services);
-
 /* At the switch of any operation: if it is the @undo of a restore, end the alarm about that. */
 void rewind_settle_undone(struct draft *txn, const struct api_facts *facts,
 			  struct wire_operation *undo);

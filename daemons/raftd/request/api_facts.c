@@ -9,6 +9,7 @@
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"
 #include "libjaco/model/feature.h"
+#include "libjaco/rules/group.h"
 
 /* Add or replace a record in the call's own list of entries.  The census is not changed. */
 static void api_facts_put(struct api_facts *facts, const char *key, uint64_t revision,
@@ -126,6 +127,29 @@ static struct api_facts *api_facts_take_view(struct raftd *raftd, struct jaco_ar
 	return facts;
 }
 
+/* An older member drops deployment.sharers, so the other deployments are searched. */
+static int api_facts_add_group(struct api_facts *facts, struct store *store, const char *deployment,
+			       struct jaco_err *err)
+{
+	struct wire_strs all = {.n = 0};
+
+	wire_strs_add(&all, deployment, facts->arena);
+	for (size_t i = 0; i < all.n; i++) {
+		const struct wire_deployment *record =
+			jaco_keys_find_deployment(facts->view, all.v[i]);
+		struct wire_strs more = {.n = 0};
+
+		if (record)
+			more = jaco_group_list_sharers(facts->view, record, facts->arena);
+		for (size_t k = 0; k < more.n; k++)
+			wire_strs_add(&all, more.v[k], facts->arena);
+		if (api_facts_add_revisions(facts, store, all.v[i], err) < 0)
+			return jaco_err_pass(err);
+	}
+	facts->sharers = (struct wire_strs){all.v + 1, all.n - 1};
+	return 0;
+}
+
 struct api_facts *api_facts_read(struct raftd *raftd, const char *deployment,
 				 struct jaco_arena *arena, struct jaco_err *err)
 {
@@ -134,7 +158,7 @@ struct api_facts *api_facts_read(struct raftd *raftd, const char *deployment,
 
 	if (!facts || census_check(&store->census, deployment, err) < 0)
 		return NULL;
-	if (deployment && api_facts_add_revisions(facts, store, deployment, err) < 0)
+	if (deployment && api_facts_add_group(facts, store, deployment, err) < 0)
 		return NULL;
 	return facts;
 }

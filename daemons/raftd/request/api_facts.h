@@ -14,11 +14,12 @@
 struct raftd;
 
 struct api_facts {
-	/* store/census.h, with the revisions of one deployment.  node.knows is the level that the
-	 * member has now, which its stored record may lag behind.  Borrowed until control returns
-	 * to the loop, so copy what an answer needs after a commit. */
+	/* store/census.h, with the revisions of one deployment and of @sharers.  node.knows is the
+	 * level that the member has now, which its stored record may lag behind.  Borrowed until
+	 * control returns to the loop, so copy what an answer needs after a commit. */
 	const struct jaco_view *view;
 	struct jaco_arena *arena;
+	struct wire_strs sharers; /* the deployments that data joins to that one, also indirectly */
 	const struct jaco_config *config;
 	const uint8_t *seal_key;
 	const char *host;     /* this node */

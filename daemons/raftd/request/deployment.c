@@ -1,9 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "daemons/raftd/request/deployment.h"
 
+#include <string.h>
+
+#include "libjaco/base/digest.h"
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/keys.h"
 #include "libjaco/model/manifest/manifest.h"
+#include "libjaco/rules/data.h"
 #include "libjaco/wire/records.h"
 
 const char *deploy_key(struct jaco_arena *arena, const char *name)
@@ -73,15 +77,65 @@ const struct jaco_manifest *deploy_manifest(const struct wire_revision *revision
 
 /* --- services and rollouts --- */
 
+void deploy_resolve(const struct jaco_view *view, const struct wire_deployment *now,
+		    const struct jaco_manifest *manifest, struct jaco_arena *arena)
+{
+	struct jaco_data data = jaco_data_read(view, now, arena);
+
+	jaco_data_resolve(&data, UINT64_MAX, manifest, arena);
+}
+
 const struct jaco_manifest *deploy_read_manifest(const struct api_facts *facts,
 						 const struct wire_deployment *now,
 						 struct jaco_err *err)
 {
+	const struct jaco_manifest *manifest;
 	struct wire_revision text;
 
 	if (deploy_read_revision(facts, now->name, now->revision, &text, err) < 0)
 		return NULL;
-	return deploy_manifest(&text, facts->arena, err);
+	manifest = deploy_manifest(&text, facts->arena, err);
+	if (manifest)
+		deploy_resolve(facts->view, now, manifest, facts->arena);
+	return manifest;
+}
+
+const char *deploy_derive_hash(const char *hash, uint64_t revision, struct jaco_arena *arena)
+{
+	const char *text = jaco_arena_printf(arena, "%s %llu", hash, (unsigned long long)revision);
+	char *derived = jaco_arena_alloc(arena, JACO_SHA256_TEXT_BYTES);
+
+	jaco_sha256_text(text, strlen(text), derived);
+	return derived;
+}
+
+void deploy_list_hash(const struct jaco_service *written, const struct wire_service *service,
+		      struct wire_dict *specs, struct jaco_arena *arena)
+{
+	struct wire_pair *listed = JACO_FIND(specs->v, specs->n, .key, service->name);
+
+	if (listed)
+		listed->value = service->spec_hash;
+	else if (written && !jaco_str_eq(written->spec_hash, service->spec_hash))
+		wire_dict_add(specs, service->name, service->spec_hash, arena);
+}
+
+void deploy_continue(struct draft *txn, const struct api_facts *facts, struct wire_deployment *now,
+		     struct wire_revision next, const char *who, const char *why)
+{
+	now->continues = now->continues ? now->continues : now->revision;
+	now->release = next.release = now->release ? now->release : now->revision;
+	now->message = next.message = why;
+	now->updated = next.time = facts->now_ms;
+	now->undoes = 0;
+	next.has = 0; /* what is cleared is left out */
+	next.number = ++now->revision;
+	next.previous = now->previous;
+	next.author = who;
+	next.skips = NULL;
+	next.traffic = NULL;
+	draft_put(txn, deploy_revision_key(txn->arena, now->name, next.number), &wire_revision_desc,
+		  &next);
 }
 
 struct wire_service *deploy_service(const struct wire_deployment *deployment, const char *name)

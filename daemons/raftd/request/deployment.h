@@ -37,10 +37,26 @@ int deploy_refuse_revision(const char *name, uint64_t number, struct jaco_err *e
 const struct jaco_manifest *deploy_manifest(const struct wire_revision *revision,
 					    struct jaco_arena *arena, struct jaco_err *err);
 
-/* The manifest of the current revision of @now; NULL on error. */
+/* Let @manifest mount the current copies of the data of @now. */
+void deploy_resolve(const struct jaco_view *view, const struct wire_deployment *now,
+		    const struct jaco_manifest *manifest, struct jaco_arena *arena);
+
+/* The manifest of the current revision of @now, with those copies; NULL on error. */
 const struct jaco_manifest *deploy_read_manifest(const struct api_facts *facts,
 						 const struct wire_deployment *now,
 						 struct jaco_err *err);
+
+/* Another hash than @hash, and another one in each @revision. */
+const char *deploy_derive_hash(const char *hash, uint64_t revision, struct jaco_arena *arena);
+
+/* List in @specs the hash of @service, unless it is that of @written, which may be NULL. */
+void deploy_list_hash(const struct jaco_service *written, const struct wire_service *service,
+		      struct wire_dict *specs, struct jaco_arena *arena);
+
+/* Write @next, a changed copy of the current revision of @now, as one that continues its release.
+ * The caller writes @now.  @who and @why are for the history. */
+void deploy_continue(struct draft *txn, const struct api_facts *facts, struct wire_deployment *now,
+		     struct wire_revision next, const char *who, const char *why);
 
 const struct wire_rollout *deploy_find_rollout(const struct api_facts *facts,
 					       const char *deployment, const char *service);

@@ -13,7 +13,7 @@ static const char *const census_prefixes[] = {
 	"/cluster/domain", "/counter/",  "/cron/",     "/deployment/", "/domain/",
 	"/expected/",      "/network/",  "/node/",     "/operation/",  "/publishing/",
 	"/replica/",       "/rollout/",  "/route/",    "/serial/",     "/standby/",
-	"/subnet/",        "/tcproute/", "/upgraded/", "/volume/"};
+	"/subnet/",        "/tcproute/", "/upgraded/", "/volume/",     "/data/"};
 
 static const char *const census_topics[] = {"engine",   "ingress",  "liveness", "places",
 					    "requests", "standbys", "volumes"};

@@ -91,6 +91,9 @@ static void put_labels(struct create_out *o)
 	json_out_str(labels, "jaco.spec_hash", o->in->spec_hash);
 	json_object_set_new(labels, "jaco.revision",
 			    json_sprintf("%llu", (unsigned long long)o->in->revision));
+	if (o->in->epoch)
+		json_object_set_new(labels, "jaco.epoch",
+				    json_sprintf("%llu", (unsigned long long)o->in->epoch));
 	json_object_set_new(labels, "jaco.generation",
 			    json_sprintf("%llu", (unsigned long long)o->in->generation));
 	json_object_set_new(o->root, "Labels", labels);

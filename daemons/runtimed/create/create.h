@@ -33,6 +33,7 @@ struct create_input {
 				 * "": new ones, which are removed with it */
 	bool is_once;           /* somebody talks to it, and its input ends with him */
 	uint64_t revision, generation;
+	uint64_t epoch;        /* of its data */
 	const char *spec_hash; /* as decided by schedd */
 	const struct jaco_service *service;
 	const struct jaco_manifest *manifest; /* volumes' options and labels */

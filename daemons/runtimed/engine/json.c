@@ -33,6 +33,7 @@ static void parse_labels(const struct json_cursor *labels, struct engine_labels 
 	json_cursor_name(labels, "jaco.replica_id", out->replica_id, sizeof(out->replica_id));
 	json_cursor_name(labels, "jaco.spec_hash", out->spec_hash, sizeof(out->spec_hash));
 	out->revision = parse_number_label(labels, "jaco.revision");
+	out->epoch = parse_number_label(labels, "jaco.epoch");
 	out->generation = parse_number_label(labels, "jaco.generation");
 }
 

@@ -52,6 +52,7 @@ struct engine_labels {
 	char deployment[JACO_DEPLOYMENT_MAX + 1];
 	char service[JACO_NAME_MAX + 1];
 	char replica_id[JACO_REPLICA_ID_BYTES];
+	uint64_t epoch;
 	char spec_hash[JACO_HASH_MAX + 1];
 	uint64_t revision;
 	uint64_t generation;

@@ -101,65 +101,6 @@ static bool data_is_exclusive_with(const struct slot *slot, const struct slot *o
 		slot->fence.ms);
 }
 
-/* True if the service uses @volume in the current revision. */
-static bool data_is_current_volume(const struct slot *slot, const char *volume)
-{
-	const struct wire_deployment *deployment =
-		jaco_keys_find_deployment(slot->rt->view, slot->deployment);
-
-	for (size_t i = 0; deployment && i < deployment->services.n; i++) {
-		const struct wire_service *service = &deployment->services.v[i];
-
-		for (size_t k = 0; k < service->volumes.n; k++)
-			if (jaco_str_eq(service->name, slot->service_name) &&
-			    jaco_str_eq(service->volumes.v[k], volume))
-				return true;
-	}
-	return false;
-}
-
-/* True if @mount is the volume that the slot's revision names, not one that is being filled. */
-static bool data_is_own_volume(const struct slot *slot, const struct jaco_mount *mount)
-{
-	const struct jaco_volume *volume =
-		mount->type == JACO_MOUNT_VOLUME && mount->source
-			? jaco_manifest_volume(slot->spec->manifest, mount->source)
-			: NULL;
-
-	return volume && jaco_str_eq(volume->engine_name, mount->engine_name);
-}
-
-/* A directory keeps its path, so only the node tells the copy from the original. */
-static bool data_has_left_node(const struct slot *slot, const struct jaco_directory *directory)
-{
-	const struct wire_kept_volume *kept =
-		jaco_view_getf(slot->rt->view, "/volume/%s/" JACO_DIRECTORY_MARK "%s",
-			       slot->deployment, directory->name);
-
-	return kept && jaco_str_eq(kept->engine_name, directory->path) &&
-	       slot->revision < kept->revision && !jaco_str_eq(kept->node, slot->rt->daemon->host);
-}
-
-/* True if a copy on any node has replaced its volume: writes to the old one would be lost. */
-static bool data_has_moved(const struct slot *slot)
-{
-	for (size_t i = 0; i < slot->service->n_mounts; i++) {
-		const struct jaco_mount *mount = &slot->service->mounts[i];
-		const struct wire_kept_volume *kept =
-			!mount->read_only && data_is_own_volume(slot, mount)
-				? jaco_view_getf(slot->rt->view, "/volume/%s/%s", slot->deployment,
-						 mount->source)
-				: NULL;
-
-		if (mount->directory && data_has_left_node(slot, mount->directory))
-			return true;
-		if (kept && !jaco_str_eq(kept->engine_name, mount->engine_name) &&
-		    data_is_current_volume(slot, kept->engine_name))
-			return true;
-	}
-	return false;
-}
-
 /* Test rare conditions first, and view lookups last. */
 static bool data_is_held_by(const struct slot *slot, const struct slot *other)
 {
@@ -174,7 +115,7 @@ bool data_is_in_use(const struct slot *slot)
 
 	if (slot->is_filling)
 		return false;
-	if (data_has_moved(slot))
+	if (slot_is_replaced(slot))
 		return true;
 	for (other = slot_first(slot->rt, slot->id); other; other = other->sibling)
 		if (data_is_held_by(slot, other))

@@ -11,5 +11,5 @@
 struct slot;
 
 /* True if @slot must not start yet: an outgoing container still writes to the same data, only one
- * of the two may run, or the volume has moved.  @slot must have a service. */
+ * of the two may run, or it is of an older epoch.  @slot must have a service. */
 bool data_is_in_use(const struct slot *slot);

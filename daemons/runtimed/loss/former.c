@@ -7,6 +7,7 @@
 #include "daemons/runtimed/operation/operation.h"
 #include "libjaco/base/str.h"
 #include "libjaco/model/manifest/yaml/read.h"
+#include "libjaco/rules/data.h"
 #include "libjaco/rules/former.h"
 #include "libjaco/rules/liveness.h"
 #include "libjaco/rules/operation.h"
@@ -17,12 +18,23 @@ struct former_mounts {
 	struct copier_spec spec;
 };
 
+/* The record of volume @index; NULL if that names no node.  It outlives its deployment. */
+static const struct wire_data *former_read_record(const struct runtimed *rt,
+						  const struct wire_operation *takeover,
+						  size_t index, struct jaco_arena *arena)
+{
+	const struct wire_operation_volume *one = &takeover->volumes.v[index];
+	struct jaco_data data = jaco_data_read_named(rt->view, takeover->deployment, arena);
+	const struct wire_data *record = jaco_data_trace(&data, one->from, one->name);
+
+	return record && record->node ? record : NULL;
+}
+
 /* A directory has the same path on every node, so the data in use may come back to it. */
 static bool former_is_in_use(const struct runtimed *rt, const struct wire_operation *takeover,
 			     size_t index, struct jaco_arena *arena)
 {
-	const struct wire_kept_volume *current =
-		jaco_former_find_current(rt->view, takeover, index, arena);
+	const struct wire_data *current = former_read_record(rt, takeover, index, arena);
 	struct wire_operation_volume old = {
 		.from = jaco_former_find(rt->view, takeover, index, arena)};
 	struct wire_operation users = {.deployment = takeover->deployment, .volumes = {&old, 1}};
@@ -36,7 +48,7 @@ static bool former_is_in_use(const struct runtimed *rt, const struct wire_operat
 	TAILQ_FOREACH(slot, &rt->slots, entry)
 		if (slot_may_run(slot) && operation_is_used_by(&users, slot))
 			return true;
-	return current && jaco_str_eq(current->engine_name, old.from) &&
+	return current && jaco_str_eq(current->place, old.from) &&
 	       jaco_str_eq(current->node, rt->daemon->host);
 }
 
@@ -65,8 +77,7 @@ const char *former_find_successor(const struct runtimed *rt, const struct wire_o
 	const char *node = NULL;
 
 	for (size_t i = 0; i < takeover->volumes.n; i++) {
-		const struct wire_kept_volume *current =
-			jaco_former_find_current(rt->view, takeover, i, &arena);
+		const struct wire_data *current = former_read_record(rt, takeover, i, &arena);
 
 		if (!current || (node && !jaco_str_eq(node, current->node)))
 			return NULL;
@@ -109,9 +120,9 @@ static struct copier *former_begin(struct former_mounts *mounts, struct runtimed
 	struct copier *copier;
 
 	for (size_t i = 0; i < takeover->volumes.n; i++) {
-		const struct wire_kept_volume *current =
-			jaco_former_find_current(rt->view, takeover, i, &mounts->arena);
-		struct wire_operation_volume one = {.from = current ? current->engine_name : ""};
+		const struct wire_data *current =
+			former_read_record(rt, takeover, i, &mounts->arena);
+		struct wire_operation_volume one = {.from = current ? current->place : ""};
 
 		mounts->spec.has_host_users |=
 			copier_needs_host_users(rt, takeover->deployment, &one, 1);
@@ -129,8 +140,7 @@ struct copier *former_begin_digests(struct runtimed *rt, const struct wire_opera
 	struct former_mounts mounts = {.spec = {.is_sender = true, .task = "digests"}};
 
 	for (size_t i = 0; i < takeover->volumes.n; i++) {
-		const char *place =
-			jaco_former_find_current(rt->view, takeover, i, &mounts.arena)->engine_name;
+		const char *place = former_read_record(rt, takeover, i, &mounts.arena)->place;
 
 		former_mount(&mounts, takeover->volumes.v[i].name, place, place);
 	}

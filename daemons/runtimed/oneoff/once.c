@@ -242,6 +242,7 @@ const struct slot *once_find_service(struct runtimed *rt, const char *deployment
 	slot = jaco_arena_alloc(arena, sizeof(*slot));
 	slot->rt = rt;
 	slot->revision = record->revision;
+	slot->epoch = record->epoch;
 	(void)jaco_str_format(slot->id, sizeof(slot->id), "%s-%s", record->name, name);
 	(void)jaco_str_copy(slot->deployment, sizeof(slot->deployment), record->name);
 	(void)jaco_str_copy(slot->service_name, sizeof(slot->service_name), name);
@@ -299,6 +300,7 @@ static struct once *once_new(struct slot *slot, const struct slot *of,
 	slot->once = once;
 	slot->is_once = true;
 	slot->revision = of->revision;
+	slot->epoch = of->epoch;
 	slot->is_filling = once->is_copy;
 	jaco_life_hold(&slot->life);
 	slot_poke(slot);

@@ -64,6 +64,7 @@ static void container_fill_input(struct slot *slot, struct create_network *netwo
 					    slot->once ? once_volume_owner(slot->once) : slot->id,
 				    .is_once = slot->is_once,
 				    .revision = slot->revision,
+				    .epoch = slot->epoch,
 				    .generation = slot->generation,
 				    .spec_hash = slot->spec_hash,
 				    .service = slot->service,

@@ -103,18 +103,6 @@ static bool expected_is_unknown(const struct slot *slot)
 				  &one);
 }
 
-/* Has the service switched away from the volume that @slot waits for?  That is no longer expected,
- * but the slot must wait until it is replaced, or it would run on an empty volume meanwhile. */
-static bool expected_is_superseded(const struct slot *slot)
-{
-	const char *name = slot->expected.missing;
-	const struct wire_service *service = jaco_records_service(
-		jaco_keys_find_deployment(slot->rt->view, slot->deployment), slot->service_name);
-
-	return name[0] != '/' && jaco_pieces_access(slot->service, name, JACO_REACH_EXACT) &&
-	       service && !wire_strs_has(&service->volumes, name);
-}
-
 static void expected_reset(struct slot *slot, bool is_found)
 {
 	slot->expected = (struct slot_expected){.is_found = is_found,
@@ -138,9 +126,9 @@ void expected_add_facts(struct slot *slot, struct plan_facts *facts)
 	state->had_container = slot->has_container;
 	if (!state->is_found)
 		copies = expected_read(slot, &arena);
-	facts->needs_view = expected_is_unknown(slot);
-	facts->needs_data = expected_find_next(slot, &copies, "") || facts->needs_view ||
-			    expected_is_superseded(slot);
+	/* a new container would create the replaced volume again, if that is gone */
+	facts->needs_view = expected_is_unknown(slot) || slot_is_replaced(slot);
+	facts->needs_data = expected_find_next(slot, &copies, "") || facts->needs_view;
 	facts->missing_data = state->missing[0] ? state->missing : NULL;
 	facts->data_retry_ms = state->retry_ms;
 }
@@ -224,10 +212,7 @@ static void expected_continue(struct slot *slot, engine_done_fn *on_inspected)
 		if (!expected_judge(slot, survey_look(slot->rt, place, state->since_ms)))
 			return;
 	}
-	if (slot->service && expected_is_superseded(slot))
-		state->retry_ms = runtimed_now(slot->rt) + RETRY_MS;
-	else
-		expected_reset(slot, slot->service != NULL);
+	expected_reset(slot, slot->service != NULL);
 	outcome_good(slot);
 }
 

@@ -94,6 +94,7 @@ static void take_container(void *ctx, const struct engine_container *c)
 		jaco_str_copy(slot->spec_hash, sizeof(slot->spec_hash), c->labels.spec_hash);
 		jaco_str_copy(slot->image, sizeof(slot->image), c->image);
 		slot->revision = c->labels.revision;
+		slot->epoch = c->labels.epoch;
 	}
 	if (slot->has_container && slot->is_seen && !jaco_str_eq(slot->c.id, c->id))
 		return; /* two containers of one generation: the first listed is kept, see sweep */

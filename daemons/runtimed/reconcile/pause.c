@@ -7,7 +7,10 @@
 #include "daemons/runtimed/slot/probe.h"
 #include "daemons/runtimed/slot/run.h"
 #include "daemons/runtimed/standby/driver.h"
+#include "daemons/runtimed/volume/writers.h"
 #include "libjaco/base/str.h"
+#include "libjaco/daemon/keys.h"
+#include "libjaco/rules/group.h"
 #include "libjaco/rules/takeover.h"
 
 #define UNASKED_MS 9000 /* without a request of the standby; a pass begins every 7 to 8 s */
@@ -22,6 +25,14 @@ void pause_check(struct slot *slot)
 		watchdog_recall_pause(slot);
 }
 
+static bool pause_is_covered(const struct slot *slot, const struct wire_standby *record)
+{
+	return jaco_str_eq(record->deployment, slot->deployment)
+		       ? jaco_str_eq(record->service, slot->service->standby_of)
+		       : writers_includes(slot, record->deployment, record->volumes.v,
+					  record->volumes.n);
+}
+
 /* If a takeover would lose the next writes of @slot: its standby that has asked last; else NULL. */
 static const struct standby *pause_find_standby(const struct slot *slot)
 {
@@ -31,9 +42,7 @@ static const struct standby *pause_find_standby(const struct slot *slot)
 	TAILQ_FOREACH(standby, &slot->rt->standbys.list, entry) {
 		const struct wire_standby *record = standby->record;
 
-		if ((record->retired && !record->outgrown) ||
-		    !jaco_str_eq(record->deployment, slot->deployment) ||
-		    !jaco_str_eq(record->service, slot->service->standby_of) ||
+		if ((record->retired && !record->outgrown) || !pause_is_covered(slot, record) ||
 		    !jaco_str_eq(record->from_node, slot->rt->daemon->host))
 			continue;
 		may_lose |= record->complete && !record->synchronous;
@@ -43,13 +52,23 @@ static const struct standby *pause_find_standby(const struct slot *slot)
 	return may_lose ? last : NULL;
 }
 
+static bool pause_is_guest(const struct slot *slot)
+{
+	const struct wire_deployment *record =
+		jaco_keys_find_deployment(slot->rt->view, slot->deployment);
+
+	return record && jaco_group_find_protector(slot->rt->view, &record, slot->service_name);
+}
+
 int64_t pause_due_ms(const struct slot *slot)
 {
 	const struct standby *standby;
 
-	if (!slot->fence.ms || !slot->service || !slot->service->standby_of)
+	if (!slot->fence.ms || !slot->service)
 		return INT64_MAX;
 	standby = pause_find_standby(slot);
+	if (!standby && !slot->service->standby_of && !pause_is_guest(slot))
+		return INT64_MAX;
 	if (slot->intent != PLAN_RUN) /* its record no longer confirms it */
 		return standby && slot->service->shares && slot->fence.answered_ms
 			       ? JACO_MAX(slot->fence.answered_ms + JACO_TAKEOVER_PAUSE_MS,

@@ -60,6 +60,7 @@
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/keys.h"
 #include "libjaco/model/cron.h"
+#include "libjaco/rules/data.h"
 #include "libjaco/rules/depends.h"
 #include "libjaco/rules/older_data.h"
 #include "libjaco/wire/records.h"
@@ -94,7 +95,8 @@ static void want(struct runtimed *rt, const struct wire_replica *replica,
 	if (applied != slot->asked) /* the cause may have been fixed outside the container */
 		slot->r.crashes = (struct jaco_repeat){.count = 0};
 	content_set_apply(slot, applied);
-	is_kept = service && jaco_str_eq(service->spec_hash, gen->spec_hash);
+	is_kept = service && jaco_str_eq(service->spec_hash, gen->spec_hash) &&
+		  !jaco_data_is_replaced(rt->view, record, service, gen);
 	slot->may_retry = is_kept && !replica->done && !service->job &&
 			  (record->by_user || !service->one_shot);
 	slot->is_behind = is_kept && (gen->revision != record->revision ||
@@ -107,6 +109,7 @@ static void want(struct runtimed *rt, const struct wire_replica *replica,
 		replica->done && gen == &replica->generations.v[replica->generations.n - 1];
 	slot->ran_before = gen->ran_before;
 	slot->revision = gen->revision;
+	slot->epoch = gen->epoch;
 	/* a deadline from a clock that was ahead would keep the container for as long */
 	slot->drain_until_wall_ms = gen->drain_until;
 	if (jaco_skew_is_future((int64_t)replica->since, jaco_time_wall_ms()))
@@ -170,7 +173,7 @@ static void read_wanted(struct runtimed *rt, const struct jaco_changes *changes)
 static void read_spec(struct slot *slot)
 {
 	slot->spec = spec_refresh(&slot->rt->specs, slot->rt->view, slot->spec, slot->deployment,
-				  slot->revision);
+				  slot->revision, slot->epoch);
 	slot->service = slot->spec && slot->spec->manifest
 				? jaco_manifest_service(slot->spec->manifest, slot->service_name)
 				: NULL;
@@ -193,7 +196,7 @@ static bool is_vouched_for(const struct slot *slot, int64_t now)
 		    now - other->up_since_ms >= proven_ms &&
 		    jaco_str_eq(other->deployment, slot->deployment) &&
 		    jaco_str_eq(other->service_name, slot->service_name) &&
-		    jaco_str_eq(other->spec_hash, slot->spec_hash) &&
+		    jaco_str_eq(other->spec_hash, slot->spec_hash) && other->epoch == slot->epoch &&
 		    jaco_str_eq(other->c.image_id, slot->c.image_id))
 			return true;
 	return false;

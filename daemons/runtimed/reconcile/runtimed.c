@@ -56,9 +56,9 @@ const struct jaco_service_row runtimed_methods[] = {
 #include "libjaco/wire/pass_end.h"
 
 const char *const runtimed_topics[] = {
-	"/cluster/meta", "/node/",    "/deployment/", "/revision/",    "/replica/",
-	"/volume/",      "/subnet/",  "/obs/node/",   "/obs/replica/", "/operation/",
-	"/expected/",    "/standby/", "/cron/",       "/counter/",     NULL,
+	"/cluster/meta", "/node/",     "/deployment/",  "/revision/",  "/replica/",  "/volume/",
+	"/subnet/",      "/obs/node/", "/obs/replica/", "/operation/", "/expected/", "/standby/",
+	"/cron/",        "/counter/",  "/data/",        NULL,
 };
 
 /* The view may already be that of another cluster, before it has announced the change. */

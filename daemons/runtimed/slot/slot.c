@@ -6,7 +6,10 @@
 
 #include "daemons/runtimed/decide/ending.h"
 #include "libjaco/base/str.h"
+#include "libjaco/daemon/keys.h"
 #include "libjaco/model/manifest/data/pieces.h"
+#include "libjaco/rules/data.h"
+#include "libjaco/wire/records.h"
 
 void slot_wake(struct slot *slot)
 {
@@ -89,6 +92,16 @@ enum jaco_writer slot_writes(const struct slot *slot, const char *deployment, co
 	     jaco_pieces_access(slot->service, data, JACO_REACH_ABOVE) == JACO_ACCESS_WRITE))
 		return JACO_WRITER_YES;
 	return access && *data == '/' ? JACO_WRITER_READS : JACO_WRITER_NO;
+}
+
+bool slot_is_replaced(const struct slot *slot)
+{
+	const struct jaco_view *view = slot->rt->view;
+	const struct wire_deployment *record = jaco_keys_find_deployment(view, slot->deployment);
+	const struct wire_replica_gen gen = {.revision = slot->revision, .epoch = slot->epoch};
+
+	return jaco_data_is_replaced(view, record, jaco_records_service(record, slot->service_name),
+				     &gen);
 }
 
 bool slot_needs_addresses(const struct slot *slot)

@@ -124,6 +124,7 @@ struct slot {
 	uint64_t secrets_at; /* asked_at when they were last found to be current */
 	char secrets_fetched[JACO_SHA256_TEXT_BYTES]; /* their digest at the last request */
 	uint64_t asked_at;   /* store revision of the last change to the deployment */
+	uint64_t epoch;      /* of its data, see libjaco/rules/data.h */
 	char spec_hash[JACO_HASH_MAX + 1];
 	char image[JACO_IMAGE_MAX + 1];
 	char content[JACO_IMAGE_MAX + 1]; /* image of its peers, image/content.h; or "" */
@@ -278,6 +279,9 @@ enum jaco_writer {
 
 /* What it does with @data, a volume or a host directory of @deployment. */
 enum jaco_writer slot_writes(const struct slot *slot, const char *deployment, const char *data);
+
+/* True if a switch has replaced data that it mounts: its writes would be lost. */
+bool slot_is_replaced(const struct slot *slot);
 
 /* True if it has its own addresses: its network mode is not host, none or another container's. */
 bool slot_needs_addresses(const struct slot *slot);

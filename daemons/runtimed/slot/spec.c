@@ -7,7 +7,9 @@
 
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
+#include "libjaco/daemon/keys.h"
 #include "libjaco/model/constraint.h"
+#include "libjaco/rules/data.h"
 #include "libjaco/wire/records.h"
 
 /* Of images built for several platforms, use the one for this node. */
@@ -68,14 +70,14 @@ static const struct jaco_view_entry *spec_find_record(const struct jaco_view *vi
 	return jaco_view_entry(view, key);
 }
 
-const struct spec *spec_get(struct spec_cache *cache, const struct jaco_view *view,
-			    const char *deployment, uint64_t revision)
+static const struct spec *spec_load(struct spec_cache *cache, const struct jaco_view *view,
+				    const char *deployment, uint64_t revision, uint64_t epoch)
 {
 	const struct jaco_view_entry *record = spec_find_record(view, deployment, revision);
 	struct spec *spec;
 
 	TAILQ_FOREACH(spec, cache, entry) {
-		if (spec->is_stale || spec->revision != revision ||
+		if (spec->is_stale || spec->revision != revision || spec->epoch != epoch ||
 		    !jaco_str_eq(spec->deployment, deployment))
 			continue;
 		/* A deployment that is deleted and applied again counts from 1 once more. */
@@ -90,22 +92,38 @@ const struct spec *spec_get(struct spec_cache *cache, const struct jaco_view *vi
 	spec = jaco_alloc(sizeof(*spec));
 	jaco_str_copy(spec->deployment, sizeof(spec->deployment), deployment);
 	spec->revision = revision;
+	spec->epoch = epoch;
 	spec->stored = record->revision;
 	spec->is_used = true;
 	parse(spec, record->msg);
+	if (spec->manifest && epoch) {
+		struct jaco_data data = jaco_data_read_named(view, deployment, &spec->arena);
+
+		jaco_data_resolve(&data, epoch, spec->manifest, &spec->arena);
+		spec->is_strict &= epoch < (uint64_t)spec->time_ms; /* nor must a later switch */
+	}
 	TAILQ_INSERT_TAIL(cache, spec, entry);
 	return spec;
 }
 
+const struct spec *spec_get(struct spec_cache *cache, const struct jaco_view *view,
+			    const char *deployment, uint64_t revision)
+{
+	const struct wire_deployment *record = jaco_keys_find_deployment(view, deployment);
+
+	return spec_load(cache, view, deployment, revision, record ? record->epoch : 0);
+}
+
 const struct spec *spec_refresh(struct spec_cache *cache, const struct jaco_view *view,
-				const struct spec *last, const char *deployment, uint64_t revision)
+				const struct spec *last, const char *deployment, uint64_t revision,
+				uint64_t epoch)
 {
 	const struct jaco_view_entry *record = spec_find_record(view, deployment, revision);
 
-	if (!last || last->is_stale || last->revision != revision ||
+	if (!last || last->is_stale || last->revision != revision || last->epoch != epoch ||
 	    !jaco_str_eq(last->deployment, deployment) ||
 	    (record && record->revision != last->stored))
-		return spec_get(cache, view, deployment, revision);
+		return spec_load(cache, view, deployment, revision, epoch);
 	((struct spec *)last)->is_used = true; /* it is the cache's own */
 	return last;
 }

@@ -14,7 +14,7 @@
 struct spec {
 	TAILQ_ENTRY(spec) entry;
 	char deployment[JACO_DEPLOYMENT_MAX + 1];
-	uint64_t revision;
+	uint64_t revision, epoch;
 	uint64_t stored; /* revision of the store the record was written at */
 	int64_t time_ms; /* when it was applied */
 	struct jaco_arena arena;
@@ -28,15 +28,15 @@ struct spec {
 
 TAILQ_HEAD(spec_cache, spec);
 
-/* The manifest of a revision, or NULL while its record is not in the view.  Borrowed until a sweep
- * during which nobody asked for it. */
+/* The manifest of a revision with the current copies of its data, or NULL while its record is not
+ * in the view.  Borrowed until a sweep during which nobody asked for it. */
 const struct spec *spec_get(struct spec_cache *cache, const struct jaco_view *view,
 			    const char *deployment, uint64_t revision);
 
-/* The same, without a search if that is still @last, which may be NULL. */
+/* The same with the copies of @epoch, and without a search if that is still @last (or NULL). */
 const struct spec *spec_refresh(struct spec_cache *cache, const struct jaco_view *view,
-				const struct spec *last, const char *deployment,
-				uint64_t revision);
+				const struct spec *last, const char *deployment, uint64_t revision,
+				uint64_t epoch);
 
 /* Forget what was not asked for since the last sweep. */
 void spec_sweep(struct spec_cache *cache);

@@ -113,17 +113,6 @@ static bool pg_cleanup_has_current_data(const struct slot *slot)
 {
 	const struct runtimed *rt = slot->rt;
 
-	for (size_t i = 0; i < slot->service->n_mounts; i++) {
-		const struct jaco_directory *directory = slot->service->mounts[i].directory;
-		const struct wire_kept_volume *kept =
-			directory ? jaco_view_getf(rt->view, "/volume/%s/" JACO_DIRECTORY_MARK "%s",
-						   slot->deployment, directory->name)
-				  : NULL;
-
-		if (kept && kept->node && jaco_str_eq(kept->engine_name, directory->path) &&
-		    !jaco_str_eq(kept->node, rt->daemon->host))
-			return false;
-	}
 	return rt->view->is_current && !rt->is_evicted && slot->intent == PLAN_RUN &&
 	       !stale_blocks(slot) && !data_is_in_use(slot) && !operation_blocks(slot);
 }

@@ -10,6 +10,7 @@
 #include "libjaco/daemon/keys.h"
 #include "libjaco/io/life.h"
 #include "libjaco/model/ids.h"
+#include "libjaco/rules/data.h"
 #include "libjaco/rules/operation.h"
 
 #define REPORTED_MAX 1000  /* limit in state.def */
@@ -60,12 +61,7 @@ static void volumes_add_named(struct volumes *volumes, const char *name)
 /* A host may have thousands of anonymous volumes; only those that were imported matter. */
 static bool volumes_is_reported(const struct runtimed *rt, const char *name)
 {
-	if (!jaco_volume_is_anonymous(name))
-		return true;
-	JACO_VIEW_FOREACH_RECORD(rt->view, "/volume/", wire_kept_volume, volume)
-		if (jaco_str_eq(volume->engine_name, name))
-			return true;
-	return false;
+	return !jaco_volume_is_anonymous(name) || jaco_data_is_current(rt->view, name);
 }
 
 static void volumes_on_compose_volume(void *ctx, const char *name, const char *project,

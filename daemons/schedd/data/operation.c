@@ -35,8 +35,7 @@ bool operation_delays_job(const struct world *world, const struct world_service 
 		const struct world_operation *operation = &world->operations[i];
 
 		if (!operation_has_ended(operation) &&
-		    jaco_str_eq(operation->deployment, job->deployment) &&
-		    jaco_str_is_in(job->name, operation->services, operation->n_services))
+		    world_is_user(operation, job->deployment, job->name))
 			return true;
 	}
 	return false;
@@ -378,10 +377,11 @@ static enum outcome step_judge_replica(const struct step *step, const struct wor
 	if (replica->phase == WORLD_LEAVING || replica->is_done ||
 	    (seen && operation_is_waiting(seen->code)))
 		return OUTCOME_UP;
-	if (seen && !step->one->is_directory && replica->now.revision >= step->one->switched &&
+	if (seen && !step->one->is_directory &&
+	    !world_is_before(&replica->now, step->one->switched) &&
 	    jaco_str_eq(seen->code, JACO_REPLICA_DATA_MISSING))
 		return OUTCOME_UP; /* another volume of it is missing */
-	if (!seen || !jaco_str_eq(replica->now.spec_hash, service->spec_hash) ||
+	if (!seen || world_is_before(&replica->now, service->epoch) ||
 	    (pass_is_under_way(replica->phase) && replica->phase != WORLD_MONITORING))
 		return OUTCOME_STARTING;
 	if (step->one->patience_ms && step->one->phase == JACO_PHASE_WATCH &&
@@ -409,7 +409,7 @@ static enum outcome step_judge_service(const struct step *step, const struct wor
 	    (rollout && operation_is_waiting(rollout->code)))
 		return OUTCOME_UP;
 	if (!step->one->is_directory && rollout && rollout->revision == service->revision &&
-	    rollout->revision >= step->one->switched &&
+	    JACO_MAX(rollout->epoch, rollout->revision) >= step->one->switched &&
 	    jaco_str_eq(rollout->code, "health_gate_failed")) {
 		*out_why = rollout->message;
 		return OUTCOME_DOWN;
@@ -469,10 +469,17 @@ static bool step_has_writer(const struct step *step, bool is_steady)
 {
 	const struct world_operation *one = step->one;
 
-	for (size_t i = 0; i < one->n_writers; i++) {
-		size_t n;
+	for (size_t i = 0; i < step->world->n_services; i++) {
+		const struct world_service *service = &step->world->services[i];
+		bool writes =
+			jaco_str_eq(service->deployment, one->deployment)
+				? jaco_str_is_in(service->name, one->writers, one->n_writers)
+				: service->is_stateful &&
+					  world_is_user(one, service->deployment, service->name);
+		size_t n = 0;
 		const struct world_replica *replicas =
-			world_replicas(step->world, one->deployment, one->writers[i], &n);
+			writes ? world_replicas(step->world, service->deployment, service->name, &n)
+			       : NULL;
 
 		for (size_t k = 0; k < n; k++) {
 			const struct world_observed *seen = world_seen(step->world, &replicas[k]);

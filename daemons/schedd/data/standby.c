@@ -94,7 +94,8 @@ static const struct world_node *keeper_find_home(const struct keeper *keeper)
 		const struct world_observed *seen = world_seen(world, replica);
 
 		if (!jaco_str_eq(replica->now.host, node->name) ||
-		    replica->now.revision < JACO_MAX(service->switched_in, service->born))
+		    replica->now.revision < service->born ||
+		    world_is_before(&replica->now, service->epoch))
 			return NULL;
 		is_up |= seen && seen->state == JACO_REPLICA_RUNNING &&
 			 (replica->phase == WORLD_SETTLED || replica->phase == WORLD_MONITORING);

@@ -6,6 +6,7 @@
 #include "libjaco/daemon/keys.h"
 #include "libjaco/model/manifest/yaml/read.h"
 #include "libjaco/rules/depends.h"
+#include "libjaco/rules/group.h"
 #include "libjaco/rules/liveness.h"
 #include "libjaco/rules/operation.h"
 #include "libjaco/rules/standby.h"
@@ -165,36 +166,55 @@ static void actors_move_copies(struct future *future, const char *deployment, co
 	}
 }
 
+/* The users that the deployment @name has at @place follow @operation. */
+static void actors_switch_users(struct future *future, struct wire_operation *operation,
+				const char *name, const char *place)
+{
+	struct jaco_arena *arena = future->arena;
+	struct wire_deployment *deployment = future_edit(future, jaco_keys_deployment(arena, name));
+	struct wire_strs users = jaco_group_list_users(deployment, place, arena), ids = {.n = 0};
+	const char *id =
+		jaco_arena_printf(arena, "%llu", (unsigned long long)future->view.revision);
+
+	*(struct wire_data *)future_edit(future, jaco_keys_data(arena, id)) = (struct wire_data){
+		.id = id, .place = place, .node = operation->node, .epoch = operation->epoch};
+	wire_strs_add(&ids, id, arena);
+	for (size_t i = 0; i < deployment->data.n; i++)
+		wire_strs_add(&ids, deployment->data.v[i], arena);
+	deployment->data = ids;
+	deployment->epoch = operation->epoch;
+	FUTURE_OWN(future, deployment->services);
+	for (size_t i = 0; i < deployment->services.n; i++) {
+		struct wire_service *service = &deployment->services.v[i];
+
+		if (!wire_strs_has(&users, service->name))
+			continue;
+		service->epoch = operation->epoch;
+		wire_strs_add(&operation->guests,
+			      jaco_arena_printf(arena, "%s/%s", name, service->name), arena);
+	}
+	actors_move_copies(future, name, place, operation->node);
+}
+
 /* What raftd stores for a switch. */
 static void actors_switch(struct future *future, struct wire_operation *operation)
 {
-	struct jaco_arena *arena = future->arena;
-	struct wire_deployment *deployment =
-		future_edit(future, jaco_keys_deployment(arena, operation->deployment));
+	const struct jaco_view *view = &future->view;
+	const struct wire_deployment *owner =
+		jaco_keys_find_deployment(view, operation->deployment);
 
-	deployment->continues =
-		deployment->continues ? deployment->continues : deployment->revision;
-	operation->switched = ++deployment->revision;
-	FUTURE_OWN(future, deployment->services);
+	operation->switched = owner->revision;
+	operation->epoch = JACO_MAX((uint64_t)future->now_ms, owner->epoch + 1);
+	operation->guests = (struct wire_strs){.n = 0};
 	for (size_t i = 0; i < operation->volumes.n; i++) {
-		const struct wire_operation_volume *one = &operation->volumes.v[i];
-		const char *name = jaco_arena_printf(arena, "%s/%s", deployment->name, one->name);
+		const char *place = operation->volumes.v[i].from;
 
-		*(struct wire_kept_volume *)future_edit(future, jaco_keys_volume(arena, name)) =
-			(struct wire_kept_volume){.deployment = deployment->name,
-						  .volume = one->name,
-						  .engine_name = one->from,
-						  .node = operation->node,
-						  .revision = deployment->revision};
-		actors_move_copies(future, deployment->name, one->from, operation->node);
-		for (size_t k = 0; k < deployment->services.n; k++) {
-			struct wire_service *user = &deployment->services.v[k];
-
-			if (wire_strs_has(&user->volumes, one->from))
-				user->spec_hash =
-					jaco_arena_printf(arena, "+%.40s", user->spec_hash);
-			user->restart_nonce += wire_strs_has(&user->directories, one->from);
-		}
+		for (size_t k = 0; k < owner->sharers.n; k++)
+			if (jaco_group_shares(view, owner,
+					      jaco_keys_find_deployment(view, owner->sharers.v[k]),
+					      place))
+				actors_switch_users(future, operation, owner->sharers.v[k], place);
+		actors_switch_users(future, operation, owner->name, place);
 	}
 }
 

@@ -32,20 +32,13 @@ static const struct world_node *data_find_holder(const struct world *world,
 	return data_find_allowed(world, service, service->holders, service->n_holders);
 }
 
-/* Disposable data binds nothing, but the replicas from before its move follow it once. */
 const struct world_node *data_find_new_node(const struct world *world,
 					    const struct world_service *service,
 					    const struct world_shape *shape)
 {
-	const struct world_node *holder = data_find_holder(world, service);
-
-	if (holder)
-		return jaco_str_is_in(shape->host, service->holders, service->n_holders) ? NULL
-											 : holder;
-	if (!service->moved_to || jaco_str_eq(shape->host, service->moved_to) ||
-	    shape->revision >= service->switched_in)
-		return NULL;
-	return data_find_allowed(world, service, &service->moved_to, 1);
+	return jaco_str_is_in(shape->host, service->holders, service->n_holders)
+		       ? NULL
+		       : data_find_holder(world, service);
 }
 
 /* Is a replica on @host from before its service's data was on another node? */
@@ -55,7 +48,7 @@ static bool data_is_stale_on(const struct world *world, const struct world_servi
 	const struct world_replica *replicas = NULL;
 	size_t n = 0;
 
-	if (service->n_holders > 0 || service->moved_to)
+	if (service->n_holders > 0)
 		replicas = world_replicas(world, service->deployment, service->name, &n);
 	for (size_t i = 0; i < n; i++)
 		if (strcmp(replicas[i].now.host, host) == 0 &&
@@ -168,8 +161,7 @@ bool data_is_gone_from(const struct placement *p, const struct world_shape *shap
 
 bool data_is_replaced(const struct world_service *service, const struct world_shape *shape)
 {
-	return shape->generation && shape->revision < service->switched_in &&
-	       strcmp(shape->spec_hash, service->spec_hash) != 0;
+	return world_is_before(shape, service->epoch);
 }
 
 static bool data_mark_spare(struct placement *p)
@@ -216,7 +208,6 @@ static enum placement_data data_select_rule(struct placement *p)
 {
 	const struct world_service *service = p->service;
 	bool follows_others = service->shares_data && service->placement != JACO_PLACE_HOSTS;
-	bool starts_empty = service->is_stateful && service->is_rescheduled && !service->moved_to;
 
 	if (!service->n_volumes && !service->is_together && !service->n_spare)
 		return DATA_ANYWHERE;
@@ -226,7 +217,7 @@ static enum placement_data data_select_rule(struct placement *p)
 	if (follows_others &&
 	    (data_mark_shared(p, service, false) || data_mark_shared(p, service, true)))
 		return DATA_SHARED;
-	if ((!starts_empty && data_mark_spare(p)) || (!p->has_holders && data_is_stranded(p)))
+	if (data_mark_spare(p) || (!p->has_holders && data_is_stranded(p)))
 		return DATA_LEFT;
 	return follows_others && (data_mark_joined(p, false) || data_mark_joined(p, true))
 		       ? DATA_JOINED

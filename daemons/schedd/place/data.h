@@ -38,7 +38,7 @@ const struct world_node *data_find_new_node(const struct world *world,
 /* Is there such a node for the current service? */
 bool data_is_gone_from(const struct placement *p, const struct world_shape *shape);
 
-/* Does the container of @shape mount a volume that @service has been switched away from? */
+/* Does the container of @shape mount a copy that @service has been switched away from? */
 bool data_is_replaced(const struct world_service *service, const struct world_shape *shape);
 
 /* Does the selected rule allow @node? */

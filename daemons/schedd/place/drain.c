@@ -55,7 +55,7 @@ static bool drain_has_taken_over(const struct plan_pass *pass, const struct worl
 	for (size_t i = 0; i < pass->world->n_operations; i++) {
 		const struct world_operation *one = &pass->world->operations[i];
 
-		if (one->abandons && !one->is_orphan && shape->revision < one->switched &&
+		if (one->abandons && !one->is_orphan && world_is_before(shape, one->switched) &&
 		    jaco_str_eq(one->deployment, pass->deployment) &&
 		    jaco_str_eq(one->from_node, shape->host))
 			return true;
@@ -274,8 +274,7 @@ static bool drain_is_taking_over(const struct plan_pass *pass)
 		const struct world_operation *one = &pass->world->operations[i];
 
 		if (one->abandons && one->phase <= JACO_PHASE_SWITCH &&
-		    jaco_str_eq(one->deployment, pass->deployment) &&
-		    jaco_str_is_in(pass->name, one->services, one->n_services))
+		    world_is_user(one, pass->deployment, pass->name))
 			return true;
 	}
 	return false;

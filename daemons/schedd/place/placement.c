@@ -159,10 +159,9 @@ static bool placement_follows_takeover(const struct world *world,
 
 		if (one->source == JACO_SOURCE_STANDBY && one->switched && !one->is_orphan &&
 		    jaco_str_eq(one->node, node->name) &&
-		    jaco_str_eq(one->deployment, service->deployment) &&
-		    (jaco_str_is_in(service->name, one->services, one->n_services) ||
+		    (world_is_user(one, service->deployment, service->name) ||
 		     (service->network_of &&
-		      jaco_str_is_in(service->network_of, one->services, one->n_services))))
+		      world_is_user(one, service->deployment, service->network_of))))
 			return true;
 	}
 	return false;

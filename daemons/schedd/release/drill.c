@@ -42,7 +42,7 @@ static const char *drill_find_image(const struct world *world, const struct worl
 	const struct world_observed *seen = database && n > 0 ? world_seen(world, replica) : NULL;
 
 	if (!seen || seen->state != JACO_REPLICA_RUNNING || replica->phase != WORLD_SETTLED ||
-	    replica->old.generation || !jaco_str_eq(replica->now.spec_hash, database->spec_hash))
+	    replica->old.generation || !world_is_current(database, &replica->now))
 		return NULL;
 	return seen->content && seen->content[0] ? seen->content : NULL;
 }

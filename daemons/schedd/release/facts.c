@@ -47,8 +47,7 @@ static bool facts_awaits_others(const struct plan_pass *pass, const struct world
 {
 	static const char *const waits[] = {"depends_on_unmet", "isolation_pending", ""};
 
-	return pass->service->n_depends > 0 && replica->old.generation &&
-	       replica->old.revision < pass->service->switched_in &&
+	return pass->service->n_depends > 0 && data_is_replaced(pass->service, &replica->old) &&
 	       jaco_str_is_in(seen->code, waits, JACO_ARRAY_SIZE(waits));
 }
 

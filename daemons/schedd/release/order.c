@@ -33,7 +33,7 @@ static enum dependency_state order_dependency_state(const struct world *world,
 
 	if (replica->phase == WORLD_PENDING)
 		return DEPENDENCY_FAILED;
-	if (strcmp(replica->now.spec_hash, service->spec_hash) != 0)
+	if (!world_is_current(service, &replica->now))
 		return DEPENDENCY_PENDING;
 	if (need != JACO_DEPEND_HEALTHY && replica->is_done)
 		return DEPENDENCY_MET;

@@ -62,14 +62,17 @@ static void note_done(struct plan_pass *pass, size_t i)
 }
 
 /* The migration of an earlier release has run before, and may not know the data as it is now.  So
- * it is also skipped after a stop, if the data was migrated since. */
+ * it is also skipped after a stop, if the data was migrated since, and after a switch while a
+ * later release is paused. */
 static void rollout_skip_migration(struct plan_pass *pass, size_t i)
 {
 	const struct world_service *service = pass->service;
 	struct world_replica *replica = &pass->work[i];
 	const struct world_node *node = world_node(pass->world, replica->now.host);
+	bool is_held = replica->is_done && data_is_replaced(service, &replica->now) &&
+		       replica_keeps_release(pass, replica);
 
-	if (!service->is_job || !service->restores || pass->is_dropped[i] || !node ||
+	if (!service->is_job || !(service->restores || is_held) || pass->is_dropped[i] || !node ||
 	    !replica->now.generation || replica->phase == WORLD_LEAVING)
 		return;
 	if (data_is_gone_from(pass->placement, &replica->now)) /* for the next run */
@@ -103,6 +106,9 @@ static bool is_candidate(const struct plan_pass *pass, size_t i, const char **ou
 	if (pass->is_dropped[i] || pass->why[i] || replica->phase != WORLD_SETTLED ||
 	    !replica->now.generation || !node || !node->is_reachable)
 		return false;
+	*out_why = "its data was switched";
+	if (data_is_replaced(pass->service, &replica->now))
+		return !has_failed(pass, replica) || is_retry_due(pass, replica);
 	if (replica_keeps_release(pass, replica)) {
 		*out_why = "restart";
 		if (replica->nonce != pass->service->nonce)
@@ -151,7 +157,8 @@ static size_t next_candidate(const struct plan_pass *pass, const bool *is_tried,
 static bool is_change(const struct plan_pass *pass)
 {
 	for (size_t i = 0; i < pass->n_work; i++)
-		if (pass->work[i].now.generation && !pass_is_current(pass, &pass->work[i].now))
+		if (pass->work[i].now.generation &&
+		    strcmp(pass->work[i].now.spec_hash, pass->service->spec_hash) != 0)
 			return true;
 	return false;
 }
@@ -168,6 +175,16 @@ static bool has_run(const struct plan_pass *pass)
 	       (pass->service->n_routes > 0 && sleep && sleep->last.generation);
 }
 
+/* Such a container must not keep running while its dependencies start: its writes would be lost. */
+static bool rollout_has_replaced_data(const struct plan_pass *pass)
+{
+	for (size_t i = 0; i < pass->n_work; i++)
+		if (!pass->is_dropped[i] && pass->work[i].phase != WORLD_LEAVING &&
+		    data_is_replaced(pass->service, &pass->work[i].now))
+			return true;
+	return false;
+}
+
 /* Where a failure leads: to the last revision that came up.  An undo that fails does not go further
  * back, nor does a mere restart or a switch of volumes. */
 static uint64_t revision_to_return_to(const struct plan_pass *pass)
@@ -175,7 +192,7 @@ static uint64_t revision_to_return_to(const struct plan_pass *pass)
 	bool is_release = is_change(pass) || pass->service->n_routes > 0;
 
 	return is_release && has_run(pass) && !pass->service->is_undo &&
-			       pass->service->switched_in != pass->service->revision
+			       !rollout_has_replaced_data(pass)
 		       ? pass->service->previous_revision
 		       : 0;
 }
@@ -196,6 +213,7 @@ static void begin_rollout(struct plan_pass *pass)
 		.deployment = pass->deployment,
 		.service = pass->name,
 		.revision = service->revision,
+		.epoch = service->next_epoch,
 		.from_revision = revision_to_return_to(pass),
 		.state = JACO_ROLLOUT_IN_PROGRESS,
 		.started_ms = pass->world->now_ms,
@@ -254,16 +272,6 @@ static struct progress count(struct plan_pass *pass)
 	return progress;
 }
 
-/* Such a container must not keep running while its dependencies start: its writes would be lost. */
-static bool rollout_has_replaced_data(const struct plan_pass *pass)
-{
-	for (size_t i = 0; i < pass->n_work; i++)
-		if (!pass->is_dropped[i] && pass->work[i].phase != WORLD_LEAVING &&
-		    data_is_replaced(pass->service, &pass->work[i].now))
-			return true;
-	return false;
-}
-
 /* `jaco restart`, of a service that depends on another with `restart: true`. */
 static bool rollout_follows_restart(const struct plan_pass *pass)
 {
@@ -282,22 +290,24 @@ static void begin_steps(struct plan_pass *pass, unsigned in_flight)
 	bool *is_tried = jaco_arena_alloc_n(pass->plan->arena, pass->n_work + 1, sizeof(bool));
 	int64_t due =
 		progress_is_active(pass) ? pass->rollout.since_ms + pass->service->delay_ms : 0;
-	bool is_release = is_change(pass);
+	bool is_release = is_change(pass), is_switch = rollout_has_replaced_data(pass);
 	const char *why = NULL;
 
 	if (!plan_is_due(pass->plan, pass->world, due) ||
-	    (is_release && migration_awaits_schemas(pass)))
+	    (is_release && !is_switch && migration_awaits_schemas(pass)))
 		return;
-	if (is_release || rollout_follows_restart(pass)) {
-		const char *what = rollout_has_replaced_data(pass)
-					   ? NULL
-					   : order_waits_for(pass, is_release);
+	if (is_release || is_switch || rollout_follows_restart(pass)) {
+		/* a release that was waiting before the switch keeps waiting */
+		bool was_waiting = is_release && pass->service->next_epoch && pass->has_rollout &&
+				   strcmp(pass->rollout.code, "depends_on_unmet") == 0;
+		const char *what =
+			is_switch && !was_waiting ? NULL : order_waits_for(pass, is_release);
 
 		(void)progress_wait(
 			pass, "depends_on_unmet",
 			what ? jaco_arena_printf(pass->plan->arena, "waits for %s", what) : NULL);
 		/* after a failed migration, replicas still move and restart with their release */
-		if (what && (!is_release || !order_is_paused(pass)))
+		if (what && !is_switch && (!is_release || !order_is_paused(pass)))
 			return;
 	}
 	/* replicas that share their data leave a replaced copy at once: writes to it are lost */
@@ -312,14 +322,15 @@ static void begin_steps(struct plan_pass *pass, unsigned in_flight)
 	}
 }
 
-/* A failure that ended a rollout of this very revision stays in force until the next. */
+/* A failure that ended a rollout of this very revision stays in force until the next.  Other data
+ * gets a new attempt, unless that would continue a release or call off its rollback. */
 static bool is_stopped(const struct plan_pass *pass)
 {
-	if (!pass->has_rollout || pass->rollout.revision != pass->service->revision)
-		return false;
-	return pass->rollout.state == JACO_ROLLOUT_PAUSED ||
-	       pass->rollout.state == JACO_ROLLOUT_ABORTED ||
-	       pass->rollout.state == JACO_ROLLOUT_ROLLED_BACK;
+	const struct world_rollout *rollout = &pass->rollout;
+
+	return pass_is_stopped(pass) &&
+	       (JACO_MAX(rollout->epoch, rollout->revision) >= pass->service->epoch ||
+		is_change(pass) || rollout->from_revision);
 }
 
 /* A rollout that has paused for a slow start continues when that has ended, in whatever way. */
@@ -342,8 +353,10 @@ static void supersede(struct plan_pass *pass)
 {
 	struct world_rollout *rollout = &pass->rollout;
 
-	if (!pass->has_rollout || rollout->state != JACO_ROLLOUT_IN_PROGRESS ||
-	    rollout->revision == pass->service->revision)
+	if (!pass->has_rollout || rollout->state != JACO_ROLLOUT_IN_PROGRESS)
+		return;
+	rollout->epoch = pass->service->next_epoch;
+	if (rollout->revision == pass->service->revision)
 		return;
 	rollout->revision = pass->service->revision;
 	rollout->from_revision = pass->service->is_undo   ? 0

@@ -241,8 +241,7 @@ static bool sleep_can_resume(const struct plan_pass *pass, const struct world_sh
 	return last->generation && !pass_is_current(pass, last) &&
 	       (last->revision + 1 == service->revision ||
 		last->revision == service->previous_revision) &&
-	       last->revision >= JACO_MAX(service->born, service->switched_in) &&
-	       !data_is_replaced(service, last);
+	       last->revision >= service->born && !data_is_replaced(service, last);
 }
 
 void sleep_resume(struct plan_pass *pass)

@@ -3,6 +3,7 @@
 
 #include "daemons/schedd/world/record.h"
 #include "libjaco/daemon/keys.h"
+#include "libjaco/rules/data.h"
 #include "libjaco/rules/operation.h"
 #include "libjaco/rules/standby.h"
 #include "libjaco/status/conditions/conditions.h"
@@ -81,7 +82,9 @@ static struct world_operation operation_record_read(const struct jaco_view *view
 		.worker = record->worker,
 		.attempt = record->attempt,
 		.bytes = record->bytes,
-		.switched = record->switched,
+		.switched = jaco_data_epoch(record->epoch, record->switched),
+		.guests = record->guests.v,
+		.n_guests = record->guests.n,
 		.snapshot = record->snapshot,
 		.result = record->result,
 		.message = record->message,

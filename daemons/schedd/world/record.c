@@ -135,6 +135,7 @@ struct world_service record_service(const struct wire_deployment *deployment,
 		.name = service->name,
 		.revision = deployment->revision,
 		.born = deployment->born,
+		.next_epoch = deployment->epoch,
 		.applied_ms = record_ms(deployment->asked),
 		.updated_ms = record_ms(deployment->updated),
 		.certified_ms = deployment->certificates.n ? record_ms(deployment->updated) : 0,
@@ -229,13 +230,13 @@ static struct world_shape shape_of(const struct wire_replica_gen *gen)
 		.image = text(gen->image),
 		.generation = gen->generation,
 		.revision = gen->revision,
+		.epoch = gen->epoch,
 		.placed_ms = record_ms(gen->placed),
 		.content = text(gen->content),
 		.ran_before = gen->ran_before,
 		.fence_ms = record_ms(gen->fence_ms),
-		.fence_before_ms = gen->fence_before < 0
-					   ? -1
-					   : record_ms((uint64_t)gen->fence_before),
+		.fence_before_ms =
+			gen->fence_before < 0 ? -1 : record_ms((uint64_t)gen->fence_before),
 	};
 }
 
@@ -305,6 +306,7 @@ struct world_rollout record_rollout(const struct wire_rollout *rollout, uint64_t
 		.deployment = rollout->deployment,
 		.service = rollout->service,
 		.revision = rollout->to_revision,
+		.epoch = rollout->epoch,
 		.from_revision = rollout->from_revision,
 		.state = rollout->state,
 		.started_ms = record_ms(rollout->started),
@@ -506,6 +508,7 @@ static struct wire_replica_gen gen_of(const struct world_replica *replica,
 		.generation = (uint32_t)shape->generation,
 		.host = shape->host,
 		.revision = shape->revision,
+		.epoch = shape->epoch,
 		.spec_hash = shape->spec_hash,
 		.image = shape->image,
 		.intent = JACO_INTENT_RUN,
@@ -594,6 +597,7 @@ struct wire_rollout record_from_rollout(const struct world_rollout *rollout, int
 		.state = rollout->state,
 		.from_revision = rollout->from_revision,
 		.to_revision = rollout->revision,
+		.epoch = rollout->epoch,
 		.done = rollout->n_done,
 		.total = rollout->n_total,
 		.failed = rollout->n_failed,

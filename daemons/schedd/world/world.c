@@ -292,6 +292,30 @@ void world_add_requests(struct world_requests *sum, const struct world_requests 
 	}
 }
 
+/* The revision stands in for a missing epoch, see jaco_data_epoch(). */
+bool world_is_before(const struct world_shape *shape, uint64_t epoch)
+{
+	return shape->generation && JACO_MAX(shape->epoch, shape->revision) < epoch;
+}
+
+bool world_is_current(const struct world_service *service, const struct world_shape *shape)
+{
+	return strcmp(shape->spec_hash, service->spec_hash) == 0 &&
+	       !world_is_before(shape, service->epoch);
+}
+
+bool world_is_user(const struct world_operation *operation, const char *deployment,
+		   const char *service)
+{
+	char guest[JACO_DEPLOYMENT_MAX + 1 + JACO_NAME_MAX + 1];
+
+	if (jaco_str_eq(operation->deployment, deployment))
+		return jaco_str_is_in(service, operation->services, operation->n_services);
+	return operation->n_guests > 0 &&
+	       jaco_str_format(guest, sizeof(guest), "%s/%s", deployment, service) &&
+	       jaco_str_is_in(guest, operation->guests, operation->n_guests);
+}
+
 bool world_has_old_container(const struct world_replica *replica)
 {
 	switch (replica->phase) {

@@ -163,7 +163,6 @@ struct world_service {
 	size_t n_volumes;
 	bool is_together;     /* its replicas share one copy of them */
 	bool shares_data;     /* another service of the deployment mounts one of them */
-	const char *moved_to; /* the node to which a person has last taken its data, or NULL */
 	const char *const *holders;   /* the nodes that have its data, rules/sites.h; none: any */
 	const char *const *spare;     /* nodes with a copy that a new replica may take up */
 	const char *const *preferred; /* nodes with a path that it can do without */
@@ -178,7 +177,8 @@ struct world_service {
 	const char **unwritten; /* of its volumes: those that the deployment only reads */
 	size_t n_unwritten;
 	int64_t surveyed_ms;  /* until then, nodes may still report a new path of its deployment */
-	uint64_t switched_in; /* the last revision that switched one of them; 0: none */
+	uint64_t epoch;       /* older containers mount a copy that was replaced, rules/data.h */
+	uint64_t next_epoch;  /* for new containers; 0: only their revision names the copies */
 	bool offers_backup;   /* a backup job whose data was deleted after its last backup */
 	bool lacks_data;      /* a backup job whose data is missing */
 };
@@ -186,7 +186,7 @@ struct world_service {
 /* What identifies one container's shape. */
 struct world_shape {
 	const char *host, *spec_hash, *image;
-	uint64_t generation, revision;
+	uint64_t generation, revision, epoch;
 	int64_t placed_ms;
 	const char *content; /* the image by digest or id; NULL or "": what its name means */
 	int64_t fence_ms;    /* a node that hears nothing for so long has ended it; 0: it runs on */
@@ -361,6 +361,7 @@ struct world_rollout {
 	bool is_migrated; /* paused because the old release may be unable to use the data */
 	const char
 		*needs; /* "deployment/service", for lack of which a replica has failed; or NULL */
+	uint64_t epoch; /* of the data that its new containers get */
 	struct world_baseline baseline;
 	struct world_trial trial;
 	uint64_t mod;
@@ -437,13 +438,16 @@ struct world_operation {
 	bool is_orphan; /* its deployment was deleted */
 	const char *const *services;
 	size_t n_services;
+	const char *const *guests; /* "deployment/service" */
+	size_t n_guests;
 	const char *node, *from_node;
 	bool is_chosen; /* @node is not the user's choice */
 	int64_t since_ms;
 	int64_t silent_ms; /* since when the runtimed of @node does not respond; 0: it does */
 	const char *worker;
 	unsigned attempt;
-	uint64_t bytes, switched;
+	uint64_t bytes;
+	uint64_t switched; /* the epoch of the new data; 0: the old data is in use */
 	const char *snapshot, *result, *message;
 	uint64_t copied;
 	bool is_cleaned, is_dismissed, has_open_loss, is_reverted;
@@ -527,6 +531,16 @@ const struct world_observed *world_seen(const struct world *world,
 
 /* The highest generation of @id that any node still tells of; 0: none. */
 uint64_t world_last_generation(const struct world *world, const char *id);
+
+/* Is the container of @shape from before the switch that began @epoch? */
+bool world_is_before(const struct world_shape *shape, uint64_t epoch);
+
+/* Has that container the spec and the data that @service should have? */
+bool world_is_current(const struct world_service *service, const struct world_shape *shape);
+
+/* Does @service of @deployment use the data of @operation? */
+bool world_is_user(const struct world_operation *operation, const char *deployment,
+		   const char *service);
 
 /* Does the old shape stand for a container, or only for what to go back to? */
 bool world_has_old_container(const struct world_replica *replica);

@@ -143,6 +143,7 @@ struct jaco_volume {
 	bool is_kept; /* engine_name is another one, of data that was taken over */
 	bool is_undeclared;    /* only a mount names it, or a preview ignores its declaration */
 	const char *said_name; /* while it is kept: what engine_name would be without that */
+	const char *bound_name;   /* the engine_name in spec hashes, if a switch has replaced it */
 	const char *anonymous_at; /* "<service>:<path>" of JACO_ANONYMOUS_KEY; or NULL */
 	struct jaco_pairs driver_opts;
 	struct jaco_pairs labels;

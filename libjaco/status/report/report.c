@@ -8,6 +8,7 @@
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"
 #include "libjaco/daemon/keys.h"
+#include "libjaco/rules/data.h"
 #include "libjaco/status/legacy.h"
 #include "libjaco/wire/records.h"
 
@@ -123,6 +124,7 @@ static struct wire_replica_row report_replica_row(const struct jaco_view *view,
 		.revision = gen->revision,
 		.image = gen->image,
 		.spec_hash = gen->spec_hash,
+		.epoch = gen->epoch,
 		.since = gen->placed,
 	};
 
@@ -280,10 +282,15 @@ struct jaco_report_progress jaco_report_service(const struct jaco_view *view,
 	else if (service->placement == JACO_PLACE_GLOBAL)
 		progress.wanted = n ? n : 1;
 	for (size_t i = 0; i < n; i++) {
+		bool is_replaced =
+			jaco_data_epoch(rows[i].epoch, rows[i].revision) < service->epoch;
+
 		/* Failures of the previous revision do not count for this one.  An unplaced replica
 		 * will get this revision. */
-		if (rows[i].spec_hash && (!jaco_str_eq(rows[i].spec_hash, service->spec_hash) ||
-					  (record && rows[i].revision < record->born))) {
+		if (rows[i].spec_hash &&
+		    (!jaco_str_eq(rows[i].spec_hash, service->spec_hash) ||
+		     (record && rows[i].revision < record->born) || is_replaced)) {
+			progress.replaced += is_replaced;
 			progress.old++;
 			progress.old_ready += jaco_report_is_ready(&rows[i]);
 			continue;

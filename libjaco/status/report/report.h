@@ -97,6 +97,7 @@ struct jaco_report_progress {
 	size_t ready;                         /* healthy with the desired spec, or completed */
 	size_t old;                           /* containers with another spec, and surplus ones */
 	size_t old_ready;                     /* containers with another spec that still serve */
+	size_t replaced; /* of the old ones, those on data that a switch has replaced */
 	size_t failed;                        /* failed, or cannot start without user action */
 	const struct wire_replica_row *worst; /* an unready replica, for its message; may be NULL */
 };

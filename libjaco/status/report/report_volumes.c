@@ -11,10 +11,9 @@
 #include "libjaco/daemon/keys.h"
 #include "libjaco/wire/records.h"
 
-const char *const jaco_report_data_prefixes[] = {"/deployment/", "/replica/", "/obs/replica/",
-						 "/obs/node/",   "/node/",    "/counter/",
-						 "/volume/",     "/standby/", "/expected/",
-						 NULL};
+const char *const jaco_report_data_prefixes[] = {
+	"/deployment/", "/replica/", "/obs/replica/", "/obs/node/", "/node/", "/counter/",
+	"/volume/",     "/standby/", "/expected/",    "/data/",     NULL};
 
 #define REVISIONS_KEPT 10 /* the default of revision_history */
 

@@ -401,6 +401,17 @@ void control_join(const char *host)
 	control_set_liveness(peer, JACO_LIVENESS_ALIVE);
 }
 
+void control_set_level(const char *host, uint32_t level)
+{
+	struct wire_node record = *jaco_keys_find_node(store_census(&raftd.node.store, NULL), host);
+	char key[JACO_KEY_MAX];
+
+	record.knows = level;
+	peers[node_find(host) - sim_nodes].knows = level;
+	(void)jaco_str_format(key, sizeof(key), "/node/%s", host);
+	control_put(key, &wire_node_desc, &record);
+}
+
 void control_set_caller(const char *host)
 {
 	caller = host;

@@ -143,6 +143,9 @@ static void container_describe(const json_t *container, struct engine_container 
 	COPY(labels.spec_hash, labels, "jaco.spec_hash");
 #undef COPY
 	(void)jaco_str_to_u64(sim_text(labels, "jaco.revision"), INT64_MAX, &out->labels.revision);
+	if (json_object_get(labels, "jaco.epoch"))
+		(void)jaco_str_to_u64(sim_text(labels, "jaco.epoch"), INT64_MAX,
+				      &out->labels.epoch);
 	(void)jaco_str_to_u64(sim_text(labels, "jaco.generation"), INT64_MAX,
 			      &out->labels.generation);
 	(void)jaco_str_copy(out->anonymous.directory, sizeof(out->anonymous.directory),

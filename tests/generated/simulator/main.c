@@ -220,6 +220,10 @@ static int sim_obey(const json_t *words)
 				    1000 * json_integer_value(json_array_get(words, 2)));
 	else if (jaco_str_eq(verb, "input"))
 		return !freopen(json_string_value(json_array_get(words, 1)), "r", stdin);
+	else if (jaco_str_eq(verb, "version") && node && word)
+		control_set_level(
+			json_string_value(json_array_get(words, 1)),
+			(jaco_str_eq(word, "old") ? JACO_FEATURE_DATA : JACO_FEATURE_END) - 1);
 	else if (jaco_str_eq(verb, "quiet"))
 		ingress_report_quiet();
 	else if (jaco_str_eq(verb, "push"))

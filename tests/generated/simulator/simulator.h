@@ -63,6 +63,7 @@ void loop_unblock(void);
 
 void control_open(void);
 void control_join(const char *host);
+void control_set_level(const char *host, uint32_t level); /* of the features that it claims */
 /* Gossip calls a silent node down, as with the default of unreachable_after. */
 void control_set_heard(const char *host, bool is_heard);
 void control_report(const char *host, const char *topic, const struct jaco_desc *desc,

@@ -229,6 +229,19 @@ static bool has_volume(const struct world_node *node, const struct world_service
 	return false;
 }
 
+static bool is_behind(const struct world_service *service)
+{
+	for (size_t i = 0; i < scene.world.n_replicas; i++) {
+		const struct world_replica *one = &scene.world.replicas[i];
+
+		if (jaco_str_eq(one->deployment, service->deployment) &&
+		    jaco_str_eq(one->service, service->name) &&
+		    world_is_before(&one->now, service->epoch))
+			return true;
+	}
+	return false;
+}
+
 static void locate_data(struct world_service *service, struct jaco_arena *arena)
 {
 	const char **spare = jaco_arena_alloc_n(arena, scene.world.n_nodes + 1, sizeof(*spare));
@@ -248,7 +261,12 @@ static void locate_data(struct world_service *service, struct jaco_arena *arena)
 		spare[0] = moved ? moved : last;
 		n = 1;
 	}
-	service->moved_to = moved;
+	if (moved) { /* the list must outlast this plan */
+		service->holders = jaco_arena_memdup(&scene.store, &moved, sizeof(moved));
+		service->n_holders = is_behind(service);
+	} else if (service->is_stateful && service->is_rescheduled) {
+		n = 0;
+	}
 	service->spare = spare;
 	service->n_spare = n;
 }

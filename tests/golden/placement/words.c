@@ -277,13 +277,13 @@ static void service_option(struct world_service *service, char *word)
 	} else if (strcmp(word, "data") == 0) {
 		scene.moves[scene.n_moves++] = (struct scene_move){
 			service->deployment, service->name, jaco_arena_strdup(&scene.store, value)};
-		service->switched_in = service->revision;
+		service->epoch = service->revision;
 	} else if (strcmp(word, "holders") == 0) {
 		service->holders = list(value, &service->n_holders);
 	} else if (strcmp(word, "preferred") == 0) {
 		service->preferred = list(value, &service->n_preferred);
 	} else if (strcmp(word, "switched") == 0) {
-		service->switched_in = words_number(value);
+		service->epoch = words_number(value);
 	} else if (strcmp(word, "hash") == 0) {
 		service->spec_hash = jaco_arena_strdup(&scene.store, value);
 	} else if (strcmp(word, "revision") == 0) {

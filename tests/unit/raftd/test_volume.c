@@ -36,7 +36,7 @@ static void put(struct jaco_view *view, const char *key, const struct jaco_desc 
 	JT_OK(jaco_view_put(view, key, ++view->revision, raw.data, raw.n, &err), &err);
 }
 
-/* Returns the key that the new revision lists, and "deleted" if the record goes. */
+/* Returns the key that the new revision lists, and "deleted" if the record is not converted. */
 static const char *apply(const char *before, const char *after, struct jaco_arena *arena)
 {
 	jaco_auto(jaco_view) struct jaco_view view = {.n = 0};
@@ -48,11 +48,11 @@ static const char *apply(const char *before, const char *after, struct jaco_aren
 
 	put(&view, "/volume/shop/v", &wire_kept_volume_desc,
 	    &(struct wire_kept_volume){.deployment = "shop", .volume = "v", .engine_name = "copy"});
-	volume_choose(&facts, change.manifest, change.old, &(struct wire_apply){.has = 0}, &chosen);
+	chosen = volume_choose(&facts, change.manifest, change.old, &change.volumes).bound;
 	JT_OK(volume_put(&txn, &facts, &(struct wire_deployment){.name = "shop"}, &change, &err),
 	      &err);
 	return jaco_arena_printf(arena, "%s%s", chosen.n ? chosen.v[0].key : "",
-				 txn.txn.n_ops ? "deleted" : "");
+				 txn.txn.n_ops == 1 ? "deleted" : "");
 }
 
 JT_CASE(ignored_switch_never_takes_effect)

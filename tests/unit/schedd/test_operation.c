@@ -131,7 +131,7 @@ static void begin_watching(void)
 	begin_filling(JACO_SOURCE_DUMP);
 	the.one->phase = JACO_PHASE_WATCH;
 	the.one->switched = 2;
-	the.services[1].spec_hash = "new";
+	the.services[1].epoch = 2;
 }
 
 static void lose(size_t node)
@@ -282,7 +282,7 @@ JT_CASE(operation_is_done_when_the_service_runs_on_new_data_or_is_stopped)
 {
 	begin_watching();
 	JT_EQ(next_phase(), JACO_PHASE_WATCH);
-	the.replicas[0].now.spec_hash = "new";
+	the.replicas[0].now.epoch = 2;
 	JT_EQ(next_phase(), JACO_PHASE_DONE);
 	begin_watching();
 	the.services[1].is_stopped = true;
@@ -297,7 +297,7 @@ JT_CASE(operation_is_done_when_the_service_runs_on_new_data_or_is_stopped)
 JT_CASE(a_service_that_fails_keeps_the_new_data)
 {
 	begin_watching();
-	the.replicas[0].now.spec_hash = "new";
+	the.replicas[0].now.epoch = 2;
 	the.observed[0].state = JACO_REPLICA_FAILED;
 	the.observed[0].since_ms = NOW;
 	the.observed[0].message = "exited with status 1";

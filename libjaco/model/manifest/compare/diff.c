@@ -173,6 +173,8 @@ static void compare_service(struct differ *differ, const struct jaco_service *be
 	if (jaco_str_eq(before->image, after->image) && !jaco_str_eq(before->update, after->update))
 		add_field(differ->arena, &item, "image", before->update, after->update);
 	walk_pairs(differ->arena, &item, &canon_before, &canon_after);
+	item.recreates |=
+		item.n_fields > 0; /* the hash does not tell the copies of a volume apart */
 	walk_pairs(differ->arena, &item, &place_before, &place_after);
 	diff_find_unhashed(differ, &item, before, after);
 	if (item.n_fields)

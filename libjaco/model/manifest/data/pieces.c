@@ -17,6 +17,36 @@ const char *jaco_pieces_name(const struct jaco_mount *mount)
 	return mount->type == JACO_MOUNT_VOLUME ? mount->source : NULL;
 }
 
+const char *jaco_pieces_get_written(const struct jaco_volume *volume)
+{
+	return volume->is_kept ? volume->said_name : volume->engine_name;
+}
+
+const char *jaco_pieces_get_bound(const struct jaco_volume *volume)
+{
+	return volume->bound_name ? volume->bound_name : volume->engine_name;
+}
+
+void jaco_pieces_redirect(const struct jaco_manifest *manifest, const char *name,
+			  const char *engine_name)
+{
+	struct jaco_volume *volume = JACO_FIND(manifest->volumes, manifest->n_volumes, .name, name);
+
+	if (!volume || jaco_str_eq(volume->engine_name, engine_name))
+		return;
+	volume->bound_name = jaco_pieces_get_bound(volume);
+	volume->said_name = jaco_pieces_get_written(volume);
+	volume->is_kept = !jaco_str_eq(volume->said_name, engine_name);
+	volume->engine_name = engine_name;
+	for (size_t i = 0; i < manifest->n_services; i++)
+		for (size_t k = 0; k < manifest->services[i].n_mounts; k++) {
+			struct jaco_mount *mount = &manifest->services[i].mounts[k];
+
+			if (mount->engine_name && jaco_str_eq(mount->source, name))
+				mount->engine_name = engine_name;
+		}
+}
+
 bool jaco_pieces_is_system(const char *place)
 {
 	static const char *const trees[] = {"/bin",           "/boot",

@@ -29,6 +29,16 @@ const char *jaco_pieces_place(const struct jaco_mount *mount);
 /* The name for commands; NULL unless @mount is a named volume or in a relative directory. */
 const char *jaco_pieces_name(const struct jaco_mount *mount);
 
+/* The engine name that the compose file gives @volume, with or without name:. */
+const char *jaco_pieces_get_written(const struct jaco_volume *volume);
+
+/* The engine name that the revision and the spec hashes have for @volume. */
+const char *jaco_pieces_get_bound(const struct jaco_volume *volume);
+
+/* Let all mounts of the volume @name use the copy @engine_name.  Spec hashes stay the same. */
+void jaco_pieces_redirect(const struct jaco_manifest *manifest, const char *name,
+			  const char *engine_name);
+
 /* Does @place belong to the host itself, such as /run/docker.sock or /var/log? */
 bool jaco_pieces_is_system(const char *place);
 
