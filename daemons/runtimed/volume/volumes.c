@@ -336,15 +336,16 @@ static void removal_next(struct removal *removal)
 							       removal_on_removed, removal);
 			return;
 		}
-		if (removal->err.code)
-			continue;
-		jaco_err_set(&removal->err, JACO_CONFLICT,
-			     "volume %.200s was not removed: it %scontains the data of %s/%s", name,
-			     removal->only ? "" : "also ", owner, service);
-		if (removal->only)
-			jaco_err_detail(&removal->err, "hint",
-					"to empty that service, run: jaco start %s/%s --empty",
-					owner, service);
+		if (!removal->err.code && removal->only)
+			jaco_err_set(&removal->err, JACO_CONFLICT,
+				     "volume %.200s was not removed: it contains the data of "
+				     "%s/%s. To empty that, run: jaco start %s/%s --empty",
+				     name, owner, service, owner, service);
+		else if (!removal->err.code)
+			jaco_err_set(
+				&removal->err, JACO_CONFLICT,
+				"volume %.200s was not removed: it also contains the data of %s/%s",
+				name, owner, service);
 	}
 	volumes_refresh(removal->rt);
 	removal_end(removal);
