@@ -36,7 +36,7 @@ void missing_warn(struct cli *cli, const char *node, const struct backup_part *p
 
 /* jaco start --empty: give up the missing data of @deployment, or of @part if that is not NULL.
  * If @part has its data, ask, and then replace that with nothing.
- * Errors: CONFLICT - nothing is missing and nobody agrees, or the data is on an unreachable member. */
+ * Errors: CONFLICT - that is not confirmed, or the data is on an unreachable member. */
 int missing_start_empty(struct cli *cli, const char *deployment, const char *part,
 			struct jaco_err *err);
 
