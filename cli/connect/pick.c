@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "cli/command/deployment_view.h"
+#include "libjaco/rules/data.h"
 #include "libjaco/status/report/report.h"
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/keys.h"
@@ -174,8 +175,9 @@ int pick_for_run(struct cli *cli, const char *ref, struct wire_exec_open *open,
 
 	for (const char *const *prefix = jaco_report_prefixes; *prefix; prefix++)
 		jaco_strings_add(&cli->arena, &prefixes, *prefix);
-	jaco_strings_add(&cli->arena, &prefixes, "/data/");
-	jaco_strings_add(&cli->arena, &prefixes, "/volume/");
+	for (const char *const *prefix = (const char *const[]){JACO_DATA_PREFIXES, NULL}; *prefix;
+	     prefix++)
+		jaco_strings_add(&cli->arena, &prefixes, *prefix);
 	jaco_strings_add(&cli->arena, &prefixes, NULL);
 	if (pick_parse_ref(cli, ref, &wanted, err) < 0 ||
 	    deployment_view_load(cli, &view, prefixes.items, wanted.deployment, err) < 0)

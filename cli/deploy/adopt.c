@@ -11,6 +11,7 @@
 #include "cli/volume/leftover.h"
 #include "libjaco/base/str.h"
 #include "libjaco/model/ids.h"
+#include "libjaco/rules/data.h"
 
 struct offer {
 	const struct jaco_volume *volume;
@@ -39,15 +40,17 @@ static bool adopt_is_new_volume(struct cli *cli, const struct inventory *seen,
 				const struct jaco_manifest *manifest,
 				const struct jaco_volume *volume)
 {
-	const char *key =
-		jaco_arena_printf(&cli->arena, "/volume/%s/%s", manifest->deployment, volume->name);
+	jaco_auto(jaco_view) struct jaco_view view = {.n = 0};
 	char name[JACO_ENGINE_NAME_BYTES];
+	struct jaco_data data;
 
 	(void)jaco_engine_name_render(name, manifest->deployment, volume->name);
 	if (volume->is_external || !jaco_str_eq(volume->engine_name, name) ||
-	    !adopt_is_mounted(manifest, volume) || inventory_has_managed(seen, name))
+	    !adopt_is_mounted(manifest, volume) || inventory_has_managed(seen, name) ||
+	    cli_view(cli, &view, (const char *const[]){JACO_DATA_PREFIXES, NULL}, NULL) < 0)
 		return false;
-	return cli_get(cli, key, false, NULL, NULL) == 0;
+	data = jaco_data_read_named(&view, manifest->deployment, &cli->arena);
+	return !jaco_data_has_name(&data, manifest->deployment, volume->name);
 }
 
 static bool adopt_find_offer(struct cli *cli, const struct inventory *seen, const char *project,

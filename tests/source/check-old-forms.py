@@ -11,7 +11,7 @@ SLACK = 10  # a limit this far above its count would let the idiom spread again
 PREFIXES = re.findall(r'^KEYSPACE\(\w+, +"([^"]+)"', source.text("libjaco/wire/def/state.def"), re.M)
 FORMS = (  # pattern, limit, the form to use
     ('"(?:%s)(?!(?<=/)")' % "|".join(PREFIXES), 250, "libjaco/daemon/keys.h"),  # a bare prefix is no key
-    (r"-\(int\)[\w>-]*\berr->code", 845, "jaco_err_pass()"),
+    (r"-\(int\)[\w>-]*\berr->code", 835, "jaco_err_pass()"),
 )
 
 
@@ -20,6 +20,8 @@ def check_gone(verdict, files):
     for name, text in files.items():
         for word in sorted(gone & {name, *re.findall(r"\w+", text)}):
             verdict.wrong(name, f"{word} is listed in tests/source/gone-names")
+        if re.search(r'\bwire_kept_volume|"/volume/%', text) and not name.endswith("legacy.c"):
+            verdict.wrong(name, "only the two legacy files may know the records in /volume/")
 
 
 def main():

@@ -5,15 +5,16 @@
 
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
+#include "libjaco/rules/data.h"
 #include "libjaco/wire/wire.h"
 
 #define OBSERVED "/obs/"
 
 static const char *const census_prefixes[] = {
-	"/cluster/domain", "/counter/",  "/cron/",     "/deployment/", "/domain/",
-	"/expected/",      "/network/",  "/node/",     "/operation/",  "/publishing/",
-	"/replica/",       "/rollout/",  "/route/",    "/serial/",     "/standby/",
-	"/subnet/",        "/tcproute/", "/upgraded/", "/volume/",     "/data/"};
+	"/cluster/domain", "/counter/",  "/cron/",     "/deployment/",    "/domain/",
+	"/expected/",      "/network/",  "/node/",     "/operation/",     "/publishing/",
+	"/replica/",       "/rollout/",  "/route/",    "/serial/",        "/standby/",
+	"/subnet/",        "/tcproute/", "/upgraded/", JACO_DATA_PREFIXES};
 
 static const char *const census_topics[] = {"engine",   "ingress",  "liveness", "places",
 					    "requests", "standbys", "volumes"};

@@ -43,6 +43,7 @@
 #include "libjaco/io/http.h"
 #include "libjaco/io/life.h"
 
+#include "libjaco/rules/data.h"
 #include "libjaco/wire/pass_methods.h"
 #define METHOD(d, m, n, in, out, r, f) JACO_THUNK(struct runtimed, d, m, in)
 #include "libjaco/wire/def/runtimed.def"
@@ -56,9 +57,9 @@ const struct jaco_service_row runtimed_methods[] = {
 #include "libjaco/wire/pass_end.h"
 
 const char *const runtimed_topics[] = {
-	"/cluster/meta", "/node/",     "/deployment/",  "/revision/",  "/replica/",  "/volume/",
-	"/subnet/",      "/obs/node/", "/obs/replica/", "/operation/", "/expected/", "/standby/",
-	"/cron/",        "/counter/",  "/data/",        NULL,
+	"/cluster/meta", "/node/",     "/deployment/",  "/revision/",       "/replica/",
+	"/subnet/",      "/obs/node/", "/obs/replica/", "/operation/",      "/expected/",
+	"/standby/",     "/cron/",     "/counter/",     JACO_DATA_PREFIXES, NULL,
 };
 
 /* The view may already be that of another cluster, before it has announced the change. */

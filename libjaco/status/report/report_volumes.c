@@ -2,6 +2,7 @@
  *
  * report_volumes.c - builds volume rows: the node with the data and the replica that uses it. */
 #include "libjaco/rules/copies.h"
+#include "libjaco/rules/data.h"
 #include "libjaco/status/report/report.h"
 
 #include <string.h>
@@ -12,8 +13,8 @@
 #include "libjaco/wire/records.h"
 
 const char *const jaco_report_data_prefixes[] = {
-	"/deployment/", "/replica/", "/obs/replica/", "/obs/node/", "/node/", "/counter/",
-	"/volume/",     "/standby/", "/expected/",    "/data/",     NULL};
+	"/deployment/", "/replica/", "/obs/replica/", "/obs/node/",       "/node/",
+	"/counter/",    "/standby/", "/expected/",    JACO_DATA_PREFIXES, NULL};
 
 #define REVISIONS_KEPT 10 /* the default of revision_history */
 
