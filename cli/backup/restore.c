@@ -183,6 +183,7 @@ static int restore_wait(struct cli *cli, const struct wire_operation *all, size_
 		    revision_current(cli, all[i].deployment, true, &record) && !record.stopped &&
 		    wait_converged(cli, all[i].deployment, NULL, ms, err) < 0)
 			return -(int)err->code;
+		operation_await_guests(cli, &all[i], ms);
 	}
 	return 0;
 }

@@ -73,5 +73,6 @@ int undo_run(struct cli *cli, const char *ref, int64_t ms, struct wire_operation
 		 (revision_current(cli, req.deployment, true, &record) && !record.stopped &&
 		  wait_converged(cli, req.deployment, NULL, ms, err) < 0))
 		return jaco_err_pass(err);
+	operation_await_guests(cli, out, ms);
 	return 1;
 }

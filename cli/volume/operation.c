@@ -6,6 +6,7 @@
 
 #include "cli/command/ask.h"
 #include "cli/follow/await.h"
+#include "cli/follow/revision.h"
 #include "cli/follow/wait.h"
 #include "cli/terminal/out.h"
 #include "cli/volume/inventory.h"
@@ -242,6 +243,21 @@ int operation_check(const struct wire_operation *operation, struct jaco_err *err
 			    operation->message ? operation->message : "no reason is known");
 }
 
+void operation_await_guests(struct cli *cli, const struct wire_operation *operation, int64_t ms)
+{
+	for (size_t i = 0; ms >= 0 && i < operation->guests.n; i++) {
+		const char *guest = operation->guests.v[i], *name, *service;
+		struct jaco_err err = JACO_ERR_INIT;
+		struct wire_deployment record;
+
+		if (cli_split_ref(cli, guest, &name, &service, &err) >= 0 &&
+		    revision_current(cli, name, true, &record) && !record.stopped &&
+		    wait_services(cli, name, (struct wire_strs){&service, 1}, ms, &err) < 0)
+			fprintf(stderr, "Warning: %s does not run on the new data: %s\n", guest,
+				err.text);
+	}
+}
+
 int operation_await_services(struct cli *cli, struct wire_operation *operation, int64_t ms,
 			     struct jaco_err *err)
 {
@@ -253,6 +269,8 @@ int operation_await_services(struct cli *cli, struct wire_operation *operation, 
 	if (operation->patience_ms && operation_follow(cli, operation, 1, ms + PATIENT_MS, err) < 0)
 		return jaco_err_pass(err);
 	*err = why;
+	if (!operation->reverted && rc >= 0)
+		operation_await_guests(cli, operation, ms);
 	if (!operation->reverted)
 		return JACO_MIN(rc, 0);
 	for (size_t i = 0; i < operation->volumes.n; i++) {

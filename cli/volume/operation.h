@@ -30,6 +30,9 @@ int operation_finish(struct cli *cli, struct wire_operation *operation, struct j
 /* The outcome after operation_follow().  Errors: CONTAINER_EXITED - it failed. */
 int operation_check(const struct wire_operation *operation, struct jaco_err *err);
 
+/* Wait for the users of the data in other deployments.  One that fails is only a warning. */
+void operation_await_guests(struct cli *cli, const struct wire_operation *operation, int64_t ms);
+
 /* After the switch, wait up to @ms for the services of @operation, and then until the cluster has
  * kept the new data or has switched back.  Errors: those of wait_services(); CONTAINER_EXITED. */
 int operation_await_services(struct cli *cli, struct wire_operation *operation, int64_t ms,

@@ -81,6 +81,7 @@ int promote_follow(struct cli *cli, struct wire_operation *record, int64_t ms, s
 			record->part, record->from_node);
 	if (wait_services(cli, record->deployment, record->services, ms, err) < 0)
 		return jaco_err_wrap(err, "the data in use is now that on %s", record->node);
+	operation_await_guests(cli, record, ms);
 	out_say(cli, "%s/%s is now on %s", record->deployment, record->part, record->node);
 	if (promote_is_reversed(cli, record))
 		out_say(cli, "%s becomes its standby", record->from_node);
