@@ -144,30 +144,13 @@ static void fill_site(struct world_service *service, const struct jaco_copies *c
 	service->is_new = site->is_new;
 	service->rare_need = site->need ? jaco_needs_name(site->need, copies->arena) : NULL;
 	service->is_drawn = site->is_drawn;
-	service->unwritten =
-		jaco_arena_alloc_n(copies->arena, service->n_volumes + 1, sizeof(char *));
-	for (size_t i = 0; i < service->n_volumes; i++) {
-		const struct wire_piece *piece =
-			jaco_records_piece(copies->deployment, service->volumes[i]);
-
-		if (piece && piece->writers.n == 0)
-			service->unwritten[service->n_unwritten++] = piece->place;
-	}
+	service->group = site->group;
+	service->shares_data = site->shares_data;
 	service->has_index = site->has_index;
 	service->index = site->index;
 	if (site->is_bound) {
 		service->is_stateful = true;
 		service->is_rescheduled = false;
-	}
-	if (site->group) {
-		const char **all =
-			jaco_arena_alloc_n(copies->arena, service->n_volumes + 1, sizeof(*all));
-
-		for (size_t i = 0; i < service->n_volumes; i++)
-			all[i] = service->volumes[i];
-		all[service->n_volumes++] = site->group;
-		service->volumes = all;
-		service->shares_data = true;
 	}
 }
 

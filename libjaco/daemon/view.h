@@ -159,11 +159,11 @@ extern const char *const jaco_view_owned_spaces[];
 const char *jaco_view_owner(const struct jaco_view_entry *entry,
 			    char buffer[static JACO_DEPLOYMENT_MAX + 1]);
 
-/* Is @deployment, which may be NULL, a member of a shared network? */
+/* Does @deployment, which may be NULL, share a network or data with others? */
 bool jaco_view_is_shared(const struct wire_deployment *deployment);
 
 /* The change of a record affects its owner.  It affects everything if it has none, or if it is the
- * record of a deployment that is or was in a shared network.  A node's liveness affects nothing
+ * record of a deployment that is or was shared in that way.  A node's liveness affects nothing
  * while only its measurements change. */
 void jaco_view_sift(struct jaco_view *view, const struct jaco_view_entry *before,
 		    const struct jaco_view_entry *after);

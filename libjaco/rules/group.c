@@ -7,6 +7,54 @@
 #include "libjaco/rules/copies.h"
 #include "libjaco/wire/records.h"
 
+/* --- one deployment --- */
+
+static size_t group_find_root(size_t *parents, size_t i)
+{
+	while (parents[i] != i)
+		i = parents[i] = parents[parents[i]];
+	return i;
+}
+
+static void group_unite(size_t *parents, const struct wire_deployment *deployment,
+			const struct wire_service *a, const struct wire_service *b)
+{
+	size_t root = group_find_root(parents, (size_t)(a - deployment->services.v));
+
+	parents[group_find_root(parents, (size_t)(b - deployment->services.v))] = root;
+}
+
+size_t *jaco_group_divide(const struct wire_deployment *deployment, jaco_group_ties_fn *ties,
+			  const void *ctx, struct jaco_arena *arena)
+{
+	size_t n = deployment->services.n;
+	size_t *parents = jaco_arena_alloc_n(arena, n + 1, sizeof(*parents));
+
+	for (size_t i = 0; i < n; i++)
+		parents[i] = i;
+	for (size_t i = 0; i < n; i++) {
+		const struct wire_service *guest = &deployment->services.v[i];
+		const struct wire_service *owner = jaco_records_find_owner(deployment, guest);
+
+		if (owner && ties(ctx, NULL, guest) && ties(ctx, NULL, owner))
+			group_unite(parents, deployment, owner, guest);
+	}
+	for (size_t i = 0; i < deployment->pieces.n; i++) {
+		const struct wire_piece *piece = &deployment->pieces.v[i];
+		const struct wire_service *first = NULL, *user;
+
+		for (size_t k = 0; (user = jaco_records_get_user(deployment, piece, k)); k++) {
+			if (!ties(ctx, piece, user))
+				continue;
+			first = first ? first : user;
+			group_unite(parents, deployment, first, user);
+		}
+	}
+	for (size_t i = 0; i < n; i++)
+		parents[i] = group_find_root(parents, i);
+	return parents;
+}
+
 /* --- deployments that share data --- */
 
 /* Only data with a name can be switched. */
@@ -143,4 +191,86 @@ const struct wire_service *jaco_group_find_protector(const struct jaco_view *vie
 		}
 	}
 	return NULL;
+}
+
+/* --- what moves together --- */
+
+static bool group_ties_for_move(const void *ctx, const struct wire_piece *piece,
+				const struct wire_service *service)
+{
+	return piece ? piece->name != NULL : jaco_records_fits_one_node(service);
+}
+
+/* Add the groups that @services have in @deployment.  False: they were members already. */
+static bool group_add(struct jaco_group *group, const struct wire_deployment *deployment,
+		      struct wire_strs services, struct jaco_arena *arena)
+{
+	struct jaco_group_part *part =
+		JACO_FIND(group->v, group->n, .deployment->name, deployment->name);
+	const size_t *roots = jaco_group_divide(deployment, group_ties_for_move, NULL, arena);
+	size_t n_before = part ? part->services.n : 0;
+
+	if (!part) {
+		part = JACO_ARENA_APPEND(arena, group->v, group->n);
+		*part = (struct jaco_group_part){.deployment = deployment};
+	}
+	for (size_t i = 0; i < services.n; i++) {
+		const struct wire_service *one = jaco_records_service(deployment, services.v[i]);
+
+		if (!one || wire_strs_has(&part->services, one->name))
+			continue;
+		wire_strs_add(&part->services, one->name, arena);
+		for (size_t k = 0; k < deployment->services.n; k++)
+			if (roots[k] == roots[one - deployment->services.v])
+				wire_strs_add(&part->services, deployment->services.v[k].name,
+					      arena);
+	}
+	return part->services.n > n_before;
+}
+
+bool jaco_group_has_piece(const struct jaco_group_part *part, const struct wire_piece *piece)
+{
+	for (size_t i = 0; piece->name && i < part->services.n; i++)
+		if (jaco_records_is_user(piece, part->services.v[i]))
+			return true;
+	return false;
+}
+
+/* Add the users that other deployments have for the data of @part.  False: none was new. */
+static bool group_add_guests(struct jaco_group *group, const struct jaco_view *view,
+			     struct jaco_group_part part, struct jaco_arena *arena)
+{
+	const struct wire_deployment *own = part.deployment;
+	bool has_grown = false;
+
+	for (size_t i = 0; i < own->sharers.n; i++) {
+		const struct wire_deployment *other =
+			jaco_keys_find_deployment(view, own->sharers.v[i]);
+
+		for (size_t k = 0; other && k < own->pieces.n; k++) {
+			const char *place = own->pieces.v[k].place;
+
+			if (jaco_group_has_piece(&part, &own->pieces.v[k]) &&
+			    jaco_group_shares(view, own, other, place))
+				has_grown |= group_add(group, other,
+						       jaco_group_list_users(other, place, arena),
+						       arena);
+		}
+	}
+	return has_grown;
+}
+
+struct jaco_group jaco_group_find(const struct jaco_view *view,
+				  const struct wire_deployment *deployment,
+				  struct wire_strs services, struct jaco_arena *arena)
+{
+	struct jaco_group group = {.n = 0};
+	bool has_grown = group_add(&group, deployment, services, arena);
+
+	while (has_grown) {
+		has_grown = false;
+		for (size_t i = 0; i < group.n; i++)
+			has_grown |= group_add_guests(&group, view, group.v[i], arena);
+	}
+	return group;
 }

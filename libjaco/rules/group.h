@@ -12,6 +12,33 @@
 #include "libjaco/daemon/view.h"
 #include "libjaco/wire/wire.h"
 
+/* Does @piece tie @service to its other users?  If @piece is NULL: does a namespace? */
+typedef bool jaco_group_ties_fn(const void *ctx, const struct wire_piece *piece,
+				const struct wire_service *service);
+
+/* For each service of @deployment, the index of the one that stands for its group. */
+size_t *jaco_group_divide(const struct wire_deployment *deployment, jaco_group_ties_fn *ties,
+			  const void *ctx, struct jaco_arena *arena);
+
+/* The members that a group has in one deployment. */
+struct jaco_group_part {
+	const struct wire_deployment *deployment;
+	struct wire_strs services; /* and jobs */
+};
+
+struct jaco_group {
+	struct jaco_group_part *v;
+	size_t n;
+};
+
+/* All that changes its node together with @services of @deployment, whose part comes first. */
+struct jaco_group jaco_group_find(const struct jaco_view *view,
+				  const struct wire_deployment *deployment,
+				  struct wire_strs services, struct jaco_arena *arena);
+
+/* Can @piece be moved, and does a member of @part mount it? */
+bool jaco_group_has_piece(const struct jaco_group_part *part, const struct wire_piece *piece);
+
 /* The other deployments that mount a volume or directory of @deployment, on whatever node.  This
  * looks at all of them. */
 struct wire_strs jaco_group_list_sharers(const struct jaco_view *view,

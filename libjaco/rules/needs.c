@@ -12,6 +12,7 @@
 
 #include <inttypes.h>
 
+#include "libjaco/base/path.h"
 #include "libjaco/base/str.h"
 #include "libjaco/model/constraint.h"
 #include "libjaco/model/manifest/data/pieces.h"
@@ -136,12 +137,17 @@ static bool needs_had_files(const struct jaco_copies *copies, const char *servic
 	return jaco_copies_is_used(copies, service, path) || found.content == JACO_CONTENT_FILLED;
 }
 
+static bool needs_is_carried(const struct jaco_needs_move *move, const char *place)
+{
+	return place && jaco_path_is_below_any(place, move->carried.v, move->carried.n);
+}
+
 static bool needs_is_missed(const struct jaco_copies *copies, const struct jaco_needs_move *move,
 			    const char *service, const struct wire_need *need)
 {
 	const struct jaco_copies_member *to = jaco_copies_member(copies, move->to);
 
-	if (!to || (need->volume && wire_strs_has(&move->carried, need->volume)))
+	if (!to || needs_is_carried(move, need->what))
 		return false;
 	if (need->kind != JACO_NEED_FILES || !need->what)
 		return needs_is_unmet(copies, need, to);
@@ -155,7 +161,7 @@ static bool needs_uses_carried(const struct jaco_copies *copies, const struct ja
 	for (size_t i = 0; i < copies->deployment->pieces.n; i++) {
 		const struct wire_piece *piece = &copies->deployment->pieces.v[i];
 
-		if (piece->name && wire_strs_has(&move->carried, piece->name) &&
+		if (needs_is_carried(move, piece->place) &&
 		    jaco_copies_is_used(copies, service, piece->place))
 			return true;
 	}
@@ -174,7 +180,7 @@ static bool needs_is_left(const struct jaco_copies *copies, const struct jaco_ne
 		       (jaco_copies_is_anonymous(copies, copy) &&
 			(move->counts_doubts || needs_uses_carried(copies, move, service)))) &&
 		      (!piece || jaco_records_is_user(piece, service));
-	bool is_carried = piece && piece->name && wire_strs_has(&move->carried, piece->name);
+	bool is_carried = needs_is_carried(move, copy->place);
 	const struct wire_service *user = jaco_records_service(copies->deployment, service);
 	const struct wire_need *need = JACO_FIND(user->needs.v, user->needs.n, .what, copy->place);
 	bool is_provided = to && need && need->settings && !needs_is_lacking(copies, need, to);
@@ -186,7 +192,8 @@ static bool needs_is_left(const struct jaco_copies *copies, const struct jaco_ne
 }
 
 /* The record has no data of jobs, caches and several replicas, nor of a node that cannot look. */
-static const char *needs_find_unrecorded(const struct jaco_copies *copies, const char *service,
+static const char *needs_find_unrecorded(const struct jaco_copies *copies,
+					 const struct jaco_needs_move *move, const char *service,
 					 const struct jaco_copies_member *from)
 {
 	const char *prefix = jaco_copies_replicas(copies, service);
@@ -195,7 +202,8 @@ static const char *needs_find_unrecorded(const struct jaco_copies *copies, const
 	for (size_t i = 0; i < copies->deployment->pieces.n; i++) {
 		const struct wire_piece *piece = &copies->deployment->pieces.v[i];
 
-		if (!piece->name && wire_strs_has(&piece->writers, service) &&
+		if (!piece->name && !needs_is_carried(move, piece->place) &&
+		    wire_strs_has(&piece->writers, service) &&
 		    !(from && jaco_copies_look(copies, from, piece->place).is_shared))
 			return piece->place;
 	}
@@ -224,29 +232,8 @@ static const char *needs_find_left(const struct jaco_copies *copies,
 			return copies->v[i].place;
 	if (!move->counts_doubts && !(service->standby_of && service->replicas > 1))
 		return NULL;
-	return needs_find_unrecorded(copies, service->name, jaco_copies_member(copies, move->from));
-}
-
-struct wire_strs jaco_needs_list_movers(const struct wire_deployment *deployment,
-					struct wire_strs services, struct jaco_arena *arena)
-{
-	struct wire_strs all = {.n = 0};
-
-	for (size_t i = 0; i < services.n; i++)
-		wire_strs_add(&all, services.v[i], arena);
-	for (size_t i = 0; deployment && i < 2 * deployment->services.n;
-	     i++) { /* then their guests */
-		const struct wire_service *guest =
-			&deployment->services.v[i % deployment->services.n];
-		const struct wire_service *owner = jaco_records_find_owner(deployment, guest);
-
-		if (owner && jaco_records_fits_one_node(owner) &&
-		    wire_strs_has(&all, guest->name) != wire_strs_has(&all, owner->name))
-			wire_strs_add(&all,
-				      wire_strs_has(&all, guest->name) ? owner->name : guest->name,
-				      arena);
-	}
-	return all;
+	return needs_find_unrecorded(copies, move, service->name,
+				     jaco_copies_member(copies, move->from));
 }
 
 /* A job finds its node at each run. */
@@ -254,12 +241,10 @@ struct jaco_needs_gap jaco_needs_find_gap(const struct jaco_copies *copies,
 					  const struct jaco_needs_move *move)
 {
 	struct jaco_needs_gap gap = {.service = NULL};
-	struct wire_strs movers =
-		jaco_needs_list_movers(copies->deployment, move->services, copies->arena);
 
-	for (size_t i = 0; i < movers.n && !gap.is_fatal; i++) {
+	for (size_t i = 0; i < move->services.n && !gap.is_fatal; i++) {
 		const struct wire_service *service =
-			jaco_records_service(copies->deployment, movers.v[i]);
+			jaco_records_service(copies->deployment, move->services.v[i]);
 
 		if (!service)
 			continue;
@@ -300,14 +285,18 @@ const char *jaco_needs_name(const struct wire_need *need, struct jaco_arena *are
 const char *jaco_needs_describe(const struct jaco_needs_gap *gap, const char *to,
 				struct jaco_arena *arena)
 {
+	const char *service =
+		gap->deployment ? jaco_arena_printf(arena, "%s/%s", gap->deployment, gap->service)
+				: gap->service;
+
 	if (gap->need)
-		return jaco_arena_printf(arena, "%s needs %s, which %s lacks", gap->service,
+		return jaco_arena_printf(arena, "%s needs %s, which %s lacks", service,
 					 jaco_needs_name(gap->need, arena), to);
-	return jaco_arena_printf(
-		arena, "%s has data in %s, which is not copied to %s", gap->service,
-		jaco_str_starts(gap->place, JACO_REPLICA_VOLUME_PREFIX) ? "an anonymous volume"
-									: gap->place,
-		to);
+	return jaco_arena_printf(arena, "%s has data in %s, which is not copied to %s", service,
+				 jaco_str_starts(gap->place, JACO_REPLICA_VOLUME_PREFIX)
+					 ? "an anonymous volume"
+					 : gap->place,
+				 to);
 }
 
 static const char *needs_find_label(const void *ctx, const char *name)

@@ -14,6 +14,7 @@ struct jaco_needs_gap {
 	const struct wire_need *need; /* that the other node lacks; or NULL, and */
 	const char *place;            /* this data stays behind */
 	bool is_fatal;                /* no container can start there */
+	const char *deployment; /* of @service, if that only shares data with the one that moves */
 };
 
 /* Must a node look at the path need.what? */
@@ -36,15 +37,11 @@ const struct wire_need *jaco_needs_find_unmet(const struct jaco_copies *copies,
 int jaco_needs_check_placement(const struct wire_service *service, const struct wire_node *node,
 			       struct jaco_err *err);
 
-/* @services, and those that move with them because they share a namespace. */
-struct wire_strs jaco_needs_list_movers(const struct wire_deployment *deployment,
-					struct wire_strs services, struct jaco_arena *arena);
-
 /* A change of nodes. */
 struct jaco_needs_move {
 	const char *from, *to;
-	struct wire_strs services;
-	struct wire_strs carried; /* the names of the volumes and directories that move too */
+	struct wire_strs services; /* all that move, see group.h */
+	struct wire_strs carried;  /* the places of the data that moves too */
 	/* A person decides, so any data that may stay counts, and is reported beside a need. */
 	bool counts_doubts;
 };

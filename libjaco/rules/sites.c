@@ -30,7 +30,7 @@ struct sites {
 	const struct jaco_copies *copies;
 	const struct wire_deployment *deployment;
 	struct jaco_site *v;
-	size_t *parents;   /* of the services that need one node */
+	size_t *roots;     /* of the groups that have yet to find their node */
 	bool *is_gathered; /* by the root of such a group */
 };
 
@@ -362,19 +362,7 @@ static uint64_t sites_list_spare(const struct sites *sites, const struct wire_se
 
 static size_t sites_find_root(const struct sites *sites, const struct wire_service *service)
 {
-	size_t *parents = sites->parents, i = (size_t)(service - sites->deployment->services.v);
-
-	while (parents[i] != i)
-		i = parents[i] = parents[parents[i]];
-	return i;
-}
-
-static void sites_join(const struct sites *sites, const struct wire_service *a,
-		       const struct wire_service *b)
-{
-	size_t root = sites_find_root(sites, a);
-
-	sites->parents[sites_find_root(sites, b)] = root;
+	return sites->roots[service - sites->deployment->services.v];
 }
 
 static bool sites_may_join(const struct wire_service *service)
@@ -407,49 +395,65 @@ static bool sites_is_unsettled(const struct sites *sites, const struct wire_piec
 	       (piece->name || !sites_is_network_mount(sites->copies, piece->place));
 }
 
-static void sites_join_users(const struct sites *sites, const struct wire_piece *piece)
+/* Data that has its node ties each user directly.  Services that only read a volume still get one
+ * standby, but those that are apart already stay so, since they work without it. */
+static bool sites_ties_unsettled(const void *ctx, const struct wire_piece *piece,
+				 const struct wire_service *service)
 {
-	const struct wire_service *first = NULL, *service;
-
-	for (size_t i = 0; (service = jaco_records_get_user(sites->deployment, piece, i)); i++) {
-		if (!sites_may_join(service) || (!first && i >= piece->writers.n))
-			continue;
-		first = first ? first : service;
-		sites_join(sites, first, service);
-		if (!piece->name && service != first)
-			sites_of(sites, first)->group = sites_of(sites, service)->group =
-				piece->place;
-	}
-}
-
-/* Services that only read a volume still get one standby, which needs them on one node.  Those that
- * are apart already stay so, since they work without it. */
-static void sites_join_readers(const struct sites *sites, const struct wire_piece *piece)
-{
-	const struct wire_service *first = NULL, *service;
+	const struct sites *sites = ctx;
 	uint64_t nodes = JACO_SITES_ANYWHERE;
+	const struct wire_service *other;
 
-	if (!piece->name || piece->writers.n > 0 ||
+	if (!piece || !sites_may_join(service))
+		return sites_may_join(service);
+	for (size_t i = 0; i < piece->writers.n; i++)
+		if (sites_may_join(jaco_records_get_user(sites->deployment, piece, i)))
+			return sites_is_unsettled(sites, piece);
+	if (!piece->name || piece->writers.n > 0 || !service->standby_of ||
 	    jaco_copies_is_recorded(sites->copies, piece->place, false))
-		return;
-	for (size_t i = 0; (service = jaco_records_get_user(sites->deployment, piece, i)); i++) {
-		if (!sites_may_join(service) || !service->standby_of ||
-		    !(nodes & sites_of(sites, service)->nodes))
-			continue;
-		nodes &= sites_of(sites, service)->nodes;
-		first = first ? first : service;
-		sites_join(sites, first, service);
-	}
+		return false;
+	for (size_t i = 0;
+	     (other = jaco_records_get_user(sites->deployment, piece, i)) && other != service; i++)
+		if (sites_may_join(other) && (nodes & sites_of(sites, other)->nodes))
+			nodes &= sites_of(sites, other)->nodes;
+	return nodes & sites_of(sites, service)->nodes;
 }
 
-static void sites_join_owner(const struct sites *sites, const struct wire_service *guest)
+/* What nobody writes must not draw a service away from the writer of its other data. */
+static bool sites_ties_written(const void *ctx, const struct wire_piece *piece,
+			       const struct wire_service *service)
 {
-	const struct wire_service *owner = jaco_records_find_owner(sites->deployment, guest);
+	if (!piece || piece->writers.n == 0 || service->job ||
+	    service->placement == JACO_PLACE_GLOBAL)
+		return false;
+	return piece->name || sites_ties_unsettled(ctx, piece, service);
+}
 
-	if (!sites_may_join(guest) || !sites_may_join(owner))
-		return;
-	sites_join(sites, owner, guest);
-	sites_of(sites, owner)->is_drawn |= sites_of(sites, guest)->moved != 0;
+/* A job goes where its data is, but ties no services together. */
+static void sites_name_groups(const struct sites *sites)
+{
+	const struct wire_deployment *deployment = sites->deployment;
+	const size_t *roots =
+		jaco_group_divide(deployment, sites_ties_written, sites, sites->copies->arena);
+
+	for (size_t i = 0; i < deployment->pieces.n; i++) {
+		const struct wire_piece *piece = &deployment->pieces.v[i];
+		const struct wire_service *user;
+		const char *group = NULL;
+		size_t n = 0;
+
+		for (size_t k = 0; (user = jaco_records_get_user(deployment, piece, k)); k++)
+			if (sites_ties_written(sites, piece, user) && n++ == 0)
+				group = deployment->services.v[roots[user - deployment->services.v]]
+						.name;
+		for (size_t k = 0; group && (user = jaco_records_get_user(deployment, piece, k));
+		     k++) {
+			if (user->job ? !piece->name : !sites_ties_written(sites, piece, user))
+				continue;
+			sites_of(sites, user)->group = group;
+			sites_of(sites, user)->shares_data |= user->job || n > 1;
+		}
+	}
 }
 
 /* The node of @writer among @nodes, if it will stay there; else 0. */
@@ -537,15 +541,12 @@ struct jaco_site *jaco_sites_decide(const struct jaco_copies *copies, bool *out_
 	const struct wire_piece *pieces = deployment->pieces.v;
 	size_t n = deployment->services.n;
 	struct sites sites = {copies, deployment,
-			      jaco_arena_alloc_n(copies->arena, n + 1, sizeof(*sites.v)),
-			      jaco_arena_alloc_n(copies->arena, n + 1, sizeof(*sites.parents)),
+			      jaco_arena_alloc_n(copies->arena, n + 1, sizeof(*sites.v)), NULL,
 			      jaco_arena_alloc_n(copies->arena, n + 1, sizeof(*sites.is_gathered))};
 
 	*out_is_early = false;
-	for (size_t i = 0; i < n; i++) {
+	for (size_t i = 0; i < n; i++)
 		sites.v[i].nodes = JACO_SITES_ANYWHERE;
-		sites.parents[i] = i;
-	}
 	if (copies->n_members == 0)
 		return sites.v;
 	for (size_t i = 0; i < copies->n; i++)
@@ -559,19 +560,19 @@ struct jaco_site *jaco_sites_decide(const struct jaco_copies *copies, bool *out_
 	sites_follow_all(&sites, false);
 	for (size_t i = 0; i < n; i++) {
 		const struct wire_service *service = &deployment->services.v[i];
+		const struct wire_service *owner = jaco_records_find_owner(deployment, service);
 
 		sites_follow_needs(&sites, service);
-		sites_join_owner(&sites, service);
+		if (sites_may_join(service) && sites_may_join(owner))
+			sites_of(&sites, owner)->is_drawn |= sites.v[i].moved != 0;
 		for (size_t k = 0; k < service->needs.n; k++)
 			if (copies->n_members > 1 || service->needs.v[k].kind != JACO_NEED_FILES)
 				*out_is_early |= sites_is_early(copies, service->needs.v[k].what);
 	}
-	for (size_t i = 0; i < deployment->pieces.n; i++) {
+	for (size_t i = 0; i < deployment->pieces.n; i++)
 		*out_is_early |= copies->n_members > 1 && sites_is_early(copies, pieces[i].place);
-		if (sites_is_unsettled(&sites, &pieces[i]))
-			sites_join_users(&sites, &pieces[i]);
-		sites_join_readers(&sites, &pieces[i]);
-	}
+	sites.roots = jaco_group_divide(deployment, sites_ties_unsettled, &sites, copies->arena);
+	sites_name_groups(&sites);
 	sites_share(&sites);
 	for (size_t i = 0; i < deployment->pieces.n; i++)
 		if (sites_is_unsettled(&sites, &pieces[i]))

@@ -29,7 +29,8 @@ struct jaco_site {
 	const struct wire_need *need; /* or by this; may be NULL */
 	bool is_new;        /* it is placed, but has never run, so it has no home */
 	bool is_drawn;      /* to data of others that it has not seen yet, or to its guest */
-	const char *group;  /* a path that it shares with others, who need one node; or NULL */
+	const char *group; /* the same for all that written data ties together; NULL: it has none */
+	bool shares_data;  /* with another service, which it follows */
 	/* It follows @tie.  No node satisfies @conflict as well, unless that has no place. */
 	struct jaco_sites_tie tie, conflict;
 };

@@ -14,6 +14,7 @@
 #include "libjaco/model/faults.h"
 #include "libjaco/model/ids.h"
 #include "libjaco/rules/copies.h"
+#include "libjaco/rules/group.h"
 #include "libjaco/rules/liveness.h"
 #include "libjaco/wire/records.h"
 
@@ -95,12 +96,22 @@ struct jaco_needs_gap jaco_standby_find_gap(const struct jaco_view *view,
 					    const char *from, const char *to)
 {
 	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
-	struct jaco_copies copies = jaco_copies_read(view, deployment, &arena);
-	struct jaco_needs_move move = {from, to, policy->services};
+	struct jaco_group group = jaco_group_find(view, deployment, policy->services, &arena);
+	struct jaco_needs_gap gap = {.service = NULL};
+	struct jaco_needs_move move = {from, to};
 
-	for (size_t i = 0; i < policy->data.n; i++)
-		wire_strs_add(&move.carried, policy->data.v[i].key, &arena);
-	return jaco_needs_find_gap(&copies, &move);
+	for (size_t i = 0; i < deployment->pieces.n; i++)
+		if (wire_dict_get(&policy->data,
+				  deployment->pieces.v[i].name ? deployment->pieces.v[i].name : ""))
+			wire_strs_add(&move.carried, deployment->pieces.v[i].place, &arena);
+	for (size_t i = 0; i < group.n && !gap.service; i++) {
+		struct jaco_copies copies = jaco_copies_read(view, group.v[i].deployment, &arena);
+
+		move.services = group.v[i].services;
+		gap = jaco_needs_find_gap(&copies, &move);
+		gap.deployment = i > 0 ? copies.deployment->name : NULL;
+	}
+	return gap;
 }
 
 int64_t jaco_standby_max_loss_ms(const struct wire_standby_policy *policy)

@@ -1,13 +1,16 @@
 # SPDX-License-Identifier: Apache-2.0
 """Two deployments that mount one volume find the same data after each kind of switch."""
 import contextlib
+import json
+import pathlib
 import random
 
 import pytest
 
 from generated_data import add_guest, import_piece, release_and_roll_back, restore_piece
+from generated_deployment import Deployment, server
 from generated_failures import lose
-from generated_life import NODES, Life
+from generated_life import LOSS_S, NODES, Life
 from generated_project import Project, Service
 from generated_simulator import Simulated
 
@@ -33,3 +36,85 @@ def test_both_follow_a_switch(switch, is_writer, version):
         release_and_roll_back(life, volume)
         life.recover()
         assert life.ledger.find_source("v1") != volume
+
+
+@pytest.fixture
+def site():
+    with contextlib.closing(Simulated()) as cluster:
+        site = Deployment(cluster)
+        site.apply({"db": server(volumes=["files:/data"])}, "protect: true\nbackup: off\n")
+        yield site
+
+
+def apply_scanner(site):
+    """It shares the volume of gen, and has one of its own with the same name."""
+    service = server(volumes=["shared:/data", "files:/data/own"])
+    service["environment"]["SERVICE"] = "scan"
+    directory = pathlib.Path(site.cluster.home, "scanner")
+    directory.mkdir()
+    (directory / "jaco.yaml").write_text("deployment: scanner\n")
+    (directory / "compose.yaml").write_text(json.dumps({
+        "services": {"scan": service}, "volumes": {"shared": {"external": True, "name": "jaco_gen_files"}, "files": {}}}))
+    site.run("apply", str(directory), "--wait")
+    site.settle()
+    return site.running("scan")[0]
+
+
+def check_scanner(site, before):
+    site.settle()
+    (db,), (scan,) = site.running("db"), site.running("scan")
+    assert db["node"] == scan["node"] != before["node"]
+    assert db["mounts"]["/data"]["source"] == scan["mounts"]["/data"]["source"]
+    assert before["mark"] in scan["found"]["/data/own"] and before["mark"] in scan["found"]["/data"]
+
+
+def test_move_takes_the_other_data_of_a_second_deployment(site):
+    before = apply_scanner(site)
+    assert "scanner/scan uses this data too" in site.run(
+        "volume", "move", "gen/files", min(set(NODES) - {before["node"]}))
+    check_scanner(site, before)
+
+
+def test_data_that_only_a_second_deployment_has_is_named_and_can_follow_a_promotion(site):
+    before = apply_scanner(site)
+    assert "scanner/scan has data in jaco_scanner_files" in site.cluster.jaco("status", "gen")[1]
+    assert "scanner/scan has data" in site.refuse("promote", "gen/db", "--yes")
+    site.cluster.power(before["node"], False)
+    site.cluster.settle(LOSS_S, None)
+    assert not site.running("db")
+    assert "scanner/scan does not run on the new data" in site.run("promote", "gen/db", "--yes", "--timeout", "5m")
+    site.cluster.power(before["node"], True)
+    site.settle()
+    assert not site.running("scan")
+    site.follow([line.replace("HOST", *site.nodes("db")) for line in site.advice("scanner")[:3]], "scanner")
+    check_scanner(site, before)
+
+
+def test_standby_covers_the_data_of_a_second_deployment_once_its_service_mounts_it(site):
+    before = apply_scanner(site)
+    assert "mount that volume in gen/db too" in " ".join(site.cluster.jaco("status", "gen")[1].split())
+    compose = pathlib.Path(site.cluster.directory, "compose.yaml")
+    content = json.loads(compose.read_text())
+    content["services"]["db"]["volumes"].append("scans:/data/scans")
+    content["volumes"]["scans"] = {"external": True, "name": "jaco_scanner_files"}
+    compose.write_text(json.dumps(content))
+    site.run("apply", "--wait")
+    site.settle()
+    site.run("promote", "gen/db", "--yes")
+    check_scanner(site, before)
+
+
+def test_chain_of_volumes_is_on_one_node_and_moves_as_one(site):
+    site.apply({"db": server(volumes=["files:/data"]), "a": server(volumes=["v1:/data"]),
+                "b": server(volumes=["v3:/data"]), "c": server(volumes=["v1:/data/1", "v2:/data/2"]),
+                "d": server(volumes=["v2:/data/2", "v3:/data/3"])}, "protect: true\nbackup: off\n")
+    (home,) = {node for name in "abcd" for node in site.nodes(name)}
+    target, db = min(set(NODES) - {home}), site.running("db")
+    site.run("volume", "move", "gen/v1", target)
+    site.settle()
+    assert [node for name in "abcd" for node in site.nodes(name)] == [target] * 4 and site.running("db") == db
+
+
+def test_new_deployment_finds_a_volume_by_its_name_in_the_files_of_its_owner(site):
+    site.run("promote", "gen/db", "--yes")
+    assert apply_scanner(site)["mounts"]["/data"]["source"] == site.running("db")[0]["mounts"]["/data"]["source"]

@@ -6,7 +6,10 @@
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/keys.h"
 #include "libjaco/model/manifest/data/pieces.h"
+#include "libjaco/model/manifest/yaml/read.h"
+#include "libjaco/rules/group.h"
 #include "libjaco/rules/needs.h"
+#include "libjaco/rules/sites.h"
 #include "libjaco/wire/records.h"
 
 #define QUESTIONS_MAX 64 /* of the reply */
@@ -19,6 +22,8 @@ struct move {
 	const struct jaco_manifest *manifest;
 	const struct wire_node *target;
 	struct jaco_copies copies;
+	struct wire_strs carried;     /* the places of all data of the group */
+	const char *guest;            /* the name of @deployment, if another one was asked for */
 	struct jaco_strings together; /* volumes, with or without data */
 	struct jaco_strings in_use;   /* those that a replica on the old node mounts */
 	struct move_plan *out;
@@ -54,11 +59,27 @@ static enum jaco_access move_access(const struct move *move, const struct jaco_s
 
 static struct jaco_needs_gap move_find_gap(const struct move *move, const char *service)
 {
-	struct jaco_needs_move change = {
-		move->asked->from_node, move->asked->node, .services = {&service, 1},
-		.carried = {move->together.items, move->together.n}, .counts_doubts = true};
+	struct jaco_needs_move change = {move->asked->from_node, move->asked->node,
+					 .services = {&service, 1}, .carried = move->carried,
+					 .counts_doubts = true};
+	struct jaco_needs_gap gap = jaco_needs_find_gap(&move->copies, &change);
 
-	return jaco_needs_find_gap(&move->copies, &change);
+	gap.deployment = move->guest;
+	return gap;
+}
+
+/* Has a takeover of shared data left @service on the new node, without this data? */
+static bool move_is_awaited(const struct move *move, const struct jaco_service *service)
+{
+	for (size_t i = 0; i < move->copies.n; i++) {
+		const struct wire_copy *copy = &move->copies.v[i];
+
+		if (jaco_str_eq(copy->node, move->asked->from_node) &&
+		    wire_strs_has(&copy->users, service->name) &&
+		    jaco_copies_check(&move->copies, copy) == JACO_COPY_BARRED)
+			return true;
+	}
+	return false;
 }
 
 /* A writer on another node has the current data: that on the old node would be a stale copy. */
@@ -75,8 +96,9 @@ static int move_check_service(struct move *move, const struct jaco_service *serv
 		gap.need ? jaco_needs_describe(&gap, move->asked->node, move->arena) : NULL;
 
 	/* replicas that each have their own data cannot be placed individually */
-	if (stored && (!jaco_records_fits_one_node(stored) ||
-		       (hosts.n > 1 && jaco_records_has_copies(stored))))
+	if (stored && move_access(move, service) &&
+	    (!jaco_records_fits_one_node(stored) ||
+	     (hosts.n > 1 && jaco_records_has_copies(stored))))
 		return jaco_err_set(err, JACO_CONFLICT,
 				    "%s has several replicas, and each may have its own data; only "
 				    "a single copy can move",
@@ -85,6 +107,9 @@ static int move_check_service(struct move *move, const struct jaco_service *serv
 		return -(int)err->code;
 	if (owner && jaco_needs_check_placement(owner, move->target, err) < 0)
 		return jaco_err_pass(err);
+	if (move->guest && gap.place && !service->job) /* nobody could agree for it */
+		return jaco_err_set(err, JACO_CONFLICT, "%s",
+				    jaco_needs_describe(&gap, move->asked->node, move->arena));
 	if (lack && gap.is_fatal)
 		return jaco_err_set(err, JACO_CONFLICT, "%s", lack);
 	if (lack)
@@ -99,7 +124,7 @@ static int move_check_service(struct move *move, const struct jaco_service *serv
 	if (wire_strs_has(&hosts, from))
 		jaco_pieces_add_names(&move->in_use, service, move->arena);
 	for (size_t i = 0; i < hosts.n && move_access(move, service) == JACO_ACCESS_WRITE; i++)
-		if (!jaco_str_eq(hosts.v[i], from))
+		if (!jaco_str_eq(hosts.v[i], from) && !move_is_awaited(move, service))
 			return jaco_err_set(err, JACO_CONFLICT, "%s has its data on %s, not on %s",
 					    service->name, hosts.v[i], from);
 	return 0;
@@ -107,13 +132,23 @@ static int move_check_service(struct move *move, const struct jaco_service *serv
 
 /* --- volumes --- */
 
+/* Data that several deployments mount is copied once. */
+static void move_add(const struct move *move, const char *name, const char *place)
+{
+	struct move_plan *out = move->out;
+
+	if (!JACO_FIND(out->v, out->n, .from, place))
+		*JACO_ARENA_APPEND(move->arena, out->v, out->n) = (struct wire_operation_volume){
+			.name = name, .from = place, .deployment = move->guest};
+}
+
 /* For a volume that the old node does not have. */
 static int move_check_absent(const struct move *move, const struct jaco_volume *volume,
 			     struct jaco_err *err)
 {
 	const struct wire_operation *asked = move->asked;
 
-	if (jaco_str_eq(volume->name, asked->part))
+	if (!move->guest && jaco_str_eq(volume->name, asked->part))
 		return jaco_err_set(err, JACO_PATH_NOT_FOUND, "%s has no data of %s/%s",
 				    asked->from_node, asked->deployment, asked->part);
 	JACO_VIEW_FOREACH_RECORD(move->facts->view, "/node/", wire_node, node)
@@ -122,45 +157,6 @@ static int move_check_absent(const struct move *move, const struct jaco_volume *
 					    asked->part, asked->from_node, volume->name,
 					    node->host);
 	return 0;
-}
-
-/* A service without replicas counts, since it will start on the node that has the data. */
-static void move_ask_about_deployment(const struct move *move, const struct wire_deployment *other,
-				      const char *engine_name)
-{
-	const char *from = move->asked->from_node;
-
-	for (size_t i = 0; i < other->services.n; i++) {
-		const struct wire_service *service = &other->services.v[i];
-		struct wire_strs hosts;
-
-		if (!wire_strs_has(&service->volumes, engine_name) &&
-		    !wire_strs_has(&service->directories, engine_name))
-			continue;
-		hosts = move_list_hosts(move, other->name, service->name);
-		if (hosts.n == 0 || wire_strs_has(&hosts, from))
-			move_ask(move,
-				 jaco_arena_printf(
-					 move->arena,
-					 "%s/%s also uses %s on %s. If it writes there, it is "
-					 "stopped for the end of the copy. It stays on %s and "
-					 "will not see what %s writes afterwards.",
-					 other->name, service->name, engine_name, from, from,
-					 move->deployment->name));
-	}
-}
-
-static void move_ask_about_others(const struct move *move, const struct jaco_volume *volume)
-{
-	JACO_VIEW_FOREACH_RECORD(move->facts->view, "/deployment/", wire_deployment, other)
-		if (!jaco_str_eq(other->name, move->deployment->name))
-			move_ask_about_deployment(move, other, volume->engine_name);
-	if (volume->is_external && !volume->is_kept)
-		move_ask(move, jaco_arena_printf(move->arena,
-						 "volume %s is external, so others may be using %s "
-						 "on %s; %s gets its own copy.",
-						 volume->name, volume->engine_name,
-						 move->asked->from_node, move->deployment->name));
 }
 
 /* The copy takes the place of the directory that the new node has at that path. */
@@ -189,9 +185,8 @@ static int move_check_directory(const struct move *move, const struct jaco_direc
 			continue;
 		if (move_check_directory_users(move, other, directory->path, err) < 0)
 			return -(int)err->code;
-		move_ask_about_deployment(move, other, directory->path);
 	}
-	wire_strs_add(&move->out->volumes, directory->name, move->arena);
+	move_add(move, directory->name, directory->path);
 	return 0;
 }
 
@@ -234,8 +229,14 @@ static int move_check_volume(const struct move *move, const char *name, struct j
 	if (!jaco_str_is_in(name, move->in_use.items, move->in_use.n) &&
 	    !volume_is_on_node(move->facts, move->asked->from_node, volume->engine_name))
 		return move_check_absent(move, volume, err);
-	wire_strs_add(&move->out->volumes, name, move->arena);
-	move_ask_about_others(move, volume);
+	if (volume->is_external && !volume->is_kept &&
+	    !JACO_FIND(move->out->v, move->out->n, .from, volume->engine_name))
+		move_ask(move, jaco_arena_printf(move->arena,
+						 "volume %s is external, so others may be using %s "
+						 "on %s; %s gets its own copy.",
+						 volume->name, volume->engine_name,
+						 move->asked->from_node, move->deployment->name));
+	move_add(move, name, volume->engine_name);
 	return 0;
 }
 
@@ -252,32 +253,88 @@ static int move_check_target(struct move *move, struct jaco_err *err)
 	return 0;
 }
 
+/* Has a switch taken @piece to the new node already? */
+static bool move_has_arrived(const struct move *move, const struct wire_piece *piece)
+{
+	const struct wire_data *record = jaco_data_find(&move->copies.data, piece->place);
+
+	return record && record->epoch && jaco_str_eq(record->node, move->asked->node) &&
+	       !jaco_sites_has(&move->copies, jaco_copies_locate(&move->copies, NULL, piece->place),
+			       move->asked->from_node);
+}
+
+/* @move has the manifest of @part. */
+static int move_check_part(struct move move, const struct jaco_group_part *part,
+			   struct jaco_err *err)
+{
+	move.deployment = part->deployment;
+	move.copies = jaco_copies_read_current(move.facts->view, move.deployment, move.arena);
+	if (!move.guest)
+		jaco_strings_add(move.arena, &move.together, move.asked->part);
+	for (size_t i = 0; i < move.deployment->pieces.n; i++) {
+		const struct wire_piece *piece = &move.deployment->pieces.v[i];
+
+		if (jaco_group_has_piece(part, piece) && !move_has_arrived(&move, piece) &&
+		    !jaco_str_is_in(piece->name, move.together.items, move.together.n))
+			jaco_strings_add(move.arena, &move.together, piece->name);
+	}
+	for (size_t i = 0; i < move.manifest->n_services; i++)
+		if (wire_strs_has(&part->services, move.manifest->services[i].name) &&
+		    move_check_service(&move, &move.manifest->services[i], err) < 0)
+			return jaco_err_pass(err);
+	for (size_t i = 0; i < move.together.n; i++)
+		if (move_check_volume(&move, move.together.items[i], err) < 0)
+			return jaco_err_pass(err);
+	return 0;
+}
+
+/* An older member stores neither the table of data nor the sharers. */
+static struct jaco_group move_find_group(const struct move *move)
+{
+	struct wire_deployment *own =
+		jaco_arena_memdup(move->arena, move->deployment, sizeof(*own));
+	const struct jaco_manifest *manifest = move->manifest;
+	const char *name = move->asked->part;
+	struct wire_strs users = {.n = 0};
+
+	jaco_records_set_pieces(own, manifest, move->arena);
+	own->sharers = move->facts->sharers;
+	for (size_t i = 0; i < manifest->n_services; i++)
+		if (jaco_pieces_access_to_any(manifest, &manifest->services[i],
+					      &(struct jaco_strings){&name, 1}))
+			wire_strs_add(&users, manifest->services[i].name, move->arena);
+	return jaco_group_find(move->facts->view, own, users, move->arena);
+}
+
 int move_plan(const struct api_facts *facts, const struct wire_operation *move,
 	      const struct wire_deployment *deployment, const struct jaco_manifest *manifest,
 	      struct move_plan *out, struct jaco_err *err)
 {
-	struct jaco_arena *arena = facts->arena;
 	struct move work = {.facts = facts,
-			    .arena = arena,
+			    .arena = facts->arena,
 			    .asked = move,
 			    .deployment = deployment,
 			    .manifest = manifest,
 			    .out = out};
+	struct jaco_group group = move_find_group(&work);
 
-	*out = (struct move_plan){.volumes.n = 0};
+	*out = (struct move_plan){.n = 0};
 	if (move_check_target(&work, err) < 0)
 		return jaco_err_pass(err);
-	work.copies = jaco_copies_read_current(facts->view, deployment, facts->arena);
-	work.together = (struct jaco_strings){jaco_arena_append(arena, NULL, 0, sizeof(char *)), 1};
-	work.together.items[0] = move->part;
-	jaco_pieces_join(&work.together, manifest, SIZE_MAX, true, arena);
-	for (size_t i = 0; i < manifest->n_services; i++)
-		if (move_access(&work, &manifest->services[i]) &&
-		    move_check_service(&work, &manifest->services[i], err) < 0)
-			return -(int)err->code;
-	for (size_t i = 0; i < work.together.n; i++)
-		if (move_check_volume(&work, work.together.items[i], err) < 0)
-			return -(int)err->code;
+	for (size_t i = 0; i < group.n; i++)
+		for (size_t k = 0; k < group.v[i].deployment->pieces.n; k++)
+			if (jaco_group_has_piece(&group.v[i], &group.v[i].deployment->pieces.v[k]))
+				wire_strs_add(&work.carried,
+					      group.v[i].deployment->pieces.v[k].place, work.arena);
+	if (move_check_part(work, &group.v[0], err) < 0)
+		return jaco_err_pass(err);
+	for (size_t i = 1; i < group.n; i++) {
+		work.guest = group.v[i].deployment->name;
+		work.manifest = deploy_read_manifest(facts, group.v[i].deployment, err);
+		if (!work.manifest || move_check_part(work, &group.v[i], err) < 0)
+			return jaco_err_wrap(err, "%s uses this data too, and cannot follow it",
+					     work.guest);
+	}
 	return 0;
 }
 
@@ -285,21 +342,18 @@ int move_recheck(const struct api_facts *facts, const struct wire_operation *mov
 		 const struct wire_deployment *deployment, const struct jaco_manifest *manifest,
 		 struct jaco_err *err)
 {
-	struct wire_strs copied = {.n = 0};
 	struct move_plan now;
 
 	if (move->reverted) /* the services have run on that node before */
 		return 0;
 	if (move_plan(facts, move, deployment, manifest, &now, err) < 0)
 		return -(int)err->code;
-	for (size_t i = 0; i < move->volumes.n; i++)
-		wire_strs_add(&copied, move->volumes.v[i].name, facts->arena);
-	for (size_t i = 0; i < now.volumes.n; i++)
-		if (!wire_strs_has(&copied, now.volumes.v[i]))
+	for (size_t i = 0; i < now.n; i++)
+		if (!JACO_FIND(move->volumes.v, move->volumes.n, .from, now.v[i].from))
 			return jaco_err_set(
 				err, JACO_CONFLICT,
 				"volume %s came into use during the copy, and would stay "
 				"behind",
-				now.volumes.v[i]);
+				now.v[i].name);
 	return 0;
 }

@@ -10,7 +10,8 @@
 #include "libjaco/model/manifest/manifest.h"
 
 struct move_plan {
-	struct wire_strs volumes;   /* names in the compose file; those without data are left out */
+	struct wire_operation_volume *v; /* the data of the group that exists; to is not set */
+	size_t n;
 	struct wire_strs questions; /* consequences that the user must accept */
 };
 

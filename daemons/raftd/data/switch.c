@@ -101,14 +101,28 @@ static void switch_bind(struct ledger *ledger, struct wire_data *record,
 						    .volume = directory ? directory->name : NULL});
 }
 
+static bool switch_declares(const struct jaco_manifest *manifest, const char *place)
+{
+	return JACO_FIND(manifest->volumes, manifest->n_volumes, .engine_name, place) ||
+	       jaco_manifest_directory(manifest, place) ||
+	       jaco_pieces_access_by_any(manifest, place);
+}
+
 /* A deployment that has its own data at that place, on another node, gets a record of its own. */
 static void switch_record(struct ledger *ledger, const struct jaco_manifest *manifest,
 			  const struct switch_guest *guests, struct wire_pair place,
 			  const char *node)
 {
-	struct wire_data *record = ledger_get(ledger, manifest->deployment, place.key);
-	size_t at = (size_t)(record - ledger->data.v);
+	struct wire_data *record;
+	size_t at;
 
+	/* a move also takes data that only another deployment mounts */
+	for (size_t i = 0; i < ledger->facts->sharers.n && !switch_declares(manifest, place.key);
+	     i++)
+		if (wire_dict_get(&guests[i].change.places, place.key))
+			manifest = guests[i].manifest;
+	record = ledger_get(ledger, manifest->deployment, place.key);
+	at = (size_t)(record - ledger->data.v);
 	if (record->epoch == ledger->epoch) /* it is mounted twice */
 		return;
 	switch_bind(ledger, record, manifest);

@@ -22,7 +22,8 @@ static int operation_data_add(const struct operation_draft *draft, struct wire_o
 {
 	struct wire_operation *out = draft->out;
 
-	if (JACO_FIND(out->volumes.v, out->volumes.n, .name, one.name))
+	if (JACO_FIND(out->volumes.v, out->volumes.n, .name, one.name) &&
+	    JACO_FIND(out->volumes.v, out->volumes.n, .from, one.from))
 		return 0;
 	if (out->volumes.n == OPERATION_VOLUMES_MAX)
 		return jaco_err_set(err, JACO_LIMIT_EXCEEDED, "at most %d volumes can be replaced",
@@ -62,8 +63,8 @@ static int operation_data_add_path(const struct operation_draft *draft,
 	return operation_data_add(draft, one, err);
 }
 
-int operation_data_add_directory(const struct operation_draft *draft, const char *name,
-				 const char *path, struct jaco_err *err)
+static int operation_data_add_directory(const struct operation_draft *draft, const char *name,
+					const char *path, struct jaco_err *err)
 {
 	return operation_data_add_path(
 		draft, (struct wire_operation_volume){.name = name, .from = path}, err);
@@ -128,6 +129,22 @@ int operation_data_add_volume(const struct operation_draft *draft, const char *n
 		return operation_data_add_device(draft, volume, device, err);
 	one.from = volume->engine_name;
 	one.to = jaco_operation_name_volume(out, name, draft->call->arena);
+	return operation_data_add(draft, one, err);
+}
+
+int operation_data_add_moved(const struct operation_draft *draft, struct wire_operation_volume one,
+			     struct jaco_err *err)
+{
+	struct wire_operation owner = *draft->out;
+
+	if (one.deployment &&
+	    feature_gate_require_for(draft->facts, JACO_FEATURE_DATA,
+				     "moving the data of several deployments", err) < 0)
+		return jaco_err_pass(err);
+	if (*one.from == '/')
+		return operation_data_add_path(draft, one, err);
+	owner.deployment = one.deployment ? one.deployment : owner.deployment;
+	one.to = jaco_operation_name_volume(&owner, one.name, draft->call->arena);
 	return operation_data_add(draft, one, err);
 }
 

@@ -27,9 +27,9 @@ struct operation_draft {
 int operation_data_add_volume(const struct operation_draft *draft, const char *name,
 			      struct jaco_err *err);
 
-/* Errors: VALIDATION_FAILED, PERMISSION_DENIED, LIMIT_EXCEEDED. */
-int operation_data_add_directory(const struct operation_draft *draft, const char *name,
-				 const char *path, struct jaco_err *err);
+/* A volume or directory from the plan of a move. */
+int operation_data_add_moved(const struct operation_draft *draft, struct wire_operation_volume one,
+			     struct jaco_err *err);
 
 /* Add a named volume or a host directory. */
 int operation_data_add_mount(const struct operation_draft *draft, const struct jaco_mount *mount,

@@ -298,17 +298,14 @@ static int draft_check_node(const struct operation_draft *draft, const char *hos
 		       : jaco_err_set(err, JACO_NODE_NOT_FOUND, "there is no node %s", host);
 }
 
-static int draft_move_directories(const struct operation_draft *draft,
-				  const struct wire_strs *names, struct jaco_err *err)
+static int draft_move_directories(const struct operation_draft *draft, const struct move_plan *plan,
+				  struct jaco_err *err)
 {
-	for (size_t i = 0; i < names->n; i++) {
-		const struct jaco_directory *one =
-			jaco_manifest_directory(draft->manifest, names->v[i]);
-
-		if (one && (feature_gate_require(draft->facts, JACO_FEATURE_DIRECTORIES, err) < 0 ||
-			    operation_data_add_directory(draft, one->name, one->path, err) < 0))
-			return -(int)err->code;
-	}
+	for (size_t i = 0; i < plan->n; i++)
+		if (*plan->v[i].from == '/' &&
+		    (feature_gate_require(draft->facts, JACO_FEATURE_DIRECTORIES, err) < 0 ||
+		     operation_data_add_moved(draft, plan->v[i], err) < 0))
+			return jaco_err_pass(err);
 	return 0;
 }
 
@@ -347,12 +344,10 @@ static int draft_move(const struct operation_draft *draft, struct jaco_err *err)
 	if (move_plan(draft->facts, out, draft->deployment, draft->manifest, &plan, err) < 0)
 		return -(int)err->code;
 	*draft->questions = plan.questions;
-	for (size_t i = 0; i < plan.volumes.n; i++)
-		if (!jaco_manifest_directory(draft->manifest, plan.volumes.v[i]) &&
-		    operation_data_add_volume(draft, plan.volumes.v[i], err) < 0)
+	for (size_t i = 0; i < plan.n; i++)
+		if (*plan.v[i].from != '/' && operation_data_add_moved(draft, plan.v[i], err) < 0)
 			return -(int)err->code;
-	if (draft_check_scope(draft, err) < 0 ||
-	    draft_move_directories(draft, &plan.volumes, err) < 0)
+	if (draft_check_scope(draft, err) < 0 || draft_move_directories(draft, &plan, err) < 0)
 		return -(int)err->code;
 	return draft_check_node(draft, req->from_node, err);
 }

@@ -84,21 +84,14 @@ static const char *promotion_describe_loss(const struct api_facts *facts,
 				 operation->copied ? " old" : "");
 }
 
-/* What the service would lack on the node of @standby; or NULL. */
-static const char *promotion_describe_gap(const struct api_facts *facts,
-					  const struct wire_standby *standby)
-{
-	struct jaco_needs_gap gap = jaco_standby_see(facts->view, standby).gap;
-
-	return gap.service ? jaco_needs_describe(&gap, standby->node, facts->arena) : NULL;
-}
-
 static int promotion_judge(const struct api_facts *facts, const struct wire_standby *standby,
 			   struct wire_operation *operation, const char **out_question,
 			   struct jaco_err *err)
 {
 	struct jaco_takeover verdict = promotion_decide(facts, standby, operation->abandons);
-	const char *gap = promotion_describe_gap(facts, standby);
+	struct jaco_needs_gap lack = jaco_standby_see(facts->view, standby).gap;
+	const char *gap =
+		lack.service ? jaco_needs_describe(&lack, standby->node, facts->arena) : NULL;
 
 	if (verdict.refusal == JACO_TAKEOVER_UNFIT)
 		return jaco_err_set(
@@ -125,9 +118,10 @@ static int promotion_judge(const struct api_facts *facts, const struct wire_stan
 		*out_question = promotion_describe_loss(facts, operation, troubles[verdict.cause]);
 	}
 	if (gap)
-		*out_question = jaco_arena_printf(facts->arena, "%s%s%s. It starts without that.",
-						  verdict.loses ? *out_question : "",
-						  verdict.loses ? " " : "", gap);
+		*out_question = jaco_arena_printf(
+			facts->arena, "%s%s%s. It %s that.", verdict.loses ? *out_question : "",
+			verdict.loses ? " " : "", gap,
+			lack.deployment && lack.place ? "waits for" : "starts without");
 	return 0;
 }
 

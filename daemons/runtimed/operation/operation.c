@@ -248,7 +248,8 @@ static void operation_create_volume(struct operation *operation,
 				    const struct wire_operation_volume *volume)
 {
 	struct runtimed *rt = operation->fill.rt;
-	const char *deployment = operation->fill.record->deployment;
+	const char *deployment =
+		volume->deployment ? volume->deployment : operation->fill.record->deployment;
 	const struct wire_deployment *owner = jaco_keys_find_deployment(rt->view, deployment);
 
 	operation->call = engine_volume_create(

@@ -7,6 +7,7 @@
 #include "libjaco/base/skew.h"
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/keys.h"
+#include "libjaco/rules/group.h"
 #include "libjaco/rules/loss.h"
 #include "libjaco/rules/operation.h"
 #include "libjaco/rules/reversal.h"
@@ -126,14 +127,12 @@ static const struct world_node *keeper_choose_source(const struct keeper *keeper
 	return holder && holder->is_reachable ? holder : NULL;
 }
 
-static bool keeper_allows(const struct keeper *keeper, const struct world_node *node)
+static bool keeper_allows_part(const struct keeper *keeper, const struct jaco_group_part *part,
+			       const struct world_node *node)
 {
-	struct wire_strs names = jaco_needs_list_movers(
-		keeper->deployment, keeper->owner->standby->services, keeper->arena);
-
-	for (size_t i = 0; i < names.n; i++) {
+	for (size_t i = 0; i < part->services.n; i++) {
 		const struct world_service *service =
-			world_service(keeper->world, keeper->deployment->name, names.v[i]);
+			world_service(keeper->world, part->deployment->name, part->services.v[i]);
 
 		if (service && !service->job && !constraint_allows(service, node))
 			return false;
@@ -150,6 +149,17 @@ static bool keeper_allows(const struct keeper *keeper, const struct world_node *
 					return false;
 			}
 	}
+	return true;
+}
+
+static bool keeper_allows(const struct keeper *keeper, const struct world_node *node)
+{
+	struct jaco_group group = jaco_group_find(keeper->view, keeper->deployment,
+						  keeper->owner->standby->services, keeper->arena);
+
+	for (size_t i = 0; i < group.n; i++)
+		if (!keeper_allows_part(keeper, &group.v[i], node))
+			return false;
 	return true;
 }
 

@@ -61,21 +61,15 @@ void data_add(struct placement *p, const struct world_service *service, size_t n
 {
 	const struct world_node *at = &p->world->nodes[node];
 
-	if (service->job || service->placement == JACO_PLACE_GLOBAL ||
+	if (service->job || !service->group ||
 	    (data_may_move(service) &&
 	     (!at->is_reachable || at->intent != JACO_NODE_INTENT_ACTIVE)) ||
 	    data_is_stale_on(p->world, service, at->name))
 		return;
-	for (size_t i = 0; i < service->n_volumes; i++) {
-		/* it must not draw a service away from the writer of another volume */
-		if (jaco_str_is_in(service->volumes[i], service->unwritten, service->n_unwritten))
-			continue;
-		p->shared = jaco_arena_grow(p->arena, p->shared, &p->cap_shared, p->n_shared + 1,
-					    sizeof(*p->shared));
-		p->shared[p->n_shared++] = (struct placement_volume){
-			node, service->volumes[i],
-			service->placement == JACO_PLACE_HOSTS || is_done, is_done};
-	}
+	p->shared = jaco_arena_grow(p->arena, p->shared, &p->cap_shared, p->n_shared + 1,
+				    sizeof(*p->shared));
+	p->shared[p->n_shared++] = (struct placement_user){
+		node, service, service->placement == JACO_PLACE_HOSTS || is_done, is_done};
 }
 
 /* The rules choose only among these nodes. */
@@ -89,56 +83,20 @@ static bool data_is_candidate(const struct placement *p, size_t i)
 		jaco_str_is_in(node->name, service->holders, service->n_holders));
 }
 
-static bool data_mark_shared(struct placement *p, const struct world_service *user, bool pinned)
+static bool data_mark_group(struct placement *p, bool pinned)
 {
 	bool is_any = false;
 
 	for (size_t i = 0; i < p->n_shared; i++) {
-		const struct placement_volume *volume = &p->shared[i];
+		const struct placement_user *member = &p->shared[i];
 
-		if (volume->is_pinned != pinned || (volume->is_done && p->service->is_stateful) ||
-		    !jaco_str_is_in(volume->name, user->volumes, user->n_volumes) ||
-		    !data_is_candidate(p, volume->node))
+		if (member->is_pinned != pinned || (member->is_done && p->service->is_stateful) ||
+		    !jaco_str_eq(member->service->deployment, p->service->deployment) ||
+		    !jaco_str_eq(member->service->group, p->service->group) ||
+		    !data_is_candidate(p, member->node))
 			continue;
-		p->has_data[volume->node] = is_any = true;
+		p->has_data[member->node] = is_any = true;
 	}
-	return is_any;
-}
-
-static bool data_is_shared(const struct world_service *service, const struct world_service *other)
-{
-	if (other->job || other->is_retired || other->placement == JACO_PLACE_GLOBAL)
-		return false;
-	for (size_t i = 0; i < service->n_volumes; i++)
-		if (jaco_str_is_in(service->volumes[i], other->volumes, other->n_volumes))
-			return true;
-	return false;
-}
-
-/* If a and c each share a volume with b, they need one node before b is placed. */
-static bool data_mark_joined(struct placement *p, bool pinned)
-{
-	const struct world_service *first = p->world->services, *end = first + p->world->n_services;
-	const struct world_service **others;
-	size_t n = 0, n_joined = 0;
-	bool is_any = false;
-
-	others = jaco_alloc_n(p->world->n_services + 1, sizeof(*others));
-	others[n++] = p->service;
-	for (const struct world_service *one = first; one < end; one++)
-		if (one->shares_data && strcmp(one->deployment, p->service->deployment) == 0)
-			others[n++] = one;
-	for (size_t next = 0; next <= n_joined && !is_any; next++) {
-		is_any = data_mark_shared(p, others[next], pinned);
-		for (size_t i = n_joined + 1; i < n; i++)
-			if (data_is_shared(others[next], others[i])) {
-				const struct world_service *joined = others[i];
-
-				others[i] = others[++n_joined];
-				others[n_joined] = joined;
-			}
-	}
-	jaco_free(others);
 	return is_any;
 }
 
@@ -209,19 +167,16 @@ static enum placement_data data_select_rule(struct placement *p)
 	const struct world_service *service = p->service;
 	bool follows_others = service->shares_data && service->placement != JACO_PLACE_HOSTS;
 
-	if (!service->n_volumes && !service->is_together && !service->n_spare)
+	if (!follows_others && !service->is_together && !service->n_spare)
 		return DATA_ANYWHERE;
 	memset(p->has_data, 0, p->world->n_nodes * sizeof(*p->has_data));
 	if (service->is_together && data_mark_together(p))
 		return DATA_SHARED;
-	if (follows_others &&
-	    (data_mark_shared(p, service, false) || data_mark_shared(p, service, true)))
+	if (follows_others && (data_mark_group(p, false) || data_mark_group(p, true)))
 		return DATA_SHARED;
 	if (data_mark_spare(p) || (!p->has_holders && data_is_stranded(p)))
 		return DATA_LEFT;
-	return follows_others && (data_mark_joined(p, false) || data_mark_joined(p, true))
-		       ? DATA_JOINED
-		       : DATA_ANYWHERE;
+	return DATA_ANYWHERE;
 }
 
 static bool data_mark_preferred(struct placement *p)
@@ -247,7 +202,7 @@ void data_select(struct placement *p)
 	p->data = data_select_rule(p);
 	if (!p->has_holders) {
 		if (p->data == DATA_ANYWHERE && data_mark_preferred(p))
-			p->data = DATA_JOINED;
+			p->data = DATA_PREFERRED;
 		return;
 	}
 	for (size_t i = 0; p->data == DATA_ANYWHERE && i < p->world->n_nodes; i++)

@@ -7,12 +7,11 @@
  * first that matches a node applies:
  *
  *   DATA_SHARED    the node of the service's other replicas, if they share one copy of their data
- *   DATA_SHARED    nodes where a service of the deployment, this one included, uses the same
- *                  volume; services pinned to hosts count only if there are no others, and so
+ *   DATA_SHARED    nodes with a service of its group (rules/group.h), this one included;
+ *                  services pinned to hosts count only if there are no others, and so
  *                  does, for a reader, a writer that has completed
  *   DATA_LEFT      nodes with a spare copy of the service's data, and no replica
- *   DATA_JOINED    nodes with a volume that is joined to its own by services that mount several,
- *                  else those with a path that it prefers
+ *   DATA_PREFERRED nodes with a path that it can do without
  *   DATA_ANYWHERE  there is no data, or each replica has its own and no copy is unused
  *
  * Data counts only on nodes that the service may use.  A movable service is not tied to a draining

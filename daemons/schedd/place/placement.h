@@ -55,11 +55,11 @@ struct placement_port {
 	const char *port;
 };
 
-enum placement_data { DATA_ANYWHERE, DATA_LEFT, DATA_SHARED, DATA_JOINED }; /* data.h */
+enum placement_data { DATA_ANYWHERE, DATA_LEFT, DATA_SHARED, DATA_PREFERRED }; /* data.h */
 
-struct placement_volume {
+struct placement_user {
 	size_t node;
-	const char *name;
+	const struct world_service *service;
 	bool is_pinned; /* hosts: says where, and so not for others */
 	bool is_done;   /* its writer has completed */
 };
@@ -78,7 +78,7 @@ struct placement {
 	uint64_t *name_hash;           /* one per node */
 	struct placement_port *ports;  /* host ports taken */
 	size_t n_ports, cap_ports;
-	struct placement_volume *shared; /* by services that are placed */
+	struct placement_user *shared; /* by services that are placed */
 	size_t n_shared, cap_shared;
 	struct placement_member *members;
 	size_t n_members, cap_members;

@@ -60,22 +60,6 @@ static struct wire_strs record_list_data(const struct wire_service *service,
 	return all;
 }
 
-/* A job goes where the data is. */
-static bool record_shares_data(const struct wire_deployment *deployment,
-			       const struct wire_service *service, const struct wire_strs *data)
-{
-	for (size_t i = 0; i < data->n; i++) {
-		const struct wire_piece *piece = jaco_records_piece(deployment, data->v[i]);
-		const struct wire_service *other;
-
-		for (size_t k = 0; piece && (other = jaco_records_get_user(deployment, piece, k));
-		     k++)
-			if (other != service && !other->job)
-				return true;
-	}
-	return false;
-}
-
 static void take_depends(struct world_service *out, const struct wire_service *service,
 			 struct jaco_arena *arena)
 {
@@ -178,7 +162,6 @@ struct world_service record_service(const struct wire_deployment *deployment,
 		.volumes = data.v,
 		.n_volumes = data.n,
 		.is_together = service->together,
-		.shares_data = record_shares_data(deployment, service, &data),
 		.job = job_of(service->job, arena),
 		.sleep_ms = record_ms(service->sleep_ms),
 	};

@@ -162,7 +162,8 @@ struct world_service {
 	const char *const *volumes; /* named ones */
 	size_t n_volumes;
 	bool is_together;     /* its replicas share one copy of them */
-	bool shares_data;     /* another service of the deployment mounts one of them */
+	const char *group;    /* of its deployment, rules/sites.h; or NULL */
+	bool shares_data;     /* with another service of that group */
 	const char *const *holders;   /* the nodes that have its data, rules/sites.h; none: any */
 	const char *const *spare;     /* nodes with a copy that a new replica may take up */
 	const char *const *preferred; /* nodes with a path that it can do without */
@@ -173,9 +174,7 @@ struct world_service {
 	const char *rare_need; /* with is_tied: what only that node has; or NULL */
 	const struct world_lack *lacks;
 	size_t n_lacks;
-	bool is_drawn; /* a running replica moves to the holders too: rules/sites.h */
-	const char **unwritten; /* of its volumes: those that the deployment only reads */
-	size_t n_unwritten;
+	bool is_drawn;        /* a running replica moves to the holders too: rules/sites.h */
 	int64_t surveyed_ms;  /* until then, nodes may still report a new path of its deployment */
 	uint64_t epoch;       /* older containers mount a copy that was replaced, rules/data.h */
 	uint64_t next_epoch;  /* for new containers; 0: only their revision names the copies */

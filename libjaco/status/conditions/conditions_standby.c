@@ -203,6 +203,12 @@ static void standby_add_gap(const struct standby_check *check)
 
 	if (gap->need)
 		return;
+	if (gap->deployment) {
+		standby_advise(check, one,
+			       "mount that volume in {name} too, with external: true, so that the "
+			       "standby copies it; then run `jaco apply`");
+		return;
+	}
 	if (jaco_records_piece(check->deployment, gap->place) ||
 	    check->seen.record->kind == JACO_STANDBY_POSTGRES) {
 		standby_advise(check, one,

@@ -89,7 +89,6 @@ foreach t : ['01-spread', '02-scale-down-and-up', '03-why-pending', '04-pack', '
              '156-listens-on-localhost', '160-restart-while-paused',
              '161-restart-of-two-releases', '162-interrupted-backup',
              '141-waiting-for-a-certificate',
-             '211-a-chain-of-volumes',
              '212-completed-replica-follows-its-data', '213-readers-follow-a-new-mount',
              '214-reader-of-a-completed-writer', '215-machine-is-down',
              '216-fence-runs-before-a-failover', '217-served-requests-end-the-watch',

@@ -274,6 +274,7 @@ static void service_option(struct world_service *service, char *word)
 	} else if (strcmp(word, "volumes") == 0) {
 		service->volumes = list(value, &service->n_volumes);
 		service->shares_data = service->n_volumes && strstr(service->volumes[0], "shared");
+		service->group = service->shares_data ? service->volumes[0] : NULL;
 	} else if (strcmp(word, "data") == 0) {
 		scene.moves[scene.n_moves++] = (struct scene_move){
 			service->deployment, service->name, jaco_arena_strdup(&scene.store, value)};

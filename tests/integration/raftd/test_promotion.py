@@ -174,7 +174,7 @@ def test_old_volume_becomes_the_standby_unless_it_has_lost_changes_or_another_us
     commit(schedd, puts=[{"key": key, "value": msgpack.packb({**operation, "phase": "switch"})}])
     schedd.call("operation.switch", deployment=name, id=operation["id"])
     assert shop.get(key)["switched"]
-    assert shop.get("/deployment/" + name)["continues"] == 1, "a command that waits for revision 1 keeps waiting"
+    assert shop.get("/deployment/" + name)["revision"] == 1
     found = shop.node.rpc().call("kv.range", prefix="/standby/%s/" % name).get("entries", [])
     records = [msgpack.unpackb(entry["value"]) for entry in found]
     assert [(one["node"], one["volumes"][0]["to"], one["reuses"]) for one in records] == [
