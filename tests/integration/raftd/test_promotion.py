@@ -163,12 +163,14 @@ def test_synchronous_standby_takes_over_from_a_missing_original_without_a_questi
     assert operation["abandons"] and operation["lossless"]
 
 
-@pytest.mark.parametrize("name, is_reused", [("planned", True), ("lossy", False), ("shared", False)])
-def test_old_volume_becomes_the_standby_unless_it_has_lost_changes_or_another_user(two, name, is_reused):
+@pytest.mark.parametrize("name, is_reused", [("planned", True), ("lossy", False), ("shared", True)])
+def test_old_volume_becomes_the_standby_unless_it_has_lost_changes(two, name, is_reused):
     shop, old = Shop(two, name), "jaco_%s_data" % name
     if name == "shared":
         shop.node.rpc().call("deploy.apply", jaco=b"deployment: sharer",
                              compose=COMPOSE.replace(b"data: {}", b"data: {name: %s}" % old.encode()))
+        confined = Remote(shop.node, issue(shop.node, "half", deployments=[name]))
+        fails("permission_denied", "another deployment also uses", shop.promote, confined)
     operation = shop.promote(abandon=name == "lossy", confirmed=True)
     schedd, key = shop.node.rpc("schedd"), "/operation/%s/%d" % (name, operation["id"])
     commit(schedd, puts=[{"key": key, "value": msgpack.packb({**operation, "phase": "switch"})}])
@@ -179,6 +181,10 @@ def test_old_volume_becomes_the_standby_unless_it_has_lost_changes_or_another_us
     records = [msgpack.unpackb(entry["value"]) for entry in found]
     assert [(one["node"], one["volumes"][0]["to"], one["reuses"]) for one in records] == [
         ("n1", old, operation["id"])] * is_reused
+    if name == "shared":
+        assert shop.get("/deployment/sharer")["services"][0]["volumes"] == [old + ".0.1"]
+        older = two.add(env={"JACO_FAULT": "set38:abilities"})
+        fails("validation_failed", "Upgrade it", older.join, shop.node.token())
 
 
 def test_copy_of_a_standby_is_neither_offered_nor_mounted(two, tmp_path):
