@@ -4,6 +4,7 @@ import contextlib
 import json
 import os
 import shlex
+import shutil
 
 import apps_images
 from apps_laptop import Developer
@@ -16,8 +17,9 @@ RESTIC, PASSWORD = "restic/restic:0.18.1", "of-the-repository"
 
 
 class Cluster:
-    def __init__(self, kinds, say):
-        """@kinds: classes of applications.  @say(line, output) logs each command of jaco that changes something."""
+    def __init__(self, kinds, say, deb=None):
+        """@kinds: classes of applications.  @say(line, output) logs each command of jaco that changes something.
+        @deb: the package to begin with, instead of this build."""
         self.say = say
         with contextlib.ExitStack() as stack:
             self.world = stack.enter_context(contextlib.closing(World()))
@@ -29,7 +31,7 @@ class Cluster:
             self.applications = [kind(self) for kind in kinds]
             images = [RESTIC] + [image for kind in kinds for image in kind.images]
             self.servers = each(lambda task: task(), [
-                lambda: self.world.rent(1), self.unpack_package, lambda: self.publish(images)])[0]
+                lambda: self.world.rent(1), lambda: self.unpack_package(deb), lambda: self.publish(images)])[0]
             self.add(self.servers)
             self.set_up_backups()
             self.stack = stack.pop_all()
@@ -49,9 +51,14 @@ class Cluster:
 
     # --- the laptops ---
 
-    def unpack_package(self):
-        os.mkdir(self.home + "/dist")
-        sh("dpkg-deb", "-R", package(self.home + "/dist", "1.0+1"), self.laptop.dir + "/package")
+    def unpack_package(self, deb=None):
+        """It becomes the command of the laptops, and what they install on servers.  Returns its path."""
+        dist, unpacked = self.home + "/dist", self.laptop.dir + "/package"
+        sh("rm", "-rf", dist, unpacked)
+        os.mkdir(dist)
+        deb = shutil.copy(deb, dist) if deb else package(dist, "1.0+1")
+        sh("dpkg-deb", "-R", deb, unpacked)
+        return deb
 
     def invite(self, developer, name):
         """With a token, so they need no login on the servers."""
