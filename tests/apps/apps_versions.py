@@ -1,4 +1,3 @@
-/* SPDX-License-Identifier: Apache-2.0 */
 # SPDX-License-Identifier: Apache-2.0
 """A cluster of an earlier release gets this build, one server after another, and loses a server halfway."""
 import os
