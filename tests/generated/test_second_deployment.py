@@ -118,3 +118,37 @@ def test_chain_of_volumes_is_on_one_node_and_moves_as_one(site):
 def test_new_deployment_finds_a_volume_by_its_name_in_the_files_of_its_owner(site):
     site.run("promote", "gen/db", "--yes")
     assert apply_scanner(site)["mounts"]["/data"]["source"] == site.running("db")[0]["mounts"]["/data"]["source"]
+
+
+FILES = {"files": {}}
+NAMED = {"files": {"name": "pg"}}
+BORROWED = {"shared": {"external": True, "name": "jaco_shop_files"}}
+
+
+def deploy(site, name, volumes, overlay=""):
+    """A deployment with one service, which has the first of @volumes in /data."""
+    service = server(volumes=[key + ":" + path for key, path in zip(volumes, ["/data", "/data/own"])])
+    service["environment"]["SERVICE"] = name
+    directory = pathlib.Path(site.cluster.home, name)
+    directory.mkdir(exist_ok=True)
+    (directory / "jaco.yaml").write_text("deployment: %s\n" % name + overlay)
+    (directory / "compose.yaml").write_text(json.dumps({"services": {"app": service}, "volumes": volumes}))
+    site.run("apply", str(directory), "--wait")
+    return str(directory)
+
+
+def source(site, name):
+    site.settle()
+    return site.running(name)[0]["mounts"]["/data"]["source"]
+
+
+def replace(site, name, volume="files"):
+    site.cluster.offer_archive([9001])
+    site.run("volume", "import", name + "/" + volume, "--wait")
+    return source(site, name)
+
+
+def test_copy_may_not_write_to_the_switched_volume_of_its_original(site):
+    directory = deploy(site, "shop", NAMED)
+    replace(site, "shop")
+    assert "as shop does" in site.refuse("apply", directory, "--name", "staging")

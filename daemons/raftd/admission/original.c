@@ -20,14 +20,12 @@ static const struct jaco_manifest *original_read(const struct apply *apply)
 	const char *name = original_find(apply->req, apply_find_current(apply));
 	const struct wire_deployment *record =
 		name ? jaco_keys_find_deployment(apply->facts->view, name) : NULL;
-	const struct wire_revision *revision;
 
 	if (!record || record->deleting || apply->manifest->preview_of ||
 	    jaco_str_eq(name, apply->manifest->deployment) ||
 	    !(apply->call->allow_privileged || scope_covers(apply->call, name)))
 		return NULL;
-	revision = deploy_find_revision(apply->facts, name, record->revision);
-	return revision ? deploy_manifest(revision, apply->arena, &JACO_ERR_INIT) : NULL;
+	return deploy_read_manifest(apply->facts, record, &JACO_ERR_INIT);
 }
 
 /* The data that @mount of @copy and a service of @original would both write to; or NULL. */
