@@ -152,3 +152,11 @@ def test_copy_may_not_write_to_the_switched_volume_of_its_original(site):
     directory = deploy(site, "shop", NAMED)
     replace(site, "shop")
     assert "as shop does" in site.refuse("apply", directory, "--name", "staging")
+
+
+def test_guest_that_changes_to_the_name_in_the_files_of_the_owner_switches_nothing(site):
+    deploy(site, "shop", FILES)
+    current = replace(site, "shop")
+    deploy(site, "guest", {"shared": {"external": True, "name": current}})
+    deploy(site, "guest", BORROWED)
+    assert source(site, "shop") == source(site, "guest") == current

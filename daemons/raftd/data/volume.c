@@ -121,6 +121,27 @@ int volume_list_anonymous(const struct api_facts *facts, const struct jaco_manif
 
 /* --- which copy an apply gets --- */
 
+static bool volume_is_written(const struct wire_data_name *name, const char *written)
+{
+	char usual[JACO_ENGINE_NAME_BYTES];
+
+	(void)jaco_engine_name_render(usual, name->deployment, name->volume);
+	return jaco_str_eq(name->instead ? name->instead : usual, written);
+}
+
+/* Is @written the name that another deployment has given to @record? */
+static bool volume_is_borrowed(const struct wire_data *record, const char *own, const char *written)
+{
+	char prefix[JACO_ENGINE_NAME_BYTES];
+
+	(void)jaco_engine_name_render(prefix, own, "");
+	for (size_t i = 0; !jaco_str_starts(written, prefix) && i < record->names.n; i++)
+		if (!jaco_str_eq(record->names.v[i].deployment, own) &&
+		    volume_is_written(&record->names.v[i], written))
+			return true;
+	return false;
+}
+
 /* Does a new name: of @volume name a copy that its data had before?  One that stays in the file
  * asks for nothing, or each apply would undo a restore. */
 static bool volume_is_asked_back(const struct jaco_data *data, const struct jaco_manifest *old,
@@ -135,7 +156,7 @@ static bool volume_is_asked_back(const struct jaco_data *data, const struct jaco
 	    (before->has_name && jaco_str_eq(jaco_pieces_get_written(before), volume->engine_name)))
 		return false;
 	if (had && JACO_FIND(had->former.v, had->former.n, .place, volume->engine_name))
-		return true;
+		return !volume_is_borrowed(had, old->deployment, volume->engine_name);
 	return has && !jaco_data_name(old->deployment, volume).instead &&
 	       !jaco_str_eq(has->place, volume->engine_name);
 }
