@@ -160,3 +160,20 @@ def test_guest_that_changes_to_the_name_in_the_files_of_the_owner_switches_nothi
     deploy(site, "guest", {"shared": {"external": True, "name": current}})
     deploy(site, "guest", BORROWED)
     assert source(site, "shop") == source(site, "guest") == current
+
+
+@pytest.mark.parametrize("volumes, name", [(NAMED, "pg"), (FILES, "jaco_shop_files")])
+def test_volume_that_keeps_its_name_under_another_key_keeps_its_current_copy(site, volumes, name):
+    deploy(site, "shop", volumes)
+    current = replace(site, "shop")
+    deploy(site, "shop", {"data": {"name": name}})
+    assert source(site, "shop") == current
+
+
+def test_successor_of_a_deleted_deployment_finds_the_current_copy(site):
+    deploy(site, "shop", FILES)
+    current = replace(site, "shop")
+    site.run("delete", "shop", "--yes")
+    site.settle()
+    deploy(site, "guest", BORROWED)
+    assert source(site, "guest") == current

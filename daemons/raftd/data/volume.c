@@ -161,28 +161,34 @@ static bool volume_is_asked_back(const struct jaco_data *data, const struct jaco
 	       !jaco_str_eq(has->place, volume->engine_name);
 }
 
-/* The current copy of the data that the files of another deployment call @written.  NULL: there is
- * none, or a deployment mounts that very volume. */
-static const char *volume_find_shared(const struct jaco_view *view, const char *own,
-				      const char *written)
+/* May a new volume of @manifest find @record by @name?  One that is declared beside that name asks
+ * for the former copy. */
+static bool volume_may_follow(const struct jaco_view *view, const struct jaco_manifest *manifest,
+			      const struct wire_data *record, const struct wire_data_name *name)
 {
-	char usual[JACO_ENGINE_NAME_BYTES];
+	const struct wire_deployment *other = jaco_keys_find_deployment(view, name->deployment);
+
+	if (jaco_str_eq(name->deployment, manifest->deployment))
+		return !jaco_manifest_volume(manifest, name->volume);
+	return other ? jaco_records_piece(other, record->place) && !other->renamed : !name->instead;
+}
+
+/* The current copy of the data that other files call @written, preferably those of its owner.
+ * NULL: there is none, or a deployment mounts that very volume. */
+static const char *volume_find_shared(const struct jaco_view *view,
+				      const struct jaco_manifest *manifest, const char *written)
+{
+	const char *place = NULL;
 
 	JACO_VIEW_FOREACH_RECORD(view, "/data/", wire_data, record)
 		for (size_t i = 0; *record->place != '/' && i < record->names.n; i++) {
 			const struct wire_data_name *name = &record->names.v[i];
-			const struct wire_deployment *other =
-				jaco_keys_find_deployment(view, name->deployment);
 
-			(void)jaco_engine_name_render(usual, name->deployment, name->volume);
-			if (jaco_str_eq(name->instead ? name->instead : usual, written) &&
-			    !jaco_str_eq(name->deployment, own) &&
-			    jaco_records_piece(other, record->place) && !other->renamed)
-				return jaco_holder_find(view, written).kind == JACO_HOLDER_SERVICE
-					       ? NULL
-					       : record->place;
+			if ((!place || !name->instead) && volume_is_written(name, written) &&
+			    volume_may_follow(view, manifest, record, name))
+				place = record->place;
 		}
-	return NULL;
+	return place && jaco_holder_find(view, written).kind != JACO_HOLDER_SERVICE ? place : NULL;
 }
 
 void volume_add_requests(const struct api_facts *facts, const struct jaco_manifest *manifest,
@@ -201,7 +207,7 @@ void volume_add_requests(const struct api_facts *facts, const struct jaco_manife
 			 !jaco_data_lookup(&data, own, volume, NULL) &&
 			 jaco_pieces_access_by_any(manifest, volume->engine_name) &&
 			 !jaco_pieces_access_by_any(old, volume->engine_name))
-			place = volume_find_shared(facts->view, own, volume->engine_name);
+			place = volume_find_shared(facts->view, manifest, volume->engine_name);
 		if (place && !wire_dict_get(asked, volume->name))
 			wire_dict_add(asked, volume->name, place, facts->arena);
 	}
