@@ -177,3 +177,12 @@ def test_successor_of_a_deleted_deployment_finds_the_current_copy(site):
     site.settle()
     deploy(site, "guest", BORROWED)
     assert source(site, "guest") == current
+
+
+def test_move_leaves_a_volume_alone_that_has_the_name_of_a_guests_on_another_node(site):
+    deploy(site, "shop", FILES)
+    deploy(site, "guest", {**BORROWED, **NAMED})
+    elsewhere = min(set(NODES) - set(site.nodes("shop")))
+    deploy(site, "third", NAMED, "services: [{name: app, placement: hosts, hosts: [%s]}]\n" % elsewhere)
+    site.run("volume", "move", "shop/files", elsewhere)
+    assert source(site, "third") == "pg" and site.nodes("guest") == [elsewhere]

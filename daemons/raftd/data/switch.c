@@ -19,6 +19,24 @@ struct switch_guest {
 	struct data_switch change;
 };
 
+/* Does @other stay behind when the users that @owner has for @places move? */
+static bool switch_is_outside(const struct api_facts *facts, const struct wire_deployment *owner,
+			      const struct wire_deployment *other, const struct wire_dict *places)
+{
+	struct wire_strs all = {.n = 0};
+	struct jaco_group group;
+
+	for (size_t i = 0; i < places->n; i++) {
+		struct wire_strs users =
+			jaco_group_list_users(owner, places->v[i].key, facts->arena);
+
+		for (size_t k = 0; k < users.n; k++)
+			wire_strs_add(&all, users.v[k], facts->arena);
+	}
+	group = jaco_group_find(facts->view, owner, all, facts->arena);
+	return all.n > 0 && !JACO_FIND(group.v, group.n, .deployment->name, other->name);
+}
+
 /* A move also takes the data that only the other deployments of its group have. */
 static struct wire_dict switch_select(const struct api_facts *facts,
 				      const struct wire_deployment *owner,
@@ -28,7 +46,9 @@ static struct wire_dict switch_select(const struct api_facts *facts,
 	struct wire_dict shared = {.n = 0};
 
 	for (size_t i = 0; i < places->n; i++)
-		if (jaco_group_shares(facts->view, owner, other, places->v[i].key))
+		if (jaco_group_shares(facts->view, owner, other, places->v[i].key) &&
+		    (jaco_records_piece(owner, places->v[i].key) ||
+		     !switch_is_outside(facts, owner, other, places)))
 			wire_dict_add(&shared, places->v[i].key, places->v[i].value, facts->arena);
 	return shared;
 }
