@@ -110,6 +110,22 @@ struct wire_data *jaco_data_lookup(const struct jaco_data *data, const char *dep
 	return NULL;
 }
 
+const struct wire_data_name *jaco_data_find_keeper(const struct wire_data *record,
+						   const char *deployment)
+{
+	char own[JACO_ENGINE_NAME_BYTES];
+
+	(void)jaco_engine_name_render(own, deployment, "");
+	for (size_t i = 0; i < record->names.n; i++) {
+		const struct wire_data_name *name = &record->names.v[i];
+
+		if (!jaco_str_eq(name->deployment, deployment) &&
+		    !(name->instead && jaco_str_starts(name->instead, own)))
+			return name;
+	}
+	return NULL;
+}
+
 /* --- epochs --- */
 
 static const char *data_find_copy(const struct wire_data *record, uint64_t epoch)

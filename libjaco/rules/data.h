@@ -51,6 +51,11 @@ struct wire_data *jaco_data_lookup(const struct jaco_data *data, const char *dep
 				   const struct jaco_volume *volume,
 				   const struct wire_data_name **out_name);
 
+/* The name by which another deployment, even a deleted one, keeps @record when the volumes of
+ * @deployment are deleted; or NULL.  One that only borrows a volume of @deployment does not. */
+const struct wire_data_name *jaco_data_find_keeper(const struct wire_data *record,
+						   const char *deployment);
+
 /* Let @manifest mount the copies of @epoch.  Their names are copied to @arena. */
 void jaco_data_resolve(const struct jaco_data *data, uint64_t epoch,
 		       const struct jaco_manifest *manifest, struct jaco_arena *arena);

@@ -186,3 +186,13 @@ def test_move_leaves_a_volume_alone_that_has_the_name_of_a_guests_on_another_nod
     deploy(site, "third", NAMED, "services: [{name: app, placement: hosts, hosts: [%s]}]\n" % elsewhere)
     site.run("volume", "move", "shop/files", elsewhere)
     assert source(site, "third") == "pg" and site.nodes("guest") == [elsewhere]
+
+
+def test_guest_does_not_delete_the_data_that_a_deleted_owner_has_kept(site):
+    deploy(site, "shop", FILES)
+    deploy(site, "guest", BORROWED)
+    replace(site, "guest", "shared")
+    site.run("delete", "shop", "--yes")
+    assert "the data of shop/files" in site.refuse("delete", "guest", "--volumes", "--yes")
+    deploy(site, "shop", FILES)
+    assert 9001 in site.running("shop")[0]["found"]["/data"]

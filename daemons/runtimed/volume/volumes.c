@@ -286,6 +286,18 @@ static const char *removal_find_owner(const struct removal *removal, const char 
 		    (removal->only || !jaco_str_eq(other->name, removal->deployment)))
 			return other->name;
 	}
+	/* a copy has the label of the deployment that has switched it, which may be a guest */
+	JACO_VIEW_FOREACH_RECORD(removal->rt->view, "/data/", wire_data, record) {
+		const struct wire_data_name *keeper =
+			!removal->only && *removal->deployment && jaco_str_eq(record->place, volume)
+				? jaco_data_find_keeper(record, removal->deployment)
+				: NULL;
+
+		if (keeper) {
+			*out_service = keeper->volume;
+			return keeper->deployment;
+		}
+	}
 	return NULL;
 }
 
