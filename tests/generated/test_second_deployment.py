@@ -196,3 +196,14 @@ def test_guest_does_not_delete_the_data_that_a_deleted_owner_has_kept(site):
     assert "the data of shop/files" in site.refuse("delete", "guest", "--volumes", "--yes")
     deploy(site, "shop", FILES)
     assert 9001 in site.running("shop")[0]["found"]["/data"]
+
+
+def test_deleted_guest_forgets_a_copy_that_was_deleted_with_its_owner(site):
+    deploy(site, "shop", FILES)
+    deploy(site, "guest", BORROWED)
+    replace(site, "shop")
+    site.run("delete", "guest", "--yes")
+    site.run("delete", "shop", "--volumes", "--yes")
+    deploy(site, "shop", FILES)
+    deploy(site, "guest", BORROWED)
+    assert source(site, "shop") == source(site, "guest")

@@ -182,12 +182,30 @@ void ledger_close(struct ledger *ledger)
 	}
 }
 
+/* Do the nodes remove the current copy of @record with the volumes of @deployment? */
+static bool ledger_is_removed(const struct ledger *ledger, const struct wire_data *record,
+			      const char *deployment)
+{
+	if (!jaco_str_starts(record->place,
+			     jaco_arena_printf(ledger->txn->arena, "jaco_%s_", deployment)))
+		return false;
+	JACO_VIEW_FOREACH_RECORD(ledger->facts->view, "/deployment/", wire_deployment, other)
+		if (!other->deleting && wire_strs_has(&other->data, record->id))
+			return false;
+	return !jaco_data_find_keeper(record, deployment);
+}
+
 void ledger_forget(struct draft *txn, const struct api_facts *facts, const char *deployment)
 {
 	struct ledger ledger = ledger_open(txn, facts);
 
-	for (size_t i = 0; i < ledger.data.n; i++)
-		ledger_transfer(&ledger, deployment, &ledger.data.v[i], NULL);
+	for (size_t i = 0; i < ledger.data.n; i++) {
+		struct wire_data *record = &ledger.data.v[i];
+
+		ledger_transfer(&ledger, deployment, record, NULL);
+		while (record->names.n > 0 && ledger_is_removed(&ledger, record, deployment))
+			ledger_edit_names(&ledger, record, record->names.v, NULL);
+	}
 	ledger_leave(&ledger, &(struct wire_deployment){.name = deployment});
 	ledger_close(&ledger);
 }

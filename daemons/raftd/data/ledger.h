@@ -41,5 +41,5 @@ void ledger_leave(struct ledger *ledger, struct wire_deployment *deployment);
 /* Write the records that have changed, and delete those without a name. */
 void ledger_close(struct ledger *ledger);
 
-/* The volumes of @deployment are deleted.  Other deployments keep their names. */
+/* The volumes of @deployment are deleted.  Others keep their names for the data that stays. */
 void ledger_forget(struct draft *txn, const struct api_facts *facts, const char *deployment);
