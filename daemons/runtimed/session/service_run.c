@@ -75,7 +75,8 @@ static int service_run_check(struct service_run *run, struct jaco_err *err)
 
 	if (once_is_stuck(run->once, err))
 		return jaco_err_pass(err);
-	if (!slot_may_run(slot) && (!deployment || deployment->revision != slot->revision))
+	if (!slot_may_run(slot) &&
+	    (!deployment || deployment->revision != slot->revision || slot_is_replaced(slot)))
 		return service_run_fail_changed(slot->deployment, err);
 	if (service && (service->standby || service->standby_of))
 		return service_run_check_contact(run, slot, err);
