@@ -54,7 +54,8 @@ def apply_scanner(site):
     directory.mkdir()
     (directory / "jaco.yaml").write_text("deployment: scanner\n")
     (directory / "compose.yaml").write_text(json.dumps({
-        "services": {"scan": service}, "volumes": {"shared": {"external": True, "name": "jaco_gen_files"}, "files": {}}}))
+        "services": {"scan": service},
+        "volumes": {"shared": {"external": True, "name": "jaco_gen_files"}, "files": {}}}))
     site.run("apply", str(directory), "--wait")
     site.settle()
     return site.running("scan")[0]
