@@ -249,6 +249,21 @@ static const struct wire_deployment *resolve_again(struct restore *restore, stru
 	return manifest ? jaco_records_deployment(manifest, arena) : NULL;
 }
 
+/* It tells apart the volumes of one name that deployments had on different servers; 0: unknown. */
+static uint64_t find_node_id(struct machine *machine, const char *deployment, const char *place,
+			     struct jaco_arena *arena)
+{
+	const char *key = jaco_arena_printf(arena, "/expected/%s/" JACO_COPIES_PART, deployment);
+	struct wire_expected record;
+
+	if (get(machine, arena, key, &wire_expected_desc, &record, NULL, &JACO_ERR_INIT) < 0)
+		return 0;
+	for (size_t i = 0; i < record.copies.n; i++)
+		if (jaco_str_eq(record.copies.v[i].place, place) && record.copies.v[i].users.n > 0)
+			return record.copies.v[i].node_id;
+	return 0;
+}
+
 /* The storage may have backups that the state does not know, so all data of @job is expected. */
 static void expect_part(struct restore *restore, struct machine *machine, const char *deployment,
 			const struct wire_service *job)
@@ -265,7 +280,10 @@ static void expect_part(struct restore *restore, struct machine *machine, const 
 	record.data.v = jaco_arena_alloc_n(arena, names->n, sizeof(*record.data.v));
 	for (record.data.n = 0; record.data.n < names->n; record.data.n++)
 		record.data.v[record.data.n] = (struct wire_expected_data){
-			.name = names->v[record.data.n], .created = (uint64_t)jaco_time_wall_ms()};
+			.name = names->v[record.data.n],
+			.node_id =
+				find_node_id(machine, deployment, names->v[record.data.n], arena),
+			.created = (uint64_t)jaco_time_wall_ms()};
 	draft_put(&restore->txn, key, &wire_expected_desc, &record);
 }
 

@@ -164,8 +164,8 @@ void jaco_data_switch(struct wire_data *record, const char *place, const char *n
 
 	JACO_ASSERT(epoch > record->epoch); /* rule 3 */
 	if (*place != '/')
-		former[n++] =
-			(struct wire_data_copy){.place = record->place, .epoch = record->epoch};
+		former[n++] = (struct wire_data_copy){
+			.place = record->place, .epoch = record->epoch, .node = record->node};
 	for (size_t i = 0; i < record->former.n && n < FORMER_MAX; i++)
 		former[n++] = record->former.v[i];
 	*record = (struct wire_data){.id = record->id,

@@ -136,21 +136,48 @@ static struct wire_strs group_list_nodes(const struct jaco_view *view,
 	return nodes;
 }
 
+bool jaco_group_is_spread(const struct jaco_view *view, const struct wire_deployment *deployment,
+			  const char *place)
+{
+	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
+	struct jaco_copies copies;
+
+	if (!deployment || *place == '/' || !jaco_records_piece(deployment, place))
+		return false;
+	copies = jaco_copies_read(view, deployment, &arena);
+	return jaco_copies_is_split(&copies, place);
+}
+
+/* The raft id of the server that had the data before the cluster was restored; or 0. */
+static uint64_t group_find_lost_node(const struct jaco_view *view,
+				     const struct wire_deployment *deployment, const char *place,
+				     struct jaco_arena *arena)
+{
+	struct jaco_copies copies = jaco_copies_read(view, deployment, arena);
+	const struct wire_copy *copy = JACO_FIND(copies.v, copies.n, .place, place);
+
+	return copy && !copy->node ? copy->node_id : 0;
+}
+
 /* A deployment that has never run will start where the data is. */
 bool jaco_group_shares(const struct jaco_view *view, const struct wire_deployment *own,
 		       const struct wire_deployment *other, const char *place)
 {
 	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
 	struct wire_strs here, there;
+	uint64_t was_here, was_there;
 
-	if (!other || other->deleting || jaco_group_list_users(other, place, &arena).n == 0)
+	if (!other || other->deleting || jaco_group_list_users(other, place, &arena).n == 0 ||
+	    jaco_group_is_spread(view, other, place))
 		return false;
 	here = group_list_nodes(view, own, place, &arena);
 	there = group_list_nodes(view, other, place, &arena);
 	for (size_t i = 0; i < here.n; i++)
 		if (wire_strs_has(&there, here.v[i]))
 			return true;
-	return here.n == 0 || there.n == 0;
+	was_here = group_find_lost_node(view, own, place, &arena);
+	was_there = group_find_lost_node(view, other, place, &arena);
+	return was_here && was_there ? was_here == was_there : here.n == 0 || there.n == 0;
 }
 
 static bool group_is_writer(const struct wire_deployment *deployment, const char *service,

@@ -49,6 +49,11 @@ struct wire_strs jaco_group_list_sharers(const struct jaco_view *view,
 struct wire_strs jaco_group_list_users(const struct wire_deployment *deployment, const char *place,
 				       struct jaco_arena *arena);
 
+/* Does @deployment, which may be NULL, write to a volume @place on several nodes?  It then follows
+ * no switch, since its other replicas would get a new, empty volume. */
+bool jaco_group_is_spread(const struct jaco_view *view, const struct wire_deployment *deployment,
+			  const char *place);
+
 /* Does @other, which may be NULL, use the data that @own has at @place? */
 bool jaco_group_shares(const struct jaco_view *view, const struct wire_deployment *own,
 		       const struct wire_deployment *other, const char *place);

@@ -208,3 +208,34 @@ def test_deleted_guest_forgets_a_copy_that_was_deleted_with_its_owner(site):
     deploy(site, "shop", FILES)
     deploy(site, "guest", BORROWED)
     assert source(site, "shop") == source(site, "guest")
+
+
+def test_owner_that_returns_finds_the_copy_to_which_its_guest_has_switched(site):
+    deploy(site, "shop", FILES)
+    deploy(site, "guest", BORROWED)
+    site.run("delete", "shop", "--yes")
+    site.settle()
+    current = replace(site, "guest", "shared")
+    deploy(site, "shop", FILES)
+    assert source(site, "shop") == current
+
+
+def test_deployment_that_returns_keeps_its_own_volume_of_the_same_name(site):
+    for name, node in ("shop", "n3"), ("other", "n2"):
+        deploy(site, name, NAMED, "services: [{name: app, placement: hosts, hosts: [%s]}]\n" % node)
+        site.settle()
+    site.run("delete", "other", "--yes")
+    site.cluster.offer_archive([9001])
+    site.run("volume", "import", "shop/files", "--node", "n3", "--wait")
+    deploy(site, "other", NAMED)
+    assert source(site, "other") == "pg" and site.nodes("other") == ["n2"]
+
+
+def test_writer_on_every_node_refuses_a_move_but_blocks_no_takeover(site):
+    node, = site.nodes("db")
+    deploy(site, "agent", {"files": {"name": "jaco_gen_files"}}, "services: [{name: app, placement: global}]\n")
+    site.settle()
+    assert "on several nodes" in site.refuse("volume", "move", "gen/files", min(set(NODES) - {node}))
+    site.cluster.power(node, False)
+    site.cluster.settle(LOSS_S, None)
+    assert site.running("db") and source(site, "agent") == "jaco_gen_files"

@@ -369,7 +369,8 @@ static int admission_check_guests(const struct apply *apply, struct jaco_err *er
 
 	if (apply->upgrade.volume)
 		wire_dict_add(&places, apply->upgrade.plan.data, "", apply->arena);
-	return switch_list_guests(apply->facts, apply->call, &apply->old, &places, &guests, err);
+	return switch_list_guests(apply->facts, apply->call, &apply->old, &places, false, &guests,
+				  err);
 }
 
 static int admission_check(struct apply *apply, struct jaco_err *err)

@@ -44,6 +44,18 @@ static void expected_accept(struct draft *txn, const struct jaco_copies *copies,
 
 /* --- a switch --- */
 
+const char *expected_find_node(const struct jaco_view *view, const char *deployment,
+			       const char *place)
+{
+	const struct wire_expected *record =
+		jaco_view_getf(view, "/expected/%s/" JACO_COPIES_PART, deployment);
+
+	for (size_t i = 0; record && i < record->copies.n; i++)
+		if (record->copies.v[i].written && jaco_str_eq(record->copies.v[i].place, place))
+			return record->copies.v[i].node;
+	return NULL;
+}
+
 static void expected_add_copy(struct jaco_copies *copies, const struct wire_piece *piece,
 			      const struct wire_node *node)
 {

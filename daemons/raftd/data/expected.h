@@ -23,3 +23,7 @@ void expected_delete_volumes(struct draft *txn, const struct api_facts *facts,
 int expected_start_empty(struct draft *txn, const struct api_facts *facts,
 			 const struct wire_deployment *deployment, const char *name,
 			 struct jaco_err *err);
+
+/* The node on which @deployment, which may be deleted, has written to @place; or NULL. */
+const char *expected_find_node(const struct jaco_view *view, const char *deployment,
+			       const char *place);

@@ -53,18 +53,9 @@ static struct wire_dict switch_select(const struct api_facts *facts,
 	return shared;
 }
 
-/* Its replicas on other nodes would get a new, empty volume. */
-static bool switch_is_spread(const struct api_facts *facts, const struct wire_deployment *other,
-			     const char *place)
-{
-	struct jaco_copies copies = jaco_copies_read(facts->view, other, facts->arena);
-
-	return *place != '/' && jaco_copies_is_split(&copies, place);
-}
-
 int switch_list_guests(const struct api_facts *facts, const struct jaco_call *call,
 		       const struct wire_deployment *owner, const struct wire_dict *places,
-		       struct wire_strs *out, struct jaco_err *err)
+		       bool is_promotion, struct wire_strs *out, struct jaco_err *err)
 {
 	struct jaco_arena *arena = facts->arena;
 
@@ -81,16 +72,17 @@ int switch_list_guests(const struct api_facts *facts, const struct jaco_call *ca
 				"another deployment also uses %.200s, and the token of %s "
 				"does not cover it",
 				shared.v[0].key, call->identity);
+		for (size_t k = 0; !is_promotion && k < places->n; k++)
+			if (jaco_group_is_spread(facts->view, other, places->v[k].key))
+				return jaco_err_set(
+					err, JACO_CONFLICT,
+					"%s writes to %.200s on several nodes, and would "
+					"keep the old data. Remove that mount first",
+					name, places->v[k].key);
 		for (size_t k = 0; k < shared.n; k++) {
 			struct wire_strs users =
 				jaco_group_list_users(other, shared.v[k].key, arena);
 
-			if (switch_is_spread(facts, other, shared.v[k].key))
-				return jaco_err_set(
-					err, JACO_CONFLICT,
-					"%s writes to %.200s on several nodes, and would "
-					"keep only one copy. Remove that mount first",
-					name, shared.v[k].key);
 			for (size_t at = 0; at < users.n; at++)
 				wire_strs_add(out,
 					      jaco_arena_printf(arena, "%s/%s", name, users.v[at]),
@@ -146,6 +138,7 @@ static void switch_record(struct ledger *ledger, const struct jaco_manifest *man
 	if (record->epoch == ledger->epoch) /* it is mounted twice */
 		return;
 	switch_bind(ledger, record, manifest);
+	record->node = expected_find_node(ledger->facts->view, manifest->deployment, place.key);
 	for (size_t i = 0; i < ledger->facts->sharers.n; i++) {
 		const struct switch_guest *guest = &guests[i];
 

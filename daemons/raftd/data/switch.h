@@ -24,10 +24,10 @@ struct data_switch {
 
 /* The services of other deployments that use @places of @owner, each as <deployment>/<service>.
  * Errors: PERMISSION_DENIED - the token of @call does not cover them; CONFLICT - one cannot
- * follow. */
+ * follow, which does not stop a promotion. */
 int switch_list_guests(const struct api_facts *facts, const struct jaco_call *call,
 		       const struct wire_deployment *owner, const struct wire_dict *places,
-		       struct wire_strs *out, struct jaco_err *err);
+		       bool is_promotion, struct wire_strs *out, struct jaco_err *err);
 
 /* Switch the records, and write the other deployments.  The caller has entered the stored
  * deployment @owner with its current @manifest, and writes that one.

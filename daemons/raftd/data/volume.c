@@ -173,6 +173,17 @@ static bool volume_may_follow(const struct jaco_view *view, const struct jaco_ma
 	return other ? jaco_records_piece(other, record->place) && !other->renamed : !name->instead;
 }
 
+/* Did @deployment have its own volume @written, on another node than that of @record? */
+static bool volume_was_apart(const struct jaco_view *view, const char *deployment,
+			     const struct wire_data *record, const char *written)
+{
+	const char *node = expected_find_node(view, deployment, written);
+	const struct wire_data_copy *former =
+		JACO_FIND(record->former.v, record->former.n, .place, written);
+
+	return node && former && former->node && !jaco_str_eq(node, former->node);
+}
+
 /* The current copy of the data that other files call @written, preferably those of its owner.
  * NULL: there is none, or a deployment mounts that very volume. */
 static const char *volume_find_shared(const struct jaco_view *view,
@@ -185,7 +196,8 @@ static const char *volume_find_shared(const struct jaco_view *view,
 			const struct wire_data_name *name = &record->names.v[i];
 
 			if ((!place || !name->instead) && volume_is_written(name, written) &&
-			    volume_may_follow(view, manifest, record, name))
+			    volume_may_follow(view, manifest, record, name) &&
+			    !volume_was_apart(view, manifest->deployment, record, written))
 				place = record->place;
 		}
 	return place && jaco_holder_find(view, written).kind != JACO_HOLDER_SERVICE ? place : NULL;
@@ -203,7 +215,7 @@ void volume_add_requests(const struct api_facts *facts, const struct jaco_manife
 
 		if (old && !is_rollback && volume_is_asked_back(&data, old, volume))
 			place = volume->engine_name;
-		else if (jaco_data_name(own, volume).instead && !manifest->preview_of &&
+		else if ((!old || jaco_data_name(own, volume).instead) && !manifest->preview_of &&
 			 !jaco_data_lookup(&data, own, volume, NULL) &&
 			 jaco_pieces_access_by_any(manifest, volume->engine_name) &&
 			 !jaco_pieces_access_by_any(old, volume->engine_name))

@@ -462,7 +462,9 @@ int operation_draft_guests(const struct api_facts *facts, const struct jaco_call
 
 	if (operation->backup_of) /* it fills a copy, such as staging, and never the original */
 		return 0;
-	if (switch_list_guests(facts, call, deployment, &places, &operation->guests, err) < 0)
+	if (switch_list_guests(facts, call, deployment, &places,
+			       operation->kind == JACO_OPERATION_PROMOTE, &operation->guests,
+			       err) < 0)
 		return jaco_err_pass(err);
 	JACO_VIEW_FOREACH_RECORD(facts->view, "/operation/", wire_operation, other)
 		for (size_t i = 0; operation->guests.n > 0 && i < other->volumes.n; i++)

@@ -7,8 +7,8 @@
 #include "daemons/raftd/request/deployment.h"
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"
-#include "libjaco/daemon/holder.h"
 #include "libjaco/daemon/keys.h"
+#include "libjaco/rules/group.h"
 #include "libjaco/rules/reversal.h"
 #include "libjaco/rules/standby.h"
 
@@ -221,6 +221,12 @@ static bool promotion_owns_original(const struct api_facts *facts,
 		const struct jaco_directory *directory =
 			jaco_manifest_directory(manifest, one->from);
 
+		for (size_t k = 0; k < facts->sharers.n; k++)
+			if (jaco_group_is_spread(
+				    facts->view,
+				    jaco_keys_find_deployment(facts->view, facts->sharers.v[k]),
+				    one->from))
+				return false;
 		if (directory && *directory->source == '/') /* programs of the host may use it */
 			return false;
 		if (one->from[0] != '/' &&
