@@ -179,6 +179,18 @@ def test_env_file_that_lacks_a_password_is_refused(gen):
     assert (value(gen, "web", "A"), value(gen, "web", "B")) == ("", "")
 
 
+def test_env_file_keeps_the_password_of_a_database_and_warns_about_other_secrets(gen):
+    write_env(gen, "POSTGRES_PASSWORD=first\nAPI_SECRET=old\nGREETING=hi\n")
+    gen.apply({"db": server(image="postgres:17", env_file=".env"), "web": server(env_file=".env")}, ROUTE)
+    write_env(gen, "API_SECRET=old\n")
+    assert "db no longer gets POSTGRES_PASSWORD from .env" in gen.refuse("apply")
+    write_env(gen, "POSTGRES_PASSWORD=\n")
+    said = change(gen, "apply")[0]
+    assert said.count("no longer gets") == 1 and "API_SECRET from .env" in said
+    write_env(gen, "GREETING=hi\n")
+    assert "no longer gets" not in change(gen, "apply")[0] and value(gen, "db", "POSTGRES_PASSWORD") is None
+
+
 @pytest.mark.parametrize("name", ["gen2", "web"])
 def test_mistyped_deployment_gets_no_variables(shop, name):
     assert "did you mean gen?" in shop.refuse("env", "set", name, "KEY=new")

@@ -378,7 +378,8 @@ static int admission_check(struct apply *apply, struct jaco_err *err)
 	const struct deploy_cause *cause = apply->cause;
 
 	if (admission_check_size(apply, err) < 0 || preview_check(apply, err) < 0 ||
-	    admission_check_pull(apply, err) < 0 || admission_check_guests(apply, err) < 0)
+	    admission_check_pull(apply, err) < 0 || admission_check_guests(apply, err) < 0 ||
+	    variables_check_dropped(apply, err) < 0)
 		return jaco_err_pass(err);
 	if (!cause->undoes)
 		cover_check_replicas(apply->manifest, &apply->findings);

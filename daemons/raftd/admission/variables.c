@@ -8,6 +8,9 @@
 #include "daemons/raftd/admission/feature_gate.h"
 #include "daemons/raftd/admission/masked.h"
 #include "libjaco/base/str.h"
+#include "libjaco/model/manifest/advice.h"
+#include "libjaco/model/manifest/yaml/read.h"
+#include "libjaco/model/recipe/recipe.h"
 #include "libjaco/rules/operation.h"
 #include "libjaco/rules/provenance.h"
 
@@ -290,6 +293,11 @@ static int variables_refuse_blank(const struct filling *filling, const char *nam
 		filling->apply->files.deployment, name, name);
 }
 
+static bool variables_is_secret(const char *name)
+{
+	return strcasestr(name, "PASSW") || strcasestr(name, "SECRET");
+}
+
 /* Is @name unset by mistake?  A .env that lacks other names may have dropped them on purpose. */
 static bool variables_is_missed(const struct filling *filling, const struct jaco_values *values,
 				const char *name)
@@ -298,7 +306,7 @@ static bool variables_is_missed(const struct filling *filling, const struct jaco
 
 	if (filling->apply->req->variables->lacks_file)
 		return was_known || !filling->base.complete;
-	return was_known && (strcasestr(name, "PASSW") || strcasestr(name, "SECRET"));
+	return was_known && variables_is_secret(name);
 }
 
 /* Rules 3 and 4.  Returns 1 if @use still has a scalar. */
@@ -472,6 +480,62 @@ int variables_fill(struct apply *apply, struct jaco_err *err)
 		return jaco_err_pass(err);
 	if (before && apply->env.record.list.n + filling.base.list.n > 0)
 		variables_list_refilled(apply, before);
+	return 0;
+}
+
+/* --- lines that an env_file has lost --- */
+
+/* Does the image of the database @now read @name, and get no other password in its place? */
+static bool variables_is_needed(const struct jaco_service *before, const struct jaco_service *now,
+				const char *name)
+{
+	static const char *const prefixes[] = {"POSTGRES", "MYSQL_", "MARIADB_", "MONGO", "REDIS_"};
+	bool is_read = false;
+
+	for (size_t i = 0; i < JACO_ARRAY_SIZE(prefixes); i++)
+		is_read |= jaco_str_starts(name, prefixes[i]);
+	for (size_t i = 0; is_read && i < now->environment.n; i++) {
+		const char *other = now->environment.items[i].key;
+
+		if (strstr(other, "PASSW") && !jaco_pairs_get(&before->environment, other))
+			return false;
+	}
+	return is_read && jaco_recipe_find(now);
+}
+
+/* Nothing in the files names such a variable, so any other may have become obsolete. */
+int variables_check_dropped(struct apply *apply, struct jaco_err *err)
+{
+	const struct wire_variables *old = &apply->old_variables, *sent = apply->req->variables;
+	struct wire_strs warned = {.n = 0};
+
+	for (size_t i = 0; sent && !sent->partial && apply->old_manifest && i < old->uses.n; i++) {
+		const struct wire_variable_use *use = &old->uses.v[i];
+		const char *service = jaco_variables_get_part(use->keys, 1, apply->arena);
+		const char *name = jaco_variables_get_part(use->keys, 3, apply->arena), *value;
+		const struct jaco_service *now = jaco_manifest_service(apply->manifest, service);
+		const struct jaco_service *before =
+			jaco_manifest_service(apply->old_manifest, service);
+		const char *text;
+
+		if (!use->file || !before || !now || !variables_is_secret(name))
+			continue;
+		value = jaco_pairs_get(&before->environment, name);
+		if (!value || !*value || jaco_pairs_get(&now->environment, name) ||
+		    JACO_FIND(sent->list.v, sent->list.n, .name, name))
+			continue;
+		text = jaco_arena_printf(apply->arena, "%s no longer gets %.100s from %.100s",
+					 service, name, use->file);
+		if (apply->req->asks && variables_is_needed(before, now, name))
+			return jaco_err_set(err, JACO_VALIDATION_FAILED,
+					    "%s. Add the line again. To remove the password, first "
+					    "apply with the line %.100s=",
+					    text, name);
+		if (!wire_strs_has(&warned, name))
+			jaco_advice_add(&apply->findings, now->pos, "env_file",
+					"if it still needs the value, add the line again", text);
+		wire_strs_add(&warned, name, apply->arena);
+	}
 	return 0;
 }
 
