@@ -5,10 +5,12 @@ import pathlib
 
 import pytest
 
+from generated_deployment import server
 from generated_life import SETTLE_S
 from generated_shapes import app
 from test_needs import refusal, site  # noqa: F401 - the fixture
 from test_protect import OWN, application  # noqa: F401 - the fixture
+from test_release_order import gen  # noqa: F401 - the fixture
 
 
 @pytest.fixture(params=["", "protect: true"])
@@ -116,3 +118,16 @@ def test_rollback_gets_its_directory_back_after_the_advised_move(site):  # noqa:
     site.jaco("rollback", "gen", "--wait")
     found = [event for event in site.cluster.take_events() if event["event"] == "start"][-1]["found"]
     assert mark in found["/old"] and mark in found["/files"]
+
+
+@pytest.mark.parametrize("source", ["./data", "/srv/data"])
+def test_preview_reads_no_part_of_a_live_directory(gen, source):  # noqa: F811
+    services = {"app": server(volumes=[source + ":/data"]), "web": server(volumes=[source + "/public:/data:ro"])}
+    gen.save(services, "preview: {domain: preview.test}")
+    assert "also mount it at /data/public" in gen.refuse("apply", "--preview", "pr")
+    services["app"]["volumes"].append(source + "/public:/data/public")
+    gen.save(services, "preview: {domain: preview.test}")
+    gen.run("apply", "--preview", "pr", "--wait")
+    (writer,), (reader,) = gen.running("app"), gen.running("web")
+    place = reader["mounts"]["/data"]["source"]
+    assert place == writer["mounts"]["/data/public"]["source"] and place.startswith("jaco_gen-pr_")

@@ -2,6 +2,7 @@
 #include "daemons/raftd/admission/preview.h"
 
 #include "libjaco/base/str.h"
+#include "libjaco/model/manifest/data/pieces.h"
 
 #define PREVIEWS_MAX 20 /* of one deployment */
 
@@ -45,9 +46,32 @@ static int preview_check_count(const struct jaco_view *view, const struct jaco_m
 			    manifest->preview_of, PREVIEWS_MAX, oldest->name);
 }
 
+/* Stored files may be applied again: they show nothing new. */
+static int preview_check_readers(const struct apply *apply, struct jaco_err *err)
+{
+	const struct jaco_manifest *manifest = apply->manifest;
+
+	for (size_t i = 0; apply->cause->is_by_user && i < manifest->n_services; i++)
+		for (size_t k = 0; k < manifest->services[i].n_mounts; k++) {
+			const struct jaco_mount *mount = &manifest->services[i].mounts[k];
+
+			if (mount->written_at && !jaco_pieces_is_system(mount->source))
+				return jaco_err_set(
+					err, JACO_VALIDATION_FAILED,
+					"%s would read the live files of %s in %.100s. If that is "
+					"a directory, also mount it at %.100s in the service that "
+					"writes there. Move a single file out of the written "
+					"directory",
+					manifest->services[i].name, manifest->preview_of,
+					mount->source, mount->written_at);
+		}
+	return 0;
+}
+
 int preview_check(const struct apply *apply, struct jaco_err *err)
 {
-	if (preview_check_kind(apply_find_current(apply), apply->manifest, err) < 0)
+	if (preview_check_kind(apply_find_current(apply), apply->manifest, err) < 0 ||
+	    preview_check_readers(apply, err) < 0)
 		return jaco_err_pass(err);
 	return apply->manifest->preview_of
 		       ? preview_check_count(apply->facts->view, apply->manifest, err)

@@ -118,6 +118,7 @@ struct jaco_mount {
 	bool is_withdrawn;       /* covered: the file had it; now only the image may declare it */
 	bool is_sent;            /* image: it has files that the client sent (imageref.h) */
 	const struct jaco_directory *directory; /* bind: the one that contains the source */
+	const char *written_at; /* bind in a preview: where its writer has a volume instead */
 	bool read_only;
 	bool no_copy;            /* volume.nocopy */
 	const char *subpath;     /* volume.subpath, image.subpath */

@@ -2,6 +2,8 @@
  *
  * resolve_preview.c - removes everything from a preview that could use the data or the ports of
  * other deployments. */
+#include <string.h>
+
 #include "libjaco/base/hash.h"
 #include "libjaco/base/str.h"
 #include "libjaco/base/strmap.h"
@@ -77,6 +79,26 @@ static void preview_list_binds(struct jaco_service *service, struct preview_bind
 	}
 }
 
+/* No volume can stand for a part of another: its type is unknown, and it does not exist yet. */
+static void preview_find_writer(struct jaco_mount *mount, const struct preview_binds *binds,
+				struct jaco_arena *arena)
+{
+	char *above, *slash;
+
+	if (mount->type != JACO_MOUNT_BIND || !mount->source || !mount->read_only)
+		return;
+	above = jaco_arena_strdup(arena, mount->source);
+	while (!mount->written_at && (slash = strrchr(above, '/'))) {
+		const struct jaco_mount *writer;
+
+		*slash = '\0';
+		writer = jaco_strmap_find(&binds->written, above);
+		if (writer)
+			mount->written_at = jaco_arena_printf(arena, "%s%s", writer->target,
+							      mount->source + strlen(above));
+	}
+}
+
 /* Replace the paths that a service writes to with volumes.  One that is mounted twice gets a name,
  * so that all its users see the same files. */
 static void preview_replace_binds(struct jaco_service *service, const struct preview_binds *binds,
@@ -86,6 +108,7 @@ static void preview_replace_binds(struct jaco_service *service, const struct pre
 		struct jaco_mount *mount = &service->mounts[i];
 		const char *path = mount->source;
 
+		preview_find_writer(mount, binds, arena);
 		if (mount->type != JACO_MOUNT_BIND || !path ||
 		    !jaco_strmap_find(&binds->written, path))
 			continue;
