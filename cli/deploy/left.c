@@ -69,6 +69,11 @@ static const char *left_advise_path(struct cli *cli, const struct jaco_left *lef
 					 "To keep them in place, mount it at %.100s again. If the "
 					 "service expects them in %.100s, %s",
 					 path, data->target, how);
+	if (!left->is_volume && jaco_str_eq(data->from, data->target) &&
+	    left->now.kind != JACO_USE_DATA)
+		return jaco_arena_printf(&cli->arena,
+					 "To keep them, mount %s:%s:ro. To start without them, %s",
+					 data->place, path, how);
 	if (left->is_anonymous && jaco_str_eq(path, data->from))
 		return jaco_arena_printf(
 			&cli->arena,

@@ -173,6 +173,17 @@ static const char *mounted_find_filled(const struct jaco_use *use, const char *n
 		       : NULL;
 }
 
+/* @node if the copy of @source is made from the very path that its service mounts now. */
+static const char *mounted_find_copied(struct cli *cli, const char *deployment,
+				       const struct jaco_source *source, const char *node)
+{
+	const struct jaco_manifest *old = node ? mounted_deployed(cli, deployment) : NULL;
+	struct jaco_use use = jaco_sources_get(
+		old, old ? jaco_manifest_service(old, source->service) : NULL, source->target);
+
+	return use.mount && jaco_str_eq(use.mount->source, source->path) ? node : NULL;
+}
+
 void mounted_list_sources(struct cli *cli, const struct jaco_resolved *resolved,
 			  struct wire_apply *req)
 {
@@ -184,14 +195,16 @@ void mounted_list_sources(struct cli *cli, const struct jaco_resolved *resolved,
 		const struct jaco_source *one = &resolved->sources[i];
 		struct jaco_use use = jaco_sources_get(
 			manifest, jaco_manifest_service(manifest, one->service), one->target);
+		const char *at = use.kind == JACO_USE_COPY
+					 ? mounted_find_copied(cli, manifest->deployment, one, node)
+					 : mounted_find_filled(&use, node);
 
 		if (use.kind)
 			mounted_add_source(cli, req, &bytes,
-					   (struct wire_mount_source){
-						   .service = one->service,
-						   .target = one->target,
-						   .source = one->source,
-						   .node = mounted_find_filled(&use, node)});
+					   (struct wire_mount_source){.service = one->service,
+								      .target = one->target,
+								      .source = one->source,
+								      .node = at});
 	}
 	for (size_t i = 0; i < manifest->n_services; i++)
 		for (size_t k = 0; k < manifest->services[i].n_mounts; k++) {

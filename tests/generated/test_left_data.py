@@ -2,6 +2,7 @@
 """An apply takes data along, or stops and prints the choices."""
 import json
 import pathlib
+import re
 
 import pytest
 
@@ -131,3 +132,17 @@ def test_preview_reads_no_part_of_a_live_directory(gen, source):  # noqa: F811
     (writer,), (reader,) = gen.running("app"), gen.running("web")
     place = reader["mounts"]["/data"]["source"]
     assert place == writer["mounts"]["/data/public"]["source"] and place.startswith("jaco_gen-pr_")
+
+
+def test_reader_keeps_the_files_of_its_last_writer_as_advised(gen):  # noqa: F811
+    reader = server(volumes=["./site:/data:ro"])
+    gen.apply({"builder": server(volumes=["./site:/data"]), "web": reader})
+    writer, = gen.running("builder")
+    checkout = pathlib.Path(gen.cluster.directory, "site")
+    checkout.mkdir()
+    (checkout / "index.html").write_text("older")
+    gen.save({"web": reader})
+    assert "will stop" not in gen.cluster.jaco("diff", node=writer["node"])[2], "these are the node's own files"
+    mount = re.search(r"To keep them, mount (\S+:ro)", gen.refuse("apply"))[1]
+    gen.apply({"web": server(2, volumes=[mount])})
+    assert writer["mark"] in gen.running("web")[0]["found"]["/data"]

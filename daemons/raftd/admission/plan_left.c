@@ -83,6 +83,19 @@ static struct left_path left_read_anonymous(const struct mount_plan *plan,
 		.is_unused = !copy.place || !jaco_sources_find_writer(plan->now, copy.place)};
 }
 
+/* A directory without a writer is no data any more, so its reader gets the client's files. */
+static bool left_loses_writer(const struct mount_plan *plan, const struct left_service *old,
+			      const struct left_path *one)
+{
+	const struct wire_mount_source *source =
+		mounts_find_source(plan, old->service->name, one->path);
+
+	return one->node && one->is_unused && one->use.mount && one->use.mount->read_only &&
+	       one->use.mount->directory && source && !jaco_str_eq(source->node, one->node) &&
+	       jaco_path_is_below(source->source, one->use.name) &&
+	       jaco_sources_get(plan->now, old->same, one->path).kind != JACO_USE_DATA;
+}
+
 static struct left_path left_read_mount(struct mount_plan *plan, const struct left_service *old,
 					const struct jaco_mount *mount)
 {
@@ -108,6 +121,7 @@ static struct left_path left_read_mount(struct mount_plan *plan, const struct le
 		one.node = mounts_find_place(plan, one.place);
 	one.is_data = one.node && jaco_sources_is_precious(&one.use) && (one.place || old->same);
 	one.is_unused = !one.place || !jaco_sources_find_writer(plan->now, one.place);
+	one.is_data |= left_loses_writer(plan, old, &one);
 	return one;
 }
 

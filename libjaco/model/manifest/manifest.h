@@ -383,6 +383,7 @@ struct jaco_manifest_options {
 struct jaco_source {
 	const char *service, *target;
 	const char *source; /* relative to jaco.yaml: "./data" */
+	const char *path;   /* on this machine */
 };
 
 struct jaco_resolved {

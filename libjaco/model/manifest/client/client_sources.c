@@ -24,7 +24,8 @@ struct jaco_client_source *jaco_client_add_source(struct jaco_client *client, co
 	client->sources[client->n_sources] = (struct jaco_client_source){
 		.s = {.service = service,
 		      .target = jaco_compose_clean_path(client->arena, target),
-		      .source = jaco_client_relative(client, path)},
+		      .source = jaco_client_relative(client, path),
+		      .path = path},
 		.path = path,
 		.item = item};
 	return &client->sources[client->n_sources++];
