@@ -1,9 +1,11 @@
 # SPDX-License-Identifier: Apache-2.0
 """A restore does not get in the way of a standby, and says what it changes."""
+import base64
 import json
 import pathlib
 import re
 
+import msgpack
 import pytest
 
 from generated_life import LOSS_S, SETTLE_S
@@ -86,3 +88,20 @@ def test_restore_names_another_deployment_that_switches_too(site):
     errors = site.cluster.jaco("backup", "restore", "gen/files")[2]
     assert "Warning: reader/web uses this data too" in errors and "was not restored" in errors     # it ran, but has no storage
     assert json.loads(request_restore(site))["id"], "a script on the socket needs no confirmation either"
+
+
+@pytest.mark.parametrize("is_copied", [False, True])
+@pytest.mark.parametrize("old, new", [("./files", "uploads"), ("files", "./uploads")])
+def test_backups_follow_data_that_was_copied(site, old, new, is_copied):
+    site.deploy(old + ":/data")
+    site.ask_for_run()
+    site.runs(SETTLE_S)
+    if is_copied:
+        place = site.cluster.directory + new[1:] if new[0] == "." else "jaco_gen_" + new
+        site.cluster.put_files(json.loads(site.jaco("get", "replicas", "gen/web", "-o", "json"))[0]["node"], place)
+    site.deploy(new + ":/data", options=["--no-adopt"])
+    site.jaco("rpc", "job.run", '{"deployment": "gen", "service": "backup-uploads"}')
+    site.runs(SETTLE_S)
+    entry = json.loads(site.jaco("rpc", "kv.get", '{"key": "/expected/gen/uploads"}'))["entry"]
+    record = msgpack.unpackb(base64.b64decode(entry["value"]["base64"]))
+    assert record.get("former", []) == ["files"] * is_copied

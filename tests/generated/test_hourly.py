@@ -16,11 +16,11 @@ SHRANK, INTERRUPTED, SKIPPED = 80, 83, 84
 
 
 class Site(Application):
-    def deploy(self, mount="files:/data", backup="", more=""):
+    def deploy(self, mount="files:/data", backup="", more="", options=()):
         self.save({"web": app(mount)}, "protect: true\nservices: [{name: web, standby: false, %s}]" % more)
         path = pathlib.Path(self.cluster.directory, "jaco.yaml")
         path.write_text(path.read_text().replace("backup: off", "backup: {drill: off, %s}" % backup))
-        return self.jaco("apply", "--wait")
+        return self.jaco("apply", "--wait", *options)
 
     def runs(self, seconds, status=0, takes=2):
         """What starts in that time, if each backup has this result."""

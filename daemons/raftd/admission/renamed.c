@@ -2,11 +2,13 @@
 #include "daemons/raftd/admission/renamed.h"
 
 #include "daemons/raftd/admission/feature_gate.h"
+#include "daemons/raftd/admission/looks.h"
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/keys.h"
 #include "libjaco/model/manifest/advice.h"
 #include "libjaco/model/manifest/data/mounts.h"
 #include "libjaco/model/manifest/data/pieces.h"
+#include "libjaco/model/manifest/data/sources.h"
 #include "libjaco/rules/expected.h"
 
 #define FORMER_MAX 16 /* expected.former in state.def */
@@ -47,10 +49,37 @@ static bool renamed_is_same_database(const struct jaco_service *old, const struc
 	return has_data;
 }
 
+/* Has the user filled the new place @to, which the writer of @from mounts in its stead?  Data that
+ * starts empty, or that a service has used before, has nothing to do with the old backups. */
+static bool renamed_is_copy(const struct apply *apply, const char *from, const char *to)
+{
+	const struct jaco_service *old, *now;
+
+	if (!from || !to || !apply->cause->is_by_user ||
+	    jaco_pieces_access_by_any(apply->manifest, from) ||
+	    jaco_pieces_access_by_any(apply->old_manifest, to) ||
+	    jaco_copies_is_recorded(&apply->copies, to, true))
+		return false;
+	old = jaco_sources_find_writer(apply->old_manifest, from);
+	now = old ? jaco_manifest_service(apply->manifest, old->name) : NULL;
+	for (size_t i = 0; now && i < old->n_mounts; i++) {
+		const struct jaco_mount *mount =
+			JACO_FIND(now->mounts, now->n_mounts, .target, old->mounts[i].target);
+		struct looks_spot spot = {jaco_copies_find_last(&apply->copies, old->name), to};
+
+		if (mount && jaco_str_eq(jaco_pieces_place(&old->mounts[i]), from) &&
+		    jaco_str_eq(jaco_pieces_place(mount), to))
+			return looks_find(apply, spot) == JACO_CONTENT_FILLED;
+	}
+	return false;
+}
+
 /* Do the jobs @old and @now, which may be NULL, save the same data in the same form? */
 static bool renamed_is_same_data(const struct apply *apply, const struct jaco_service *old,
 				 const struct jaco_service *now)
 {
+	const char *from, *to;
+
 	if (!old || !now || !renamed_is_job(old) || !renamed_is_job(now) ||
 	    old->backup->kind != now->backup->kind ||
 	    !jaco_str_eq(old->backup->sqlite, now->backup->sqlite))
@@ -59,8 +88,11 @@ static bool renamed_is_same_data(const struct apply *apply, const struct jaco_se
 		return renamed_is_same_database(
 			jaco_manifest_service(apply->old_manifest, old->backup->service),
 			jaco_manifest_service(apply->manifest, now->backup->service));
-	return old->n_mounts > 0 && now->n_mounts > 0 &&
-	       jaco_str_eq(jaco_pieces_place(old->mounts), jaco_pieces_place(now->mounts));
+	if (old->n_mounts == 0 || now->n_mounts == 0)
+		return false;
+	from = jaco_pieces_place(old->mounts);
+	to = jaco_pieces_place(now->mounts);
+	return jaco_str_eq(from, to) || renamed_is_copy(apply, from, to);
 }
 
 static size_t renamed_count_heirs(const struct apply *apply, const struct jaco_service *old)
