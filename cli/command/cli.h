@@ -81,6 +81,7 @@ struct cli {
 	char socket[108];
 	enum cli_format format;
 	bool is_quiet;
+	struct jaco_time channel_deadline; /* after which channels fail; zero: never */
 	bool is_pulling; /* its applies wait for images to be pulled */
 	bool is_tty;    /* standard output */
 	size_t width;   /* of the terminal; 0: do not shorten tables */

@@ -93,7 +93,14 @@ static void channel_on_signal(struct jaco_signal *sig, int signo, void *ctx)
 
 static void channel_run_loop(struct channel *channel)
 {
-	jaco_loop_once(&channel->cli->loop, 1000);
+	struct cli *cli = channel->cli;
+
+	jaco_loop_once(&cli->loop, 1000);
+	if (channel->is_done || !cli->channel_deadline.ns ||
+	    jaco_time_before(jaco_loop_now(&cli->loop), cli->channel_deadline))
+		return;
+	jaco_err_set(&channel->err, JACO_UNAVAILABLE, "no answer in time");
+	channel->is_done = true;
 }
 
 /* --- progress --- */
