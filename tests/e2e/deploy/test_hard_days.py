@@ -297,8 +297,8 @@ def test_files_come_along(host):
     """Beside the compose file, which no node but this one would have.  As it is the only one, what a container
     may write is the file itself."""
     compose = ("services:\n  job:\n    image: jaco/test:1\n    entrypoint: [/bin/sh, -c]\n"
-               "    command: ['./start /etc/one; cat /etc/init.d/sub/two; ls -A /etc/init.d; "
-               "cat /etc/own; echo new >/etc/own; cat /etc/own']\n    working_dir: /\n"
+               "    command: ['./start /etc/one; cat /etc/init.d/sub/two; touch /etc/init.d/new 2>/dev/null; "
+               "ls -A /etc/init.d; cat /etc/own; echo new >/etc/own; cat /etc/own']\n    working_dir: /\n"
                "    volumes: ['./one:/etc/one:ro', './start:/start:ro', './dir:/etc/init.d:ro', './own:/etc/own']\n")
     path = write_manifest(host, "along", compose, "deployment: along\nacme: off\n")
     here = os.path.dirname(path)

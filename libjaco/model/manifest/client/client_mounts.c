@@ -214,12 +214,25 @@ static bool is_writable(struct jaco_client *client, const struct jaco_yaml_node 
 	return true;
 }
 
+/* A deployed one that is writable stays so, or the same files would replace its containers. */
+static bool has_writable_tmpfs(const struct jaco_client *client, const char *name,
+			       const char *target)
+{
+	const struct jaco_manifest *deployed = jaco_client_deployed(client);
+	const struct jaco_service *old = deployed ? jaco_manifest_service(deployed, name) : NULL;
+	const struct jaco_mount *before;
+
+	target = jaco_compose_clean_path(client->arena, target);
+	before = old ? JACO_FIND(old->mounts, old->n_mounts, .target, target) : NULL;
+	return before && before->type == JACO_MOUNT_TMPFS && !before->read_only;
+}
+
 /* Put what is sent in the place of its mount, if that is @is_read_only.  A directory hides what the
  * image has there: an empty one is mounted below its files. */
-static bool ship(struct jaco_client *client, const struct jaco_yaml_node *service, size_t at,
+static bool ship(struct jaco_client *client, const struct jaco_yaml_entry *service, size_t at,
 		 bool is_read_only)
 {
-	struct jaco_yaml_node *volumes = jaco_yaml_get(service, "volumes");
+	struct jaco_yaml_node *volumes = jaco_yaml_get(service->value, "volumes");
 	struct jaco_yaml_node *item = volumes->entries[at].value;
 	struct source source = read_source(client, item);
 	struct parcel parcel = {0};
@@ -230,7 +243,7 @@ static bool ship(struct jaco_client *client, const struct jaco_yaml_node *servic
 	if (source.is_read_only != is_read_only || !collect(client, &source, &parcel))
 		return false;
 	is_file = parcel.files[0].path == source.path;
-	if (is_copy && (!is_file || !is_writable(client, service, source.target)))
+	if (is_copy && (!is_file || !is_writable(client, service->value, source.target)))
 		return false;
 	documents = jaco_arena_alloc_n(client->arena, parcel.n, sizeof(*documents));
 	for (size_t i = 0; i < parcel.n; i++)
@@ -242,6 +255,8 @@ static bool ship(struct jaco_client *client, const struct jaco_yaml_node *servic
 	client->n_shipped += parcel.bytes;
 	if (!is_file)
 		*item = *mount(client, item->pos, "tmpfs", source.target);
+	if (!is_file && is_read_only && !has_writable_tmpfs(client, service->key, source.target))
+		jaco_yaml_set_text(client->arena, item, "read_only", item->pos, "true");
 	for (size_t i = 0; i < parcel.n; i++) {
 		struct jaco_yaml_node *file;
 
@@ -568,7 +583,7 @@ static void fold_reader(struct folding *folding, const struct jaco_yaml_entry *s
 
 	if (source_of(item)->path == JACO_YAML_PATH_BESIDE && source.is_read_only &&
 	    !jaco_path_is_below_any(source.path, folding->written.items, folding->written.n) &&
-	    !ship(folding->client, service->value, at, true))
+	    !ship(folding->client, service, at, true))
 		send_as_image(folding, service, at);
 }
 
@@ -683,7 +698,7 @@ static void fold_writer(struct folding *folding, const struct jaco_yaml_entry *s
 	} else if (is_of_node(client, service->key, &source) &&
 		   fold_keep_file(folding, service->key, item)) {
 		return;
-	} else if (!ship(client, service->value, at, false)) {
+	} else if (!ship(client, service, at, false)) {
 		if (source.is_script)
 			send_as_image(folding, service, at);
 		else
