@@ -113,6 +113,20 @@ def test_files_are_edited_planned_and_applied(page, address, host):  # noqa: F81
     show(page, "a$$b")
 
 
+def test_plan_that_leaves_data_behind_is_applied_only_anyway(page, address, host):  # noqa: F811
+    compose = "{services: {app: {image: 'jaco/test:1', volumes: ['old:/data']}}, volumes: {old: {}}}"
+    host.apply(write_manifest(host, "left", compose,
+                              "{deployment: left, services: [{name: app, rollout: {monitor: 0s}}]}"))
+    go(page, address, "left/manifest", "compose.yaml")
+    click(page, "Edit")
+    fill(page, "compose.yaml", compose.replace("old", "new"))
+    click(page, "Show plan")
+    show(page, "leave its data in volume jaco_left_old")
+    click(page, "Apply anyway")
+    wait_for("the revision", lambda: host.get("get", "deployment", "left")["revision"] == 2)
+    host.do("delete", "left", "--volumes", "--yes")
+
+
 def test_pasted_file_is_deployed_with_masked_passwords_and_deleted(page, address, host):  # noqa: F811
     go(page, address, "", "hello.localhost")
     click(page, "New deployment")

@@ -210,6 +210,9 @@ def test_mount_inside_a_volume_is_refused_only_if_it_hides_files(cluster):
     harmless = ["data:/data", "bare:/data/bare", "new:/data/new"]
     project.describe(harmless)
     assert "will stop" not in project.jaco("diff").stderr
+    project.run("ln -s bare /data/link")        # the node follows no link, so it cannot tell
+    project.describe(harmless + ["linked:/data/link/tree"])
+    assert "will stop" in project.jaco("diff").stderr
     project.describe(harmless + ["pages:/data/pages"])
     project.run("chown -R 33 /data/pages")
     refusal = project.jaco("apply", "--adopt", status=65).stderr
