@@ -120,7 +120,9 @@ static void guard_add_findings(const struct apply *apply, struct wire_applied *p
 	struct wire_finding *all = jaco_arena_alloc_n(
 		apply->arena, plan->findings.n + apply->n_questions + 1, sizeof(*all));
 
-	plan->findings.v = memcpy(all, plan->findings.v, plan->findings.n * sizeof(*all));
+	for (size_t i = 0; i < plan->findings.n; i++)
+		all[i] = plan->findings.v[i];
+	plan->findings.v = all;
 	for (size_t i = 0; i < apply->n_questions; i++)
 		jaco_advice_add(&advice, (struct jaco_pos){.file = "compose.yaml"}, "services",
 				NULL, apply->questions[i].text);
