@@ -86,7 +86,8 @@ def test_restore_names_another_deployment_that_switches_too(site):
     site.jaco("apply", "--wait")
     assert "reader/web uses this data too" in json.loads(request_restore(site, interactive=True))["questions"][0]
     errors = site.cluster.jaco("backup", "restore", "gen/files")[2]
-    assert "Warning: reader/web uses this data too" in errors and "was not restored" in errors     # it ran, but has no storage
+    assert "Warning: reader/web uses this data too" in errors
+    assert "was not restored" in errors     # it ran, but has no storage
     assert json.loads(request_restore(site))["id"], "a script on the socket needs no confirmation either"
 
 
