@@ -387,8 +387,8 @@ def test_volume_with_an_explicit_name_can_be_moved(cluster):
     # who else has a part in it: another deployment, and a container of nobody's
     n1.apply(write_manifest(n1, "audit", BOOKS, "deployment: audit\nacme: off\n"
                             "services: [{name: db, placement: hosts, hosts: [%s]}]\n" % home.name))
-    asked = move(n1, "books/data", target.name)
-    assert asked.returncode == 65 and "audit/db also uses ledger on %s. If it writes" % home.name in asked.stderr
+    refused = move(n1, "books/data", target.name, "--yes")
+    assert refused.returncode and "audit uses this data too, and cannot follow it: db is pinned" in refused.stderr
     n1.delete("audit")
     made = home.api.call("POST", "/containers/create?name=backup", {
         "Image": "jaco/test:1", "Entrypoint": ["sleep", "100000"], "HostConfig": {"Binds": ["ledger:/l"]}})["Id"]
