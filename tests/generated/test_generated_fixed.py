@@ -8,6 +8,7 @@ from dataclasses import replace
 
 import pytest
 
+from generated_commands import check_bad_release
 from generated_failures import boot_twice, cut_power, isolate, reinstall, restart_node, restore_power
 from generated_life import LOSS_S, NODES, SETTLE_S, Life
 from generated_project import SETTINGS, Project, Service
@@ -458,3 +459,15 @@ def test_anonymous_volume_of_a_reader_on_a_third_node_blocks_no_takeover(life):
     life.wait(LOSS_S)
     assert life.ledger.nodes_of("db") and life.ledger.nodes_of("web") == homes, life.jaco("status")[1]
     restore_power(life, node)
+
+
+def test_release_after_three_power_cuts_is_on_trial(life):
+    apply(life, DB)
+    good = life.project
+    for _ in range(3):
+        restart_node(life, *life.ledger.nodes_of("db"), 60)
+        life.recover()
+    life.apply(good.change("db", fault="crash after 20 s"), may_fail=True)
+    life.wait(LOSS_S)
+    check_bad_release(life, DB)
+    life.apply(good)
