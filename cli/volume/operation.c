@@ -215,12 +215,12 @@ int operation_follow(struct cli *cli, struct wire_operation *operations, size_t 
 		follower.all[i] =
 			(struct followed){.record = &operations[i], .since_ms = follower.drawn_ms};
 	await.what = jaco_arena_printf(&cli->arena, "the %s", operation_kind(operations->kind));
-	if (!jaco_operation_type(operations)->replaces ||
-	    operations->kind == JACO_OPERATION_RESTORE) /* a second undo would undo the first */
-		await.hint = jaco_arena_printf(
-			&cli->arena,
-			"To follow it, run the same command again; to cancel it, run: %s",
-			jaco_report_operation_cancel(operations, &cli->arena));
+	/* once it has switched, the same command would replace the data a second time */
+	await.hint = jaco_arena_printf(
+		&cli->arena, "To follow it, run %s; to cancel it before its switch, run: %s",
+		jaco_operation_type(operations)->replaces ? "jaco status"
+							  : "the same command again",
+		jaco_report_operation_cancel(operations, &cli->arena));
 	rc = await_until(&await, AWAIT_FOREVER, operation_watch, &follower, err);
 	if (follower.is_drawn)
 		fputs("\r\033[K", stderr);
