@@ -190,6 +190,28 @@ def test_undo_that_is_cancelled_keeps_the_previous_volume_also_after_a_move(gen)
     assert before <= marks(gen) and gen.nodes("db") == ["n1"]
 
 
+@pytest.mark.parametrize("overlay", ["", "protect: true\nbackup: off\n"])
+def test_undo_reaches_a_node_that_was_drained_since(gen, overlay):
+    before = deploy(gen, "volume", overlay, {"web": server(volumes=["data:/data"])})
+    said = import_marks(gen, GOOD, "--wait")
+    gen.settle()
+    if not overlay:
+        gen.run("volume", "move", "gen/data", "n2")
+    gen.run("node", "drain", "n1")
+    undo(gen, said)
+    assert before <= marks(gen) and before <= marks(gen, "web")
+
+
+def test_undo_does_not_part_a_service_from_its_other_data(gen):
+    before = deploy(gen, "volume", more={"web": server(volumes=["data:/data", "own:/data/own"])})
+    said = import_marks(gen, GOOD, "--wait")
+    gen.run("volume", "move", "gen/data", "n2")
+    refusal = gen.refuse("backup", "restore", "gen/data", "--undo", "--yes")
+    gen.run(*re.search("jaco (volume move .*)", refusal)[1].split())
+    undo(gen, said)
+    assert before <= marks(gen, "web")
+
+
 def marks_of_copy(gen, service):
     gen.settle()
     start, = (one for one in gen.running(service) if "copy" in one["mounts"]["/data"]["source"])

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "daemons/raftd/data/move.h"
 
+#include "daemons/raftd/data/expected.h"
 #include "daemons/raftd/data/volume.h"
 #include "daemons/raftd/request/deployment.h"
 #include "libjaco/base/str.h"
@@ -355,5 +356,52 @@ int move_recheck(const struct api_facts *facts, const struct wire_operation *mov
 				"volume %s came into use during the copy, and would stay "
 				"behind",
 				now.v[i].name);
+	return 0;
+}
+
+static int move_check_returning(const struct api_facts *facts, const struct jaco_group_part *part,
+				struct jaco_needs_move change, struct jaco_err *err)
+{
+	const struct wire_node *target = jaco_keys_find_node(facts->view, change.to);
+	struct jaco_copies copies = jaco_copies_read(facts->view, part->deployment, facts->arena);
+	struct jaco_needs_gap gap;
+
+	for (size_t i = 0; target && i < part->services.n; i++) {
+		const struct wire_service *service =
+			jaco_records_service(part->deployment, part->services.v[i]);
+
+		if (!service->job && jaco_needs_check_placement(service, target, err) < 0)
+			return jaco_err_pass(err);
+	}
+	change.services = part->services;
+	gap = jaco_needs_find_gap(&copies, &change);
+	return gap.service ? jaco_err_set(err, JACO_CONFLICT, "%s",
+					  jaco_needs_describe(&gap, change.to, facts->arena))
+			   : 0;
+}
+
+int move_check_return(const struct api_facts *facts, const struct wire_operation *undo,
+		      const struct wire_deployment *deployment, struct jaco_err *err)
+{
+	const struct wire_operation_volume *first = undo->volumes.v;
+	const struct wire_piece *piece = jaco_records_piece(deployment, first->from);
+	struct jaco_needs_move change = {
+		expected_find_node(facts->view, deployment->name, first->from), undo->node};
+	struct jaco_group group;
+
+	if (!piece || !piece->name || !change.from || jaco_str_eq(change.from, change.to))
+		return 0;
+	for (size_t i = 0; i < undo->volumes.n; i++)
+		wire_strs_add(&change.carried, undo->volumes.v[i].from, facts->arena);
+	group = jaco_group_find(facts->view, deployment,
+				jaco_group_list_users(deployment, first->from, facts->arena),
+				facts->arena);
+	for (size_t i = 0; i < group.n; i++) {
+		if (move_check_returning(facts, &group.v[i], change, err) >= 0)
+			continue;
+		jaco_err_detail(err, "hint", "first run: jaco volume move %s/%s %s",
+				deployment->name, piece->name, change.to);
+		return jaco_err_wrap(err, "the previous data is on %s", change.to);
+	}
 	return 0;
 }

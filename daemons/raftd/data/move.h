@@ -30,3 +30,8 @@ int move_check_directories(const struct api_facts *facts, const struct wire_oper
 int move_recheck(const struct api_facts *facts, const struct wire_operation *move,
 		 const struct wire_deployment *deployment, const struct jaco_manifest *manifest,
 		 struct jaco_err *err);
+
+/* Can the users of the data run on the node that has the copy to which @undo returns?
+ * Errors: CONFLICT. */
+int move_check_return(const struct api_facts *facts, const struct wire_operation *undo,
+		      const struct wire_deployment *deployment, struct jaco_err *err);

@@ -287,7 +287,9 @@ static int draft_undo(const struct operation_draft *draft, struct jaco_err *err)
 					   out->deployment, out->part,
 					   jaco_enum_word(&jaco_operation_kind_enum, done->kind),
 					   time, time + 11));
-	return operation_data_add_kept(draft, done, err);
+	if (operation_data_add_kept(draft, done, err) < 0)
+		return jaco_err_pass(err);
+	return move_check_return(draft->facts, out, draft->deployment, err);
 }
 
 static int draft_check_node(const struct operation_draft *draft, const char *host,

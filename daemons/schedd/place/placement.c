@@ -149,16 +149,17 @@ static bool follows_data(const struct world_service *service)
 	       (service->n_volumes > 0 || (service->network_of && service->network_of[0]));
 }
 
-/* After a takeover, @service can run nowhere else, so a cordon or drain must not keep it down. */
-static bool placement_follows_takeover(const struct world *world,
-				       const struct world_service *service,
-				       const struct world_node *node)
+/* Once its data is on @node, @service can run nowhere else, whatever a cordon or drain says. */
+static bool placement_follows_switch(const struct world *world, const struct world_service *service,
+				     const struct world_node *node)
 {
 	for (size_t i = 0; i < world->n_operations && !node->is_absent; i++) {
 		const struct world_operation *one = &world->operations[i];
+		bool is_arriving =
+			one->phase == JACO_PHASE_WATCH && !jaco_str_eq(one->from_node, one->node);
 
-		if (one->source == JACO_SOURCE_STANDBY && one->switched && !one->is_orphan &&
-		    jaco_str_eq(one->node, node->name) &&
+		if (one->switched && (one->source == JACO_SOURCE_STANDBY || is_arriving) &&
+		    !one->is_orphan && jaco_str_eq(one->node, node->name) &&
 		    (world_is_user(one, service->deployment, service->name) ||
 		     (service->network_of &&
 		      world_is_user(one, service->deployment, service->network_of))))
@@ -182,7 +183,7 @@ static enum placement_rule judge_state(const struct world *world,
 	if (node->is_full)
 		return PLACEMENT_DISK;
 	if (node->intent == JACO_NODE_INTENT_ACTIVE || follows_data(service) ||
-	    placement_follows_takeover(world, service, node))
+	    placement_follows_switch(world, service, node))
 		return PLACEMENT_N_RULES;
 	return node->intent == JACO_NODE_INTENT_DRAINING ? PLACEMENT_DRAINING : PLACEMENT_CORDONED;
 }
