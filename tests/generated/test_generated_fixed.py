@@ -465,7 +465,7 @@ def test_release_after_three_power_cuts_is_on_trial(life):
     apply(life, DB)
     good = life.project
     for _ in range(3):
-        restart_node(life, *life.ledger.nodes_of("db"), 60)
+        restart_node(life, *life.ledger.nodes_of("db"), 1)
         life.recover()
     life.apply(good.change("db", fault="crash after 20 s"), may_fail=True)
     life.wait(LOSS_S)

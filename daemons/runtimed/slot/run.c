@@ -299,6 +299,7 @@ static void run_handle_exit(struct slot *slot, const struct engine_container *c)
 	slot->ended_ms = runtimed_now(slot->rt);
 	memory_note(slot);
 	ending = ending_of(&run);
+	slot->was_stopped_outside = ending == ENDING_EXTERNAL;
 	if (ending == ENDING_EXTERNAL) {
 		slot->r.restart.wait_ms = EXTERNAL_STOP_MS;
 		slot->r.restart.next_ms = slot->ended_ms + EXTERNAL_STOP_MS;

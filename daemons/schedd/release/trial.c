@@ -7,14 +7,11 @@
  * 3. It fails if half of the replicas keep crashing, and verdict.h blames one of them.
  * 4. It never fails if the data has changed its form or place, whatever on_failure says.  The data
  *    has been in use for minutes, so any doubt counts. */
-#include <stdlib.h>
-
 #include "daemons/schedd/pass.h"
 #include "daemons/schedd/release/evidence.h"
 
 #define UNSTEADY_RESTARTS 3
 #define LOOK_AGE_MS       10000
-#define BOOT_MS           60000 /* from the return of a node until its containers run */
 
 static bool trial_is_crashing(const struct plan_pass *pass)
 {
@@ -32,24 +29,13 @@ static bool trial_is_crashing(const struct plan_pass *pass)
 	return n_crashing > 0 && n_crashing * 2 >= n;
 }
 
-/* Was its last restart due to a reboot? */
-static bool trial_was_cut_off(const struct plan_pass *pass, const struct world_replica *replica,
-			      const struct world_observed *seen)
-{
-	const struct world_node *node = world_node(pass->world, seen->host);
-
-	return node && node->back_ms > replica->now.placed_ms &&
-	       llabs(seen->since_ms - node->back_ms) < BOOT_MS;
-}
-
 /* Each apply resets the count of crashes, but not that of restarts. */
 static bool trial_was_unsteady(const struct plan_pass *pass)
 {
 	for (size_t i = 0; i < pass->n_work; i++) {
 		const struct world_observed *seen = world_seen(pass->world, &pass->work[i]);
 
-		if (seen && seen->restarts >= UNSTEADY_RESTARTS &&
-		    !trial_was_cut_off(pass, &pass->work[i], seen) &&
+		if (seen && seen->restarts >= UNSTEADY_RESTARTS && !seen->is_revived &&
 		    pass->world->now_ms - seen->since_ms < WORLD_TRIAL_MS)
 			return true;
 	}

@@ -280,6 +280,7 @@ struct world_observed {
 	int64_t fence_ms;    /* that its node goes by; 0: none */
 	unsigned failures;   /* by itself, without 60 s of running in between */
 	bool is_crashing;    /* it keeps failing, or has failed and is not restarted */
+	bool is_revived;     /* its last restart was not its own fault */
 	bool is_gone;        /* no process of it is left, and no engine could start one */
 	bool lacks_container; /* it was not created, or it was removed */
 	bool has_no_check;   /* healthy only means that it runs */
