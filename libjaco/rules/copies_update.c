@@ -184,9 +184,12 @@ static void update_anonymous(struct jaco_copies *copies, const struct user *user
 	bool is_single = service->replicas <= 1 && !jaco_records_has_copies(service);
 	bool is_lasting = !service->disposable && !copies->deployment->preview_of;
 	bool is_data = is_single && is_lasting && !service->job;
+	/* a node knows the mounts of a new container only once it has inspected it */
+	bool has_mounts = one && (one->seen->started || JACO_HAS(one->seen, obs_gen, exit_code));
 
 	for (size_t i = 0; i < copies->n; i++) {
-		bool is_unmounted = one && !wire_strs_has(&one->seen->volumes, copies->v[i].place);
+		bool is_unmounted =
+			has_mounts && !wire_strs_has(&one->seen->volumes, copies->v[i].place);
 
 		if ((!is_data || is_unmounted) && jaco_copies_is_anonymous(copies, &copies->v[i]))
 			update_set_user(copies, &copies->v[i], service->name, false);

@@ -471,3 +471,11 @@ def test_release_after_three_power_cuts_is_on_trial(life):
     life.wait(LOSS_S)
     check_bad_release(life, DB)
     life.apply(good)
+
+
+def test_anonymous_volume_stays_expected_while_a_new_container_starts(life):
+    web = replace(WEB, own="image")
+    apply(life, web)
+    expected = life.get("rpc", "kv.get", '{"key": "/expected/gen/-"}')["entry"]
+    apply(life, replace(web, release=2))
+    assert life.get("rpc", "kv.get", '{"key": "/expected/gen/-"}')["entry"] == expected
