@@ -32,8 +32,15 @@ def back_up(life, piece):
 
 
 def replace_data(life, piece, marks, *words):
+    """A reader may have left a volume of that name on another node.  The user must then name that of the writer."""
     life.ledger.expect(piece, marks)
-    life.must(*words)
+    try:
+        life.must(*words)
+    except Violation as refusal:
+        rows = [row for row in life.get("volume", "list") if row["volume"] == life.ledger.find_source(piece)]
+        if "Choose one with --node" not in refusal.facts.get("output", "") or len(rows) < 2:
+            raise
+        life.must(*words, "--node", max(rows, key=lambda row: "data_of" in row)["node"])
     life.ledger.rewind(piece)
 
 
