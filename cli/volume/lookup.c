@@ -84,12 +84,13 @@ static int volume_find_engine_name(struct cli *cli, const struct jaco_view *view
 	return 0;
 }
 
-/* The node of a replica that mounts the volume, or NULL.  Sets has_copies of @volume. */
+/* The node of a replica that mounts the volume, or NULL.  Mere readers may each have an empty one,
+ * so a service with data comes first.  Sets has_copies of @volume. */
 static const char *volume_find_user_node(struct cli *cli, const struct jaco_view *view,
 					 struct data_volume *volume)
 {
 	const struct wire_deployment *record = jaco_keys_find_deployment(view, volume->deployment);
-	const char *first = NULL, *serving = NULL;
+	const char *first = NULL, *serving = NULL, *stateful = NULL;
 	struct wire_replica_row *rows;
 	size_t n;
 
@@ -105,12 +106,14 @@ static const char *volume_find_user_node(struct cli *cli, const struct jaco_view
 			first = jaco_arena_strdup(&cli->arena, rows[n - 1].node);
 		if (service->job)
 			continue;
+		if (n > 0 && !stateful && service->stateful)
+			stateful = jaco_arena_strdup(&cli->arena, rows[n - 1].node);
 		if (n > 0 && !serving)
 			serving = rows[n - 1].node;
 		volume->has_copies |= jaco_records_has_copies(service) ||
 				      (n > 0 && !jaco_str_eq(serving, rows[n - 1].node));
 	}
-	return first;
+	return stateful ? stateful : first;
 }
 
 /* A volume that a user created may be in no listing; only a replica that mounts it reveals it. */

@@ -479,3 +479,11 @@ def test_anonymous_volume_stays_expected_while_a_new_container_starts(life):
     expected = life.get("rpc", "kv.get", '{"key": "/expected/gen/-"}')["entry"]
     apply(life, replace(web, release=2))
     assert life.get("rpc", "kv.get", '{"key": "/expected/gen/-"}')["entry"] == expected
+
+
+def test_volume_that_is_only_read_moves_from_the_reader_with_data(life):
+    reader, keeper = Service("cache", reads=("v2",)), replace(DB, reads=("v2",))
+    apply_apart(life, reader, keeper)
+    third, = set(NODES) - life.ledger.nodes_of("cache") - life.ledger.nodes_of("db")
+    life.must("volume", "move", "gen/v2", third)
+    assert life.ledger.nodes_of("db") == {third}
