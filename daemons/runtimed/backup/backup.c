@@ -90,6 +90,16 @@ static int backup_write_file(const char *dir, const char *name, const void *data
 	return jaco_fs_replace(path, data, n, 0644, err);
 }
 
+/* The main script reads the others. */
+static int backup_write_scripts(const char *dir, struct jaco_err *err)
+{
+	for (const struct backup_file *one = backup_files; one->name; one++)
+		if (backup_write_file(dir, jaco_str_eq(one->name, "script.sh") ? "run" : one->name,
+				      one->text, strlen(one->text), err) < 0)
+			return jaco_err_pass(err);
+	return 0;
+}
+
 /* The files are world-readable, since root in the container may be another user on the host.  The
  * parent directory keeps other users out. */
 static int backup_write_files(const struct slot *slot, const struct wire_backup_storage *storage,
@@ -108,9 +118,7 @@ static int backup_write_files(const struct slot *slot, const struct wire_backup_
 		jaco_buf_printf(&env, "DATABASE=1 STOP=%s\n", backup->is_still ? "auto" : "");
 	if (jaco_fs_mkdirs(above, 0700, err) < 0 || jaco_fs_mkdirs(dir, 0755, err) < 0 ||
 	    backup_write_file(dir, "storage", env.data, env.n, err) < 0 ||
-	    backup_write_file(dir, "files", backup_files_sh, strlen(backup_files_sh), err) < 0 ||
-	    backup_write_file(dir, "log", backup_log_sh, strlen(backup_log_sh), err) < 0 ||
-	    backup_write_file(dir, "run", backup_script_sh, strlen(backup_script_sh), err) < 0)
+	    backup_write_scripts(dir, err) < 0)
 		return -(int)err->code;
 	if (backup_write_file(dir, BACKUP_ANSWER, "", 0, err) < 0 ||
 	    backup_make_pipe(dir, BACKUP_ASK, err) < 0 ||

@@ -44,4 +44,6 @@ void backup_prepare(struct slot *slot, void (*then)(struct slot *slot, const str
 const struct jaco_service *backup_mounted(const struct slot *slot, struct jaco_arena *arena);
 
 /* The scripts, embedded by the build. */
-extern const char backup_script_sh[], backup_files_sh[], backup_log_sh[];
+extern const struct backup_file {
+	const char *name, *text; /* NULL at the end */
+} backup_files[];

@@ -6,7 +6,7 @@
 #   read ID|latest   print the data of a backup: the dump, or a tar archive of the volume, or (inside) of its files
 #   restore ID|latest [PATH]  write the files to the new volume at /data, or to the host directory PATH, whose parent
 #                    is at /host; prints restic's progress as JSON
-#   drill [check]    test the newest backup: load the dump into a temporary database, or read files back
+#   drill [check]    see drill.sh
 #   fetch ID|latest [PATH [NEW [VOLUME]]]  restore for an operation, after a line with the backup's id and size; a dump
 #                    goes to /jaco/dump.  PATH is the device of VOLUME
 #   directory prepare|exchange|discard PATH NEW KEPT  create NEW for a database in PATH; move PATH to KEPT and NEW to
@@ -16,7 +16,7 @@
 #   confirm          remove old backups again, although the data shrank
 #   restored WHEN:AT:ID  record that a restore switched at WHEN to the log's state of AT, or for 0 to backup ID
 #   restores         print these records as JSON
-#   log-*            see log.sh, which is /jaco/log
+#   log-*            see log.sh
 #
 # DEPLOYMENT:images instead of the part lists or reads the images of the deployment that no registry has.
 #
@@ -49,9 +49,8 @@ if [ "${SSH_KEY:-}" ]; then # of storage over SFTP
 	echo "$SSH_KNOWN_HOSTS" >~/.ssh/known_hosts
 	echo "ServerAliveInterval 30" >~/.ssh/config # detect a lost connection
 fi
-sample=1000000000 # bytes of a volume that a drill reads
-recent=3          # backups that are kept whatever `keep` says
-patience=60       # seconds for which the storage may fail
+recent=3    # backups that are kept whatever `keep` says
+patience=60 # seconds for which the storage may fail
 
 # The first 120 bytes of the last line become the failure reason.  So strip the repository address, restic's advice,
 # and the JSON that it writes with --json.
@@ -184,38 +183,6 @@ save_pipe() {
 	return 1
 }
 
-# Save each image of /tmp/images under the tag $1, once.  Keep the last 10, and those in use.
-save_images_of() {
-	images=$1
-	shift
-	restic snapshots "$wait" --json --tag "$images" >/tmp/saved
-	added=
-	while read -r image pipe; do
-		set -- "$@" --keep-tag "$image"
-		! grep -qF "\"$image\"" /tmp/saved || continue
-		names=$(grep -F "=${image#*=} " /tmp/images | cut -d ' ' -f 1) # of services built from one Dockerfile
-		save_pipe "$pipe" "$pipe.end" --tag "$images" --tag "$(printf %s "$names" | tr '\n' ,)" </dev/null
-		echo "$names" | sed 's/.*/"&"/' >>/tmp/saved
-		added=1
-	done </tmp/images
-	[ -z "$added" ] || [ "${APPEND_ONLY:-}" ] ||
-		alone forget --host jaco --tag "$images" --group-by host --keep-last 10 "$@" || [ $? = 11 ]
-}
-
-# Save the images that no registry has.
-save_images() {
-	cat /jaco/images >/tmp/offered
-	if [ -s /jaco/images.end ]; then
-		cat /jaco/images.end >&2
-		return 1
-	fi
-	owners=$(cut -d ' ' -f 1 /tmp/offered | uniq)
-	for owner in $owners; do
-		sed -n "s/^$owner //p" /tmp/offered >/tmp/images
-		save_images_of "$owner:images"
-	done
-}
-
 # List the backups of the part, for reading.  A lock keeps prunes away from the reader.  But storage that is full,
 # read-only or locked by a dead server is read without one.
 list_backups() {
@@ -291,51 +258,6 @@ remove_old() {
 	[ -z "$expired" ] || alone forget $expired || { [ $? = 11 ]; return; }
 	[ "$is_prune_due" = 0 ] ||
 		{ alone prune && alone forget --tag jaco.pruned --unsafe-allow-remove-all && mark jaco.pruned; } || [ $? = 11 ]
-}
-
-# End a drill whose copy of $1 bytes does not fit on this node.
-require_room() {
-	ask room "$1" || exit 82 # JACO_BACKUP_NO_ROOM
-}
-
-# Print the error in the end file $1, and exit.
-fail_drill() {
-	cat "$1" >&2
-	[ ! -e /jaco/full ] || exit 82
-	exit 1
-}
-
-# runtimed loads the dump from the pipe, and checks the result if $2 is set.  Opening the pipe blocks if the drill
-# has failed already.
-drill_dump() {
-	require_room "$bytes"
-	began=$(date +%s)
-	dump "$1" /dump 2>/tmp/errors >/jaco/dump &
-	until [ -e /jaco/end ]; do sleep 1; done
-	if [ -s /jaco/end ]; then
-		cat /tmp/errors >&2 # the load may have failed for lack of the dump
-		fail_drill /jaco/end
-	fi
-	if ! wait $!; then
-		cat /tmp/errors >&2
-		return 1
-	fi
-	found=$(cat /jaco/found 2>/dev/null || true)
-	echo "$part: restored in $(($(date +%s) - began))s${2:+, check passed}${found:+: $found}"
-}
-
-# restic verifies everything it reads.  Its exit status is ignored once the sample is complete.
-drill_files() {
-	[ "${part#*/}" = state ] || require_files
-	{
-		dump "$1" / 2>/tmp/errors && rm /tmp/errors
-	} | head -c "$sample" | wc -c >/tmp/bytes
-	read -r bytes </tmp/bytes
-	if [ "$bytes" -lt "$sample" ] && [ -e /tmp/errors ]; then
-		cat /tmp/errors >&2
-		return 1
-	fi
-	echo "$part: read $(((bytes + 999999) / 1000000)) MB back; a drill does not check what the files contain"
 }
 
 # Write data/ to $1, with its owner and mode.
@@ -478,17 +400,6 @@ restore_directory() {
 	echo "$path" >&2
 }
 
-# A database that has only a log so far is tested with that.
-drill() {
-	list_backups
-	ask find "$all_names" latest >/tmp/found
-	if [ -s /tmp/found ] || [ ! -p /jaco/replay ]; then
-		choose_backup latest
-		if [ -p /jaco/dump ] && [ "$kind" = dump ]; then drill_dump "$id" "$@"; else drill_files "$id"; fi
-	fi
-	[ ! -p /jaco/replay ] || log_drill
-}
-
 create() {
 	# This comes first: if the server or the bucket is missing, other commands retry for minutes.
 	if [ "${RESTIC_REPOSITORY%%:*}" = rclone ] && ! command -v rclone >/dev/null; then
@@ -578,10 +489,10 @@ close() {
 	exit "$1"
 }
 
-# shellcheck disable=SC1091
-[ ! -e /jaco/log ] || . /jaco/log # the jaco command runs this file alone
-# shellcheck disable=SC1091
-[ "$action" != save ] || . /jaco/files
+for file in /jaco/*.sh; do
+	# shellcheck disable=SC1090
+	[ ! -e "$file" ] || . "$file" # the jaco command runs this file alone
+done
 case $action in log-save | log-base) "log_${action#log-}" "$@"; exit ;; esac
 
 : >/tmp/said
