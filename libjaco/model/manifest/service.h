@@ -414,7 +414,10 @@ struct jaco_backup {
 #define JACO_BACKUP_NO_ROOM 82 /* exit status of a drill: its node lacks disk space */
 #define JACO_BACKUP_INTERRUPTED 83 /* exit status: runtimed was restarted during the run */
 #define JACO_BACKUP_SKIPPED     84 /* exit status of an hourly run: it would cost too much */
+#define JACO_BACKUP_UNCHANGED   85 /* the same: the latest backup has the files as they are */
 #define JACO_BACKUP_HOURLY_HOST "jaco-hourly" /* restic's host for the snapshots of such runs */
+#define JACO_BACKUP_UPDATE_HOST "jaco-update" /* the same for the run before a release */
+#define JACO_BACKUP_UPDATE_MS   60000         /* how long the release waits for that */
 #define JACO_BACKUP_IMAGE "restic/restic:0.18.1"
 #define JACO_BACKUP_DEPLOYMENT "jaco-backup" /* saves the cluster's state */
 
