@@ -100,8 +100,8 @@ static void focus_drop_other_restarts(struct world *world)
 }
 
 /* Do the rules for something in @world look at other deployments, or theirs at it?  A drain counts
- * all replicas, a release may fail for lack of a neighbour, an operation chooses a node, and the
- * cluster's state is saved after any backup. */
+ * all replicas, a release may fail for lack of a neighbour, an operation chooses a node, backups
+ * take turns, and the cluster's state is saved after any backup. */
 static bool focus_is_entangled(const struct focus *focus, const struct world *world)
 {
 	for (size_t i = 0; i < world->n_nodes; i++)

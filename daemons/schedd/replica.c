@@ -115,7 +115,7 @@ bool replica_is_fenced_off(const struct plan_pass *pass, const struct world_repl
 	return replica_is_disarmed(pass, shape) || plan_is_due(pass->plan, pass->world, due);
 }
 
-/* Is the service's release paused after a migration, or waiting for what it depends on? */
+/* Is the service's release paused after a migration, or waiting for a backup or a dependency? */
 static bool replica_is_release_held(const struct plan_pass *pass)
 {
 	const struct world_rollout *rollout = &pass->rollout;
@@ -126,7 +126,8 @@ static bool replica_is_release_held(const struct plan_pass *pass)
 	return rollout->state == JACO_ROLLOUT_PAUSED
 		       ? rollout->is_migrated
 		       : rollout->state == JACO_ROLLOUT_IN_PROGRESS &&
-				 strcmp(rollout->code, "depends_on_unmet") == 0;
+				 (jaco_str_eq(rollout->code, "depends_on_unmet") ||
+				  jaco_str_eq(rollout->code, "backing_up"));
 }
 
 /* A switch of data does not continue a release that is paused. */

@@ -808,6 +808,22 @@ uint64_t jaco_records_last_backup(const struct wire_cron *cron)
 	return cron ? JACO_MAX(cron->succeeded, cron->hourly ? cron->hourly->succeeded : 0) : 0;
 }
 
+const char *jaco_records_find_shrink(const struct wire_cron *cron)
+{
+	if (cron && cron->hourly &&
+	    (cron->hourly->shrank || cron->hourly->succeeded > cron->succeeded))
+		return cron->hourly->shrank;
+	for (size_t i = cron ? cron->runs.n : 0; i-- > 0;) {
+		const struct wire_job_run *run = &cron->runs.v[i];
+
+		if (run->state == JACO_RUN_SUCCEEDED)
+			return run->exit_code != JACO_BACKUP_SHRANK ? NULL
+			       : run->message                       ? run->message
+								    : "";
+	}
+	return NULL;
+}
+
 const struct wire_job_run *jaco_records_hourly_run(const struct wire_cron *cron)
 {
 	return cron && cron->hourly ? cron->hourly->run : NULL;

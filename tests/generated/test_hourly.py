@@ -12,12 +12,12 @@ from generated_simulator import Simulated
 from test_protect import Application
 
 HOUR = 3600
-SHRANK, INTERRUPTED, SKIPPED = 80, 83, 84
+SHRANK, INTERRUPTED, SKIPPED, UNCHANGED = 80, 83, 84, 85
 
 
 class Site(Application):
     def deploy(self, mount="files:/data", backup="", more="", options=()):
-        self.save({"web": app(mount)}, "protect: true\nservices: [{name: web, standby: false, %s}]" % more)
+        self.save({"web": app(*[mount] if isinstance(mount, str) else mount)}, "protect: true\nservices: [{name: web, standby: false, %s}]" % more)
         path = pathlib.Path(self.cluster.directory, "jaco.yaml")
         path.write_text(path.read_text().replace("backup: off", "backup: {drill: off, %s}" % backup))
         return self.jaco("apply", "--wait", *options)
@@ -76,12 +76,40 @@ def test_third_failure_is_an_alarm_and_none_starts_a_regular_run(site):
     assert site.runs(60) == ["regular"] and not site.alarms()
 
 
-@pytest.mark.parametrize("status, alarm", [(1, "backup_missing"), (SHRANK, "backup_shrank")])
-def test_hourly_run_hides_no_alarm(site, status, alarm):
+def test_hourly_run_hides_no_failure_of_a_regular_one(site):
     site.deploy()
     site.ask_for_run()
-    site.runs(300, status)
-    assert site.runs(HOUR) == ["hourly"] and site.alarms() == {alarm}
+    site.runs(300, 1)
+    assert site.runs(HOUR) == ["hourly"] and site.alarms() == {"backup_missing"}
+
+
+def test_shrunk_data_is_an_alarm_until_a_backup_finds_it_grown_back(site):
+    site.deploy()
+    assert site.runs(HOUR + 100, SHRANK) == ["hourly"] and site.alarms() == {"backup_shrank"}
+    assert site.runs(HOUR, UNCHANGED, takes=150) == ["hourly"] and site.history()[0]["state"] == "running"
+    assert site.alarms() == {"backup_shrank"}
+    site.runs(100)
+    assert site.history()[0]["state"] == "succeeded" and site.alarms() == {"backup_shrank"}
+    assert site.runs(HOUR) == ["hourly"] and not site.alarms()
+
+
+def test_two_backups_run_at_a_time_on_a_node_and_a_third_for_a_user(site):
+    site.deploy(["%s:/%s" % (name, name) for name in ("a", "b", "c", "d", "files")])
+    assert site.runs(HOUR + 50, takes=100) == ["hourly"] * 2
+    site.ask_for_run()
+    assert site.runs(10, takes=100) == ["regular"]
+    assert site.runs(300, takes=100) == ["hourly"] * 2
+
+
+def test_restore_ends_a_running_backup_which_runs_again_afterwards(site):
+    site.deploy()
+    site.jaco("backup", "run", "gen")
+    site.cluster.ask("backups", 0, HOUR)
+    site.ask_for_run()
+    site.cluster.settle(30, None)
+    site.jaco("backup", "restore", "gen/files", "--yes", "--wait")
+    site.runs(60)
+    assert [run["state"] for run in site.history()][1:] == ["stopped", "succeeded"] and not site.alarms()
 
 
 def test_nightly_run_follows_an_hourly_one_that_hangs(site):

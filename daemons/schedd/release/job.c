@@ -13,6 +13,7 @@
 #include "daemons/schedd/place/data.h"
 #include "daemons/schedd/release/drill.h"
 #include "daemons/schedd/release/hourly.h"
+#include "daemons/schedd/release/turns.h"
 #include "libjaco/base/skew.h"
 #include "libjaco/base/str.h"
 #include "libjaco/base/zone.h"
@@ -279,6 +280,7 @@ static void job_place_run(struct jobs *jobs, size_t i)
 	if (host)
 		placement_set_owner(pass->placement, host);
 	scale_place(pass, i);
+	turns_take(pass, pass->work[i].now.host);
 }
 
 /* A retry is a regular run, which may stop writers.  So an hourly one waits for the next hour. */
@@ -312,6 +314,9 @@ static void job_update_run(struct jobs *jobs, size_t i)
 		   seen->exit_code == JACO_BACKUP_SKIPPED && is_hourly) {
 		job_end_run(jobs, i, JACO_RUN_SKIPPED, seen->exit_code, seen->message);
 	} else if (seen && seen->state == JACO_REPLICA_FAILED &&
+		   seen->exit_code == JACO_BACKUP_UNCHANGED && is_hourly) {
+		job_end_run(jobs, i, JACO_RUN_SUCCEEDED, seen->exit_code, "nothing has changed");
+	} else if (seen && seen->state == JACO_REPLICA_FAILED &&
 		   seen->exit_code == JACO_BACKUP_INTERRUPTED && jobs->job->retries > 0 &&
 		   (jobs->job->is_backup || drill_is_of_database(pass->service))) {
 		job_end_run(jobs, i, JACO_RUN_STOPPED, seen->exit_code, seen->message);
@@ -333,6 +338,11 @@ static void job_update_run(struct jobs *jobs, size_t i)
 	} else if (data_is_replaced(pass->service, &replica->now)) {
 		job_end_run(jobs, i, JACO_RUN_STOPPED, -1, "its data was replaced: it runs again");
 		job_repeat_run(jobs, i, 0);
+	} else if (turns_yield_to_restore(pass->world, pass->service)) {
+		job_end_run(jobs, i, JACO_RUN_STOPPED, -1, "a restore has begun: it runs again");
+		job_repeat_run(jobs, i, 0);
+	} else if (is_hourly && hourly_is_too_late(pass->plan, pass->world, &jobs->cron.hourly)) {
+		job_end_run(jobs, i, JACO_RUN_STOPPED, -1, "it took longer than a minute");
 	} else if (is_hourly &&
 		   hourly_must_yield(pass->plan, pass->world, pass->service, &jobs->cron)) {
 		job_end_run(jobs, i, JACO_RUN_STOPPED, -1, "other work was waiting for it");
@@ -363,14 +373,14 @@ static void job_start_run(struct jobs *jobs, int64_t due_ms, unsigned retry)
 					     jobs->pass->service, jobs->cron.tested);
 }
 
-static void job_start_hourly(struct jobs *jobs)
+static void job_start_hourly(struct jobs *jobs, int64_t due_ms)
 {
 	size_t i = scale_add(jobs->pass);
 	struct world_run *run = &jobs->cron.hourly.run;
 
 	*run = job_make_run(jobs, JACO_RUN_RUNNING);
 	run->replica = jobs->active = jobs->pass->work[i].id;
-	run->due_ms = jobs->cron.hourly.next_ms;
+	run->due_ms = due_ms;
 	job_place_run(jobs, i);
 	run->host = jobs->pass->work[i].now.host;
 	jobs->has_changed = true;
@@ -515,27 +525,41 @@ static bool job_is_state_due(struct jobs *jobs)
 	return false;
 }
 
+/* Can a run start that has been due since @due_ms?  With 0, somebody waits for it. */
+static bool job_has_turn(struct jobs *jobs, int64_t due_ms)
+{
+	return !jobs->active && !turns_must_wait(jobs->pass, &jobs->cron, due_ms);
+}
+
 static void job_start_due_runs(struct jobs *jobs)
 {
+	struct plan_pass *pass = jobs->pass;
 	struct world_cron *cron = &jobs->cron;
-	int64_t now_ms = jobs->pass->world->now_ms;
+	int64_t now_ms = pass->world->now_ms;
 
-	if (cron->next_ms && now_ms >= cron->next_ms)
+	if (hourly_is_update_due(pass->world, pass->service, &cron->hourly) &&
+	    job_has_turn(jobs, 0)) {
+		cron->hourly.update_ms = jobs->job->update_ms;
+		job_start_hourly(jobs, cron->hourly.update_ms);
+	}
+	if (cron->next_ms && now_ms >= cron->next_ms &&
+	    (jobs->active || job_has_turn(jobs, cron->next_ms)))
 		job_start_scheduled(jobs);
-	if (!jobs->active && cron->asked != jobs->job->asked) {
+	if (cron->asked != jobs->job->asked && job_has_turn(jobs, 0)) {
 		job_start_run(jobs, 0, 0);
 		cron->asked = jobs->job->asked;
 	}
-	if (!jobs->active && cron->retry_ms && now_ms >= cron->retry_ms)
+	if (cron->retry_ms && now_ms >= cron->retry_ms && job_has_turn(jobs, cron->retry_ms))
 		job_start_retry(jobs);
 	if (!jobs->active && job_is_state_due(jobs))
 		job_start_run(jobs, 0, 0);
-	if (!jobs->active &&
-	    drill_is_due(jobs->pass->plan, jobs->pass->world, jobs->pass->service, cron->tested))
+	if (!jobs->active && drill_is_due(pass->plan, pass->world, pass->service, cron->tested) &&
+	    job_has_turn(jobs, now_ms))
 		job_start_run(jobs, now_ms, 0);
-	if (!jobs->active && !cron->retry_ms && cron->hourly.next_ms &&
-	    plan_is_due(jobs->pass->plan, jobs->pass->world, cron->hourly.next_ms))
-		job_start_hourly(jobs);
+	if (!cron->retry_ms && cron->hourly.next_ms &&
+	    plan_is_due(pass->plan, pass->world, cron->hourly.next_ms) &&
+	    job_has_turn(jobs, cron->hourly.next_ms))
+		job_start_hourly(jobs, cron->hourly.next_ms);
 	if (cron->next_ms > now_ms)
 		plan_wake(jobs->pass->plan, cron->next_ms);
 	if (cron->retry_ms > now_ms)

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "daemons/schedd/pass.h"
+#include "daemons/schedd/release/hourly.h"
 #include "daemons/schedd/place/data.h"
 
 /* After a failed move, before the next try. */
@@ -291,9 +292,12 @@ static void begin_steps(struct plan_pass *pass, unsigned in_flight)
 	int64_t due =
 		progress_is_active(pass) ? pass->rollout.since_ms + pass->service->delay_ms : 0;
 	bool is_release = is_change(pass), is_switch = rollout_has_replaced_data(pass);
+	bool is_saving = is_release && !is_switch && hourly_holds_release(pass);
 	const char *why = NULL;
 
-	if (!plan_is_due(pass->plan, pass->world, due) ||
+	(void)progress_wait(pass, "backing_up",
+			    is_saving ? "waits for a backup of the data" : NULL);
+	if (is_saving || !plan_is_due(pass->plan, pass->world, due) ||
 	    (is_release && !is_switch && migration_awaits_schemas(pass)))
 		return;
 	if (is_release || is_switch || rollout_follows_restart(pass)) {

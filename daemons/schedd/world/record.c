@@ -92,6 +92,7 @@ static const struct world_job *job_of(const struct wire_job *job, struct jaco_ar
 		.asked = job->asked,
 		.is_backup = job->backup,
 		.is_hourly = job->hourly,
+		.update_ms = record_ms(job->update),
 		.roams = job->roams,
 		.needs = job->needs.v,
 		.n_needs = job->needs.n,
@@ -417,7 +418,11 @@ static struct world_hourly record_hourly(const struct wire_hourly *hourly)
 				   .succeeded_ms = record_ms(hourly->succeeded),
 				   .failures = hourly->failures,
 				   .is_slow = hourly->slow,
-				   .is_paused = hourly->paused};
+				   .is_paused = hourly->paused,
+				   .update_ms = record_ms(hourly->update),
+				   .saved_ms = record_ms(hourly->saved),
+				   .unchanged_ms = record_ms(hourly->unchanged),
+				   .shrank = hourly->shrank};
 
 	if (hourly->run)
 		out.run = run_of(hourly->run);
@@ -639,14 +644,19 @@ static struct wire_hourly *record_from_hourly(const struct world_hourly *hourly,
 				  .succeeded = (uint64_t)hourly->succeeded_ms,
 				  .failures = hourly->failures,
 				  .slow = hourly->is_slow,
-				  .paused = hourly->is_paused};
+				  .paused = hourly->is_paused,
+				  .update = (uint64_t)hourly->update_ms,
+				  .saved = (uint64_t)hourly->saved_ms,
+				  .unchanged = (uint64_t)hourly->unchanged_ms,
+				  .shrank = hourly->shrank};
 
 	if (hourly->run.replica) {
 		out.run = jaco_arena_alloc(arena, sizeof(*out.run));
 		record_from_run(&hourly->run, out.run);
 	}
-	return out.next || out.run || out.paused ? jaco_arena_memdup(arena, &out, sizeof(out))
-						 : NULL;
+	return out.next || out.run || out.paused || out.shrank || out.succeeded
+		       ? jaco_arena_memdup(arena, &out, sizeof(out))
+		       : NULL;
 }
 
 struct wire_cron record_from_cron(const struct world_cron *cron, struct jaco_arena *arena)

@@ -75,6 +75,7 @@ struct world_job {
 	uint64_t asked; /* moves with `jaco run` */
 	bool is_backup;
 	bool is_hourly; /* release/hourly.h */
+	int64_t update_ms; /* a release has waited for a run since then; 0: none has */
 	bool roams; /* a drill that may run on another node than its database */
 	const char *const *needs; /* services that a run wakes, and waits for if they have idle */
 	size_t n_needs;
@@ -316,6 +317,8 @@ struct world_hourly {
 	unsigned failures; /* since the last backup */
 	bool is_slow;      /* the last backup */
 	bool is_paused;
+	int64_t update_ms, saved_ms, unchanged_ms; /* as in its record */
+	const char *shrank;                        /* or NULL */
 };
 
 struct world_cron {

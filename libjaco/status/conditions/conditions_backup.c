@@ -84,6 +84,8 @@ static const char *backup_find_reason(const struct jaco_conditions *list,
 			break;
 		if (jaco_str_eq(run->message, JACO_RUN_DATA_MISSING)) /* conditions_data.c */
 			continue;
+		/* the repetition of a stopped run does not count as a retry */
+		is_retried |= run->state == JACO_RUN_STOPPED && i + 1 < cron->runs.n && !run[1].due;
 		reason = backup_run_failure(list, cron, run, is_retried);
 		if (run->state != JACO_RUN_SKIPPED)
 			is_retried = run->retry > 0;
@@ -121,16 +123,13 @@ static const char *backup_format_since(const struct jaco_conditions *list, uint6
 static void backup_check_size(struct jaco_conditions *list, const struct wire_cron *cron,
 			      const char *part)
 {
-	size_t i = cron->runs.n;
-	const char *text;
+	const char *message = jaco_records_find_shrink(cron);
+	const char *text = jaco_legacy_output(message); /* "the data shrank by 98%" */
 
-	while (i > 0 && cron->runs.v[i - 1].state != JACO_RUN_SUCCEEDED)
-		i--;
-	if (i == 0 || cron->runs.v[i - 1].exit_code != JACO_BACKUP_SHRANK)
+	if (!message)
 		return;
-	text = jaco_legacy_output(cron->runs.v[i - 1].message); /* "the data shrank by 98%" */
 	jaco_conditions_item_add(list, JACO_CONDITIONS_BACKUP_SHRANK, NULL, part,
-				 text ? text : "the data shrank", cron->succeeded)
+				 text ? text : "the data shrank", jaco_records_last_backup(cron))
 		->deployment = cron->deployment;
 }
 
