@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "daemons/runtimed/backup/answer.h"
+#include "daemons/runtimed/backup/expired.h"
 #include "daemons/runtimed/backup/wal.h"
 #include "libjaco/base/assert.h"
 
@@ -39,6 +40,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	struct jaco_err err = JACO_ERR_INIT;
 	struct snapshots all;
 
+	(void)expired_read(jaco_arena_strndup(&arena, (const char *)data, size), &arena);
+	(void)answer_question("rejected", (const char *)data, size, NOW_MS, &out, &JACO_ERR_INIT);
 	if (snapshots_read((const char *)data, size, "shop/db", &arena, &all, &err) < 0)
 		return 0;
 	fuzz_check_removal(&all, &arena);

@@ -10,6 +10,7 @@
 #define NUMBERS_MAX 2
 #define HOUR_MS        INT64_C(3600000)
 #define HOURLY_KEPT_MS (48 * HOUR_MS)
+#define UPDATE_KEPT_MS (7 * 24 * HOUR_MS)
 
 struct asked {
 	struct jaco_arena *arena;
@@ -57,13 +58,17 @@ static void answer_this_hour(const struct asked *asked, struct jaco_buf *out)
 static void answer_hourly_old(const struct asked *asked, struct jaco_buf *out)
 {
 	const struct snapshot *latest = snapshots_find(&asked->all, "latest");
+	const char *mark = NULL;
 
 	for (size_t i = 0; latest && i < asked->all.n; i++) {
 		const struct snapshot *one = &asked->all.v[i];
+		int64_t age_ms = JACO_MIN(latest->time_ms, asked->now_ms) - one->time_ms;
 
-		if (one->is_hourly &&
-		    one->time_ms < JACO_MIN(latest->time_ms, asked->now_ms) - HOURLY_KEPT_MS)
+		if (one->is_hourly && age_ms > (one->is_update ? UPDATE_KEPT_MS : HOURLY_KEPT_MS))
 			jaco_buf_printf(out, "%s\n", one->id);
+		if (one->kind == SNAPSHOT_PRUNED && mark)
+			jaco_buf_printf(out, "%s\n", mark);
+		mark = one->kind == SNAPSHOT_PRUNED ? one->id : mark;
 	}
 }
 
@@ -143,6 +148,8 @@ int answer_question(const char *question, const char *json, size_t n, int64_t no
 	char *rest = jaco_arena_strdup(&arena, question);
 	const char *name = strsep(&rest, " "), *part = strsep(&rest, " ");
 
+	if (jaco_str_eq(question, "rejected"))
+		return snapshots_print_rejected(json, n, out, err);
 	for (size_t i = 0; part && i < JACO_ARRAY_SIZE(questions); i++) {
 		if (!jaco_str_eq(name, questions[i].name) ||
 		    !answer_read_numbers(&rest, questions[i].n_numbers, &asked))

@@ -6,7 +6,8 @@
  *   time PART ID|latest     when that backup was made, in milliseconds
  *   old PART                "SHRINK PRUNE": snapshots_find_shrink(), and 1 if a prune is due
  *   this-hour PART          the number of backups since the full hour
- *   hourly-old PART         the ids of the hourly backups that have expired
+ *   hourly-old PART         the ids of the expired hourly backups, and of old marks of prunes
+ *   rejected                the ids in the output of `restic forget --dry-run`
  *   log-last PART           "WHOLE BYTES FIELDS...": 1 if the last group can be restored, the size
  *                           of its base backup, and its position; nothing if there is no log
  *   log-spans PART          the spans, as JSON

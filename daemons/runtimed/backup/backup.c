@@ -2,11 +2,14 @@
 #include "daemons/runtimed/backup/backup.h"
 
 #include <errno.h>
+#include <inttypes.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "daemons/runtimed/backup/grant.h"
 #include "daemons/runtimed/prepare/files.h"
+#include "libjaco/base/random.h"
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/keys.h"
 #include "libjaco/io/fs.h"
@@ -81,6 +84,18 @@ static void backup_add_former_names(struct jaco_buf *out, const struct slot *slo
 	backup_add_variable(out, &(struct wire_pair){"FORMER_NAMES", jaco_buf_str(&names)});
 }
 
+/* A switch may bring back files that look unchanged since an earlier backup. */
+static void backup_add_identity(struct jaco_buf *out, const struct slot *slot)
+{
+	const struct wire_deployment *record =
+		jaco_keys_find_deployment(slot->rt->view, slot->deployment);
+	char cluster[GRANT_NAME_BYTES];
+
+	grant_name_cluster(slot->rt, cluster);
+	jaco_buf_printf(out, "CLUSTER=%s DATA_EPOCH=%" PRIu64 "-%" PRIu64 "\n", cluster,
+			record ? record->created : 0, record ? record->epoch : 0);
+}
+
 static int backup_write_file(const char *dir, const char *name, const void *data, size_t n,
 			     struct jaco_err *err)
 {
@@ -114,6 +129,7 @@ static int backup_write_files(const struct slot *slot, const struct wire_backup_
 	for (size_t i = 0; i < storage->env.n; i++)
 		backup_add_variable(&env, &storage->env.v[i]);
 	backup_add_former_names(&env, slot);
+	backup_add_identity(&env, slot);
 	if (backup->is_database)
 		jaco_buf_printf(&env, "DATABASE=1 STOP=%s\n", backup->is_still ? "auto" : "");
 	if (jaco_fs_mkdirs(above, 0700, err) < 0 || jaco_fs_mkdirs(dir, 0755, err) < 0 ||
@@ -164,9 +180,10 @@ void backup_prepare(struct slot *slot, void (*then)(struct slot *slot, const str
 static void backup_mark_hourly(const struct slot *slot, struct jaco_pairs *env,
 			       struct jaco_arena *arena)
 {
-	const struct wire_job_run *run = jaco_records_hourly_run(jaco_keys_find_cron(
+	const struct wire_cron *cron = jaco_keys_find_cron(
 		slot->rt->view,
-		jaco_arena_printf(arena, "%s/%s", slot->deployment, slot->service_name)));
+		jaco_arena_printf(arena, "%s/%s", slot->deployment, slot->service_name));
+	const struct wire_job_run *run = jaco_records_hourly_run(cron);
 	struct jaco_pairs all = {.n = 0};
 
 	if (!run || !jaco_str_eq(run->replica, slot->id))
@@ -174,8 +191,35 @@ static void backup_mark_hourly(const struct slot *slot, struct jaco_pairs *env,
 	for (size_t i = 0; i < env->n; i++)
 		*JACO_ARENA_APPEND(arena, all.items, all.n) = env->items[i];
 	*JACO_ARENA_APPEND(arena, all.items, all.n) = (struct jaco_pair){"HOURLY", "1"};
+	if (run->due && run->due == cron->hourly->update)
+		*JACO_ARENA_APPEND(arena, all.items, all.n) = (struct jaco_pair){
+			"UPDATE", jaco_arena_printf(arena, "%" PRIu64, run->due / 1000)};
 	jaco_pairs_sort(&all);
 	*env = all;
+}
+
+/* Its files are encrypted, and its parent keeps other users out.  The script works without it. */
+static void backup_mount_cache(const struct slot *slot, struct jaco_service *own,
+			       struct jaco_arena *arena)
+{
+	const char *path = jaco_arena_printf(arena, "%s/restic", slot->rt->daemon->cache_dir);
+
+	if (jaco_fs_mkdirs(path, 0777, &JACO_ERR_INIT) == 0 && chmod(path, 0777) == 0)
+		own->mounts[own->n_mounts++] = (struct jaco_mount){.type = JACO_MOUNT_BIND,
+								   .source = path,
+								   .target = "/cache",
+								   .selinux = "z"};
+}
+
+/* restic takes a lock with its own host name and an unknown process for stale, so each container
+ * needs another name. */
+static const char *backup_name_host(const struct slot *slot, struct jaco_arena *arena)
+{
+	char cluster[GRANT_NAME_BYTES], hex[9];
+
+	grant_name_cluster(slot->rt, cluster);
+	jaco_random_hex(hex, 4);
+	return jaco_arena_printf(arena, "%s%s", cluster, hex);
 }
 
 const struct jaco_service *backup_mounted(const struct slot *slot, struct jaco_arena *arena)
@@ -186,7 +230,7 @@ const struct jaco_service *backup_mounted(const struct slot *slot, struct jaco_a
 	char dir[FILES_DIR_BYTES];
 
 	files_dir(slot, dir);
-	own->mounts = jaco_arena_alloc_n(arena, own->n_mounts + 2, sizeof(*own->mounts));
+	own->mounts = jaco_arena_alloc_n(arena, own->n_mounts + 3, sizeof(*own->mounts));
 	for (size_t i = 0; i < own->n_mounts; i++)
 		own->mounts[i] = slot->service->mounts[i];
 	own->mounts[own->n_mounts++] = (struct jaco_mount){.type = JACO_MOUNT_BIND,
@@ -200,6 +244,8 @@ const struct jaco_service *backup_mounted(const struct slot *slot, struct jaco_a
 	if (repository[0] == '/')
 		own->mounts[own->n_mounts++] = (struct jaco_mount){
 			.type = JACO_MOUNT_BIND, .source = repository, .target = repository};
+	backup_mount_cache(slot, own, arena);
+	own->hostname = backup_name_host(slot, arena);
 	backup_mark_hourly(slot, &own->environment, arena);
 	return own;
 }

@@ -18,6 +18,7 @@
 #define BACKUP_FULL   "full"   /* file that exists if a drill was ended for lack of disk space */
 #define BACKUP_ASK    "ask"    /* see questions.h */
 #define BACKUP_ANSWER "answer"
+#define BACKUP_GRANT  "grant" /* see grant.h */
 
 #define BACKUP_PIPE_BYTES 16
 
@@ -40,7 +41,8 @@ int backup_make_pipe(const char *dir, const char *name, struct jaco_err *err);
  * Errors: PATH_NOT_FOUND - the cluster has no storage for backups. */
 void backup_prepare(struct slot *slot, void (*then)(struct slot *slot, const struct jaco_err *err));
 
-/* A copy of the service that also mounts these files, and the repository if it is a directory. */
+/* A copy of the service that also mounts these files, the node's cache, and the repository if it is
+ * a directory. */
 const struct jaco_service *backup_mounted(const struct slot *slot, struct jaco_arena *arena);
 
 /* The scripts, embedded by the build. */

@@ -7,12 +7,12 @@
 small_kb=1048576 small_names=100000 # a volume that is cheap to copy
 
 remove_incomplete() {
-	[ ! -s /tmp/incomplete ] || restic forget "$wait" --quiet "$(cat /tmp/incomplete)" >&2 || true
+	[ ! -s /tmp/incomplete ] || remove_now 1800 "$(cat /tmp/incomplete)" >&2 || true
 }
 
 # save_volume [OPTION...] PATH.  Remove a snapshot that lacks files, unless they were deleted during the backup.
 save_volume() {
-	restic backup "$wait" --quiet --host "jaco${HOURLY:+-hourly}" --group-by tags --tag "$part" "$@" 2>/tmp/errors && return
+	back_up --tag "$part" "$@" 2>/tmp/errors && return
 	status=$?
 	cat /tmp/errors >&2
 	[ -z "$limit" ] || ! grep -q 'signal terminated' /tmp/errors ||
@@ -33,20 +33,17 @@ save_stopped() {
 		sed -n 's/^snapshot \(.*\) saved$/\1/p')
 	[ -n "$copy" ] || return 1
 	saved=
-	unlock # a running prune would prolong the downtime
-	wait=--retry-lock=1m
-	limit="timeout 10m"
+	restic cat config "$wait" >/dev/null # a running prune would prolong the downtime
+	wait=--retry-lock=1m blocked=0 limit="timeout 10m"
 	exec 3</jaco/stop
 	if read -r _ <&3 && save_volume --parent "$copy" /data; then saved=1; fi
 	exec 3<&-
-	wait=--retry-lock=30m
-	limit=
+	wait=--retry-lock=10s blocked=1800 limit=
 	remove_incomplete
 	until [ -e /jaco/end ]; do sleep 1; done
-	[ "${APPEND_ONLY:-}" ] ||
-		alone forget --host jaco --tag "$part:copy" --unsafe-allow-remove-all || [ $? = 11 ]
+	expire --host jaco --tag "$part:copy" --unsafe-allow-remove-all
 	[ -s /jaco/end ] || [ -z "$saved" ] || return 0
-	[ -z "$saved" ] || restic forget "$wait" --quiet "$(newest)" >&2
+	[ -z "$saved" ] || remove_now 1800 "$(newest)" >&2 || true
 	cat /jaco/end >&2
 	return 1
 }
@@ -56,6 +53,34 @@ measure() {
 	find /data >/tmp/before 2>/dev/null || true
 	kb=$(du -sk /data 2>/dev/null | cut -f 1) names=$(wc -l </tmp/before) is_small=
 	[ "$kb" -gt $small_kb ] || [ "$names" -gt $small_names ] || is_small=1
+}
+
+# Set $files_sum and $files_bytes, and $peak_bytes from the node's record of the last backup.  After a flush, a write
+# through mmap(2) changes a file's time again.
+exit_if_unchanged() {
+	record=/cache/parts/$(echo "$part" | sha256sum | cut -c 1-32)
+	sync -f /data || true
+	files_sum=$({ cat /jaco/storage && find /data -print0 | xargs -0 stat -c '%f %s %i %y %z %n'; } 2>/dev/null |
+		awk '/^[89][0-9a-f][0-9a-f][0-9a-f] / {n += $2} {print} END {printf "%.0f\n", n >"/tmp/bytes"}' |
+		sha256sum | cut -c 1-64)
+	read -r files_bytes </tmp/bytes
+	read -r saved_sum peak_bytes 2>/dev/null <"$record" || saved_sum='' peak_bytes=
+	if [ "$host" = jaco-hourly ] && [ "$saved_sum" = "$files_sum" ]; then
+		exit 85 # JACO_BACKUP_UNCHANGED
+	fi
+	rm -f "$record"
+}
+
+# If so, an hourly run need not compare the sizes in the storage.
+has_kept_size() {
+	[ "${peak_bytes:-}" ] && [ $((files_bytes * 2)) -ge "$peak_bytes" ] && is_compared=1
+}
+
+remember_files() {
+	[ "${files_sum:-}" ] || return 0
+	[ "${is_compared:-}" ] && [ "$peak_bytes" -gt "$files_bytes" ] || peak_bytes=$files_bytes
+	[ "$shrink" = 0 ] || peak_bytes=
+	echo "$files_sum $peak_bytes" 2>/dev/null >"$record" || true
 }
 
 # List in /tmp/changed what was written after the second $1.  A time far in the future was set, as by a camera.
@@ -127,11 +152,10 @@ save_copy() (
 	ln -sfn /copy/data /copied
 	cd /copy || exit
 	export PWD=/copied/..
-	save_volume --force --time "$moment" data
+	if [ "${UPDATE:-}" ]; then save_volume --force data; else save_volume --force --time "$moment" data; fi
 )
 
-# Save the files where they are, and list those that were written meanwhile.  After a flush, a write through mmap(2)
-# changes a file's time again.
+# Save the files where they are, and list those that were written meanwhile.
 save_in_place() {
 	began=$(($(date +%s) - 2))
 	sync -f /data || true
@@ -139,15 +163,15 @@ save_in_place() {
 	list_changed $began
 }
 
-# Try to remove the snapshots in $torn.  Append-only storage, or the lock of another job, can prevent that.
+# remove_torn SECONDS: try to remove the snapshots in $torn.  Append-only storage or another job can prevent that.
 remove_torn() {
 	# shellcheck disable=SC2086
-	[ -z "$torn" ] || { [ -z "${APPEND_ONLY:-}" ] && restic forget "$1" --quiet $torn >/dev/null 2>&1 && torn=; }
+	[ -z "${torn:-}" ] || { remove_now "$1" $torn >/dev/null 2>&1 && torn=; }
 }
 
 # A torn snapshot must not stay the latest one, so the run then continues whatever it costs.
 skip_if_hourly() {
-	[ "${HOURLY:-}" ] && remove_torn --retry-lock=30s || return 0
+	[ "${HOURLY:-}" ] && remove_torn 30 || return 0
 	echo "this backup is left to the schedule: $1" >&2
 	exit 84 # JACO_BACKUP_SKIPPED
 }
@@ -193,9 +217,9 @@ save_files() {
 		save_in_place
 		is_worth_copying || has_rewritten_binary || return 0
 		torn=$(newest)
-		remove_torn --retry-lock=0s || true
+		remove_torn 0 || true
 	fi
-	[ "$is_small" ] || skip_if_hourly "it needs a copy of $((kb / 1024)) MB"
+	[ "$is_small${UPDATE:-}" ] || skip_if_hourly "it needs a copy of $((kb / 1024)) MB"
 	is_copied=
 	if make_copy; then
 		save_copy
@@ -204,5 +228,5 @@ save_files() {
 	remove_copy
 	ask reserve 0 >/dev/null 2>&1 || true
 	[ "$is_copied" ] || save_without_copy
-	remove_torn "$wait" || true
+	remove_torn 15 || true
 }

@@ -16,8 +16,7 @@ save_images_of() {
 		echo "$names" | sed 's/.*/"&"/' >>/tmp/saved
 		added=1
 	done </tmp/images
-	[ -z "$added" ] || [ "${APPEND_ONLY:-}" ] ||
-		alone forget --host jaco --tag "$images" --group-by host --keep-last 10 "$@" || [ $? = 11 ]
+	[ -z "$added" ] || expire --host jaco --tag "$images" --group-by host --keep-last 10 "$@"
 }
 
 # Save the images that no registry has.

@@ -63,7 +63,6 @@ log_report() {
 
 # If the last snapshot lacks its base backup or a part of its log, a new base backup is due.
 log_open() {
-	[ -z "$(restic list locks --no-lock --quiet)" ] || restic unlock --quiet
 	log_ask last >/tmp/last
 	# shellcheck disable=SC2086
 	read -r is_whole size $fields </tmp/last || for field in is_whole size $fields; do eval "$field=0"; done
@@ -75,17 +74,9 @@ log_open() {
 	while sleep 86400; do :; done
 }
 
-# Without watch_storage, since two of these may run at once.  restic gives up by itself after 15 minutes.
-log_restic() {
-	command restic "$@" 2>"/tmp/said.$$" && status=0 || status=$?
-	explain "/tmp/said.$$"
-	rm "/tmp/said.$$"
-	return "$status"
-}
-
 log_snapshot() {
 	log_store
-	log_restic backup --retry-lock=5m --quiet --no-scan --host jaco --group-by paths,host --tag "$part:log" \
+	restic backup "$wait" --quiet --no-scan --host jaco --group-by paths,host --tag "$part:log" \
 		--tag "series=$series" --tag "position=$(tr ' ' : </tmp/position)" /log >/dev/null
 }
 
@@ -123,14 +114,12 @@ log_adopt_base() {
 	base=$new_base base_from=$new_from base_end=$lsn base_time=$new_time gap=0
 }
 
-# The daily prune frees the space.  A server that fails meanwhile leaves a lock that blocks all backups, so the few
-# snapshots that a switch or a restart has made needless wait for the next hour.
+# The daily prune frees the space.  The next piece must not wait for other backups.
 log_forget() {
-	limit="timeout 5m"
-	old=$(log_ask old "$1") || exit
-	[ -e /tmp/forgot ] || [ "$(echo "$old" | wc -w)" -ge 30 ] || return 0
-	# shellcheck disable=SC2086
-	[ -z "$old" ] || log_restic forget --quiet $old
+	log_ask old "$1" | tr ' ' '\n' >/tmp/expired
+	[ ! -d /cache/repositories ] || trim_cache
+	[ -e /tmp/forgot ] || [ "$(wc -l </tmp/expired)" -ge 30 ] || return 0
+	remove_expired 0 || [ $? = 11 ]
 }
 
 log_save() {
@@ -158,7 +147,7 @@ log_save() {
 	log_adopt_base || true
 	log_snapshot
 	if [ -z "${APPEND_ONLY:-}" ] && [ -z "$(find /tmp/forgot -mmin -60 2>/dev/null)" ]; then
-		(log_forget "$1") >/dev/null 2>&1 && touch /tmp/forgot || true # another restic may have a lock
+		(log_forget "$1") >/dev/null 2>&1 && touch /tmp/forgot || true
 	fi
 	size=$(cat /tmp/base.size)
 	is_due=$((${#base} == 1 || until - base_time > base_ms || lsn - base_end > base_bytes + ${size:-0}))
@@ -169,7 +158,7 @@ log_save() {
 # restic saves nothing if the command fails, which it does unless the stream has its last line.
 log_base() {
 	log_load
-	log_restic backup "$wait" --quiet --json --host jaco --tag "$part:base" --tag "series=$series" \
+	restic backup "$wait" --quiet --json --host jaco --tag "$part:base" --tag "series=$series" \
 		--stdin-filename base.tar --stdin-from-command -- /bin/sh -c \
 		'{ tee /dev/fd/3 <&4 | tail -c 32 | tail -n 1 >/tmp/base.end; } 3>&1 && grep -qxE "complete [1-9][0-9]{0,17}" /tmp/base.end' \
 		4<&0 >/tmp/base.json
@@ -183,9 +172,7 @@ log_base() {
 
 # Set what restores the time $1, or the end of the log for 0.  Fail if the log lacks that time.
 log_plan() {
-	limit="timeout -s KILL 10"
-	restic cat config >/dev/null 2>&1 || wait=--no-lock
-	limit=
+	try_lock restic cat config >/dev/null
 	log_ask plan "$1" "$2" >/tmp/plan
 	read -r at timeline base size total groups </tmp/plan
 }

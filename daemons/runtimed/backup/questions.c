@@ -8,23 +8,18 @@
 
 #include "daemons/runtimed/backup/answer.h"
 #include "daemons/runtimed/backup/backup.h"
+#include "daemons/runtimed/backup/grant.h"
 #include "daemons/runtimed/image/disk.h"
 #include "daemons/runtimed/prepare/files.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
-#include "libjaco/daemon/keys.h"
 #include "libjaco/io/fs.h"
 #include "libjaco/io/sock.h"
-#include "libjaco/rules/liveness.h"
-#include "libjaco/wire/records.h"
 
 #define LIST_MAX   (256u << 20) /* about 250,000 snapshots */
 #define READ_BYTES 65536
 #define ROOM       "room "
 #define RESERVE    "reserve "
-#define ENDED      "ended "
-#define REFRESH_S  "400"   /* a living restic replaces its lock every 5 minutes */
-#define LOCK_MS    1500000 /* restic lets any job remove a lock after 30 minutes */
 
 struct questions {
 	struct jaco_life life;
@@ -34,54 +29,6 @@ struct questions {
 	struct jaco_io io;
 	struct jaco_buf input;
 };
-
-/* The engine names a container after its id, if that of the replica is no valid host name. */
-static bool questions_has_host_name(const struct jaco_view *view,
-				    const struct wire_replica *replica, const char *name)
-{
-	const struct wire_obs_gen *seen = jaco_view_seen(view, replica->id, replica->generations.v);
-
-	return jaco_str_eq(replica->id, name) ||
-	       (seen && seen->container_id && jaco_str_starts(seen->container_id, name));
-}
-
-/* If @id was a recent run of the job of @slot that did not finish: for how many seconds its lock
- * must be unchanged.  The scheduler also gives up a run whose exit nobody has seen. */
-static const char *questions_judge_run(const struct slot *slot, const char *id)
-{
-	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
-	const struct wire_cron *cron = jaco_keys_find_cron(
-		slot->rt->view,
-		jaco_arena_printf(&arena, "%s/%s", slot->deployment, slot->service_name));
-	const struct wire_job_run *run =
-		cron ? JACO_FIND(cron->runs.v, cron->runs.n, .replica, id) : NULL;
-
-	if (!run || (run->state != JACO_RUN_FAILED && run->state != JACO_RUN_STOPPED) ||
-	    run->started + LOCK_MS <= (uint64_t)jaco_time_wall_ms())
-		return "";
-	return run->exit_code > 0 ? "0" : REFRESH_S;
-}
-
-/* Unless @id is empty, only the job with that host name counts. */
-static size_t questions_count_other_jobs(const struct slot *slot, const char *id)
-{
-	size_t n = 0;
-
-	JACO_VIEW_FOREACH_RECORD(slot->rt->view, "/replica/", wire_replica, replica) {
-		const struct wire_service *service = jaco_records_service(
-			jaco_keys_find_deployment(slot->rt->view, replica->deployment),
-			replica->service);
-		bool uses_storage =
-			service && service->job &&
-			(service->job->backup || jaco_str_starts(service->name, JACO_DRILL_JOB));
-
-		n += uses_storage && !replica->done && replica->generations.n > 0 &&
-		     !jaco_liveness_is_lost(slot->rt->view, replica->generations.v[0].host) &&
-		     !jaco_str_eq(replica->id, slot->id) &&
-		     (!*id || questions_has_host_name(slot->rt->view, replica, id));
-	}
-	return n;
-}
 
 static bool questions_has_container(const struct slot *slot)
 {
@@ -108,6 +55,22 @@ static int questions_reserve(struct slot *slot, uint64_t bytes, struct jaco_buf 
 	return 0;
 }
 
+static bool questions_answer_grant(struct slot *slot, const char *question, const char *list,
+				   struct jaco_buf *out)
+{
+	if (jaco_str_eq(question, "grant") || jaco_str_eq(question, "grant removal"))
+		jaco_buf_printf(out, "%s\n", grant_take(slot, !jaco_str_eq(question, "grant")));
+	else if (jaco_str_eq(question, "release"))
+		grant_release(slot);
+	else if (jaco_str_eq(question, "expire"))
+		grant_expire(slot->rt, list, out);
+	else if (jaco_str_eq(question, "removed"))
+		grant_note_removed(slot->rt, list, out);
+	else
+		return false;
+	return true;
+}
+
 static int questions_answer(const struct questions *questions, const char *question,
 			    const char *list, struct jaco_buf *out, struct jaco_err *err)
 {
@@ -120,18 +83,8 @@ static int questions_answer(const struct questions *questions, const char *quest
 	if (jaco_str_starts(question, RESERVE) &&
 	    jaco_str_to_u64(question + strlen(RESERVE), INT64_MAX, &bytes))
 		return questions_reserve(questions->slot, bytes, out, err);
-	if (jaco_str_starts(question, ENDED)) {
-		jaco_buf_printf(out, "%s\n",
-				questions_judge_run(questions->slot, question + strlen(ENDED)));
+	if (questions_answer_grant(questions->slot, question, list, out))
 		return 0;
-	}
-	if (jaco_str_starts(question, "jobs")) {
-		const char *id = strchr(question, ' ');
-
-		jaco_buf_printf(out, "%zu\n",
-				questions_count_other_jobs(questions->slot, id ? id + 1 : ""));
-		return 0;
-	}
 	if (input->overflow)
 		return jaco_err_set(err, JACO_VALIDATION_FAILED,
 				    "the list of snapshots exceeds 256 MB. Remove old ones with "

@@ -4,10 +4,10 @@
  *
  * The script writes a line "NUMBER QUESTION" and a list of snapshots to the pipe BACKUP_ASK.  The
  * file BACKUP_ANSWER then gets a line "NUMBER STATUS", and the answer (answer.h) or an error.
- * Four questions need no list: "room BYTES" fails unless a copy of that size fits on this node.
+ * "room BYTES" needs no list, and fails unless a copy of that size fits on this node.
  * "reserve BYTES" also keeps that room, or answers "wait" while other jobs have it.
- * "jobs" counts the other backups and drills that run in the cluster.
- * "ended REPLICA" gives the seconds after which a lock of that run may be removed, or nothing. */
+ * grant.h answers "grant [removal]" and "release", and for a list of ids "expire" and
+ * "removed". */
 #pragma once
 
 #include "daemons/runtimed/slot/slot.h"

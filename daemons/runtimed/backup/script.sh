@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 # The script of a backup job's container: /bin/sh /jaco/run ACTION DEPLOYMENT/PART [ARGUMENT...]
 #
-#   save OPTION...   back up /data with files.sh, or the output of /jaco/dump; then run `restic forget OPTION...`
+#   save OPTION...   back up /data with files.sh, or the output of /jaco/dump; then remove what `restic forget
+#                    OPTION...` would
 #   list             print the backups of the part as JSON
 #   read ID|latest   print the data of a backup: the dump, or a tar archive of the volume, or (inside) of its files
 #   restore ID|latest [PATH]  write the files to the new volume at /data, or to the host directory PATH, whose parent
@@ -31,10 +32,13 @@ set -a
 # shellcheck disable=SC1091
 . /jaco/storage
 set +a
-export RESTIC_CACHE_DIR=/tmp/restic RESTIC_PROGRESS_FPS=0.01
 all_names=$part${FORMER_NAMES:-} # of a part that was renamed; each former one follows a comma
-wait=--retry-lock=30m
-limit= # a timeout command for restic
+wait=--retry-lock=10s
+blocked=1800 # seconds for which restic is started again while the storage is locked
+limit=       # a command that runs restic, such as timeout
+said=/tmp/said
+host=jaco${HOURLY:+-hourly}
+[ -z "${UPDATE:-}" ] || host=jaco-update # it has the time of the release that waits for this run
 if [ "${CA_CERT:-}" ]; then # of a private CA
 	echo "$CA_CERT" >/tmp/ca
 	export RESTIC_CACERT=/tmp/ca
@@ -49,8 +53,35 @@ if [ "${SSH_KEY:-}" ]; then # of storage over SFTP
 	echo "$SSH_KNOWN_HOSTS" >~/.ssh/known_hosts
 	echo "ServerAliveInterval 30" >~/.ssh/config # detect a lost connection
 fi
-recent=3    # backups that are kept whatever `keep` says
-patience=60 # seconds for which the storage may fail
+patience=60      # seconds for which the storage may fail
+cache_kb=1048576 # unless that is more than a tenth of the room on its disk
+
+# Remove only files, which a running restic then downloads again.  The directories of backups are the largest part.
+trim_cache() {
+	for files in '*/data/*' '*'; do
+		used_kb=$(du -sk /cache 2>/dev/null | cut -f 1) free_kb=$(($(stat -f -c '%a * %S' /cache) / 1024))
+		[ "$used_kb" -gt $cache_kb ] || [ $((used_kb * 9)) -gt $free_kb ] || break
+		find /cache/repositories -type f -path "$files" \( ! -name 'tmp-*' -o -mtime +0 \) -print0 2>/dev/null |
+			xargs -0 rm -f
+	done
+}
+
+# /cache is shared by the containers of a node.  Without it, restic would download a record of every backup.
+# A drill must read directories from the storage, so it shares only those records.
+open_cache() {
+	export RESTIC_CACHE_DIR=/tmp/restic
+	[ -d /cache ] && mkdir -p /cache/repositories /cache/parts 2>/dev/null || return 0
+	[ "$action" = log-save ] || trim_cache
+	[ $(($(stat -f -c '%a * %S' /cache) / 1024)) -gt $((cache_kb / 4)) ] || return 0
+	if [ "$action" != drill ]; then
+		RESTIC_CACHE_DIR=/cache/repositories
+		return
+	fi
+	for shared in /cache/repositories/*/index /cache/repositories/*/snapshots; do
+		own=/tmp/restic/${shared#/cache/repositories/}
+		[ ! -d "$shared" ] || { mkdir -p "${own%/*}" && ln -sfn "$shared" "$own"; }
+	done
+}
 
 # The first 120 bytes of the last line become the failure reason.  So strip the repository address, restic's advice,
 # and the JSON that it writes with --json.
@@ -72,16 +103,40 @@ explain() {
 		/^$/d' "$1" >&2
 }
 
-restic() {
+run_restic() {
 	status=1
 	if [ ! -e /tmp/given-up ]; then
-		${limit:-command} restic "$@" 2>/tmp/said && status=0 || status=$?
-		explain /tmp/said
-		: >/tmp/said
+		${limit:-command} restic "$@" 2>"$said" && status=0 || status=$?
+		[ "$status" = 11 ] && [ "${is_waiting:-}" ] || explain "$said"
+		: >"$said"
 	fi
 	[ ! -e /tmp/given-up ] || explain /tmp/given-up
 	return "$status"
 }
+
+# restic reads its input only once it has its lock, so it can be started again.
+restic() {
+	unblocked=$(($(date +%s) + blocked))
+	while :; do
+		is_waiting=
+		[ "$(date +%s)" -ge $unblocked ] || [ ! -p /jaco/ask ] || is_waiting=1
+		run_restic "$@" || true
+		[ "$status" = 11 ] && [ "$is_waiting" ] || break
+		(free_lock) >/dev/null 2>&1 </dev/null || true
+	done
+	is_waiting=
+	return "$status"
+}
+
+# restic backup, with a line of progress every ten seconds.  The lines that follow it name files.
+back_up() (
+	set -o pipefail
+	export RESTIC_PROGRESS_FPS=0.1
+	[ -z "${UPDATE:-}" ] || set -- --time "$(date -d "@$UPDATE" '+%Y-%m-%d %H:%M:%S')" "$@"
+	restic backup "$wait" --quiet --host "$host" --group-by tags "$@" | while read -r line; do
+		case $line in \[[0-9]*:[0-9][0-9]\]*) echo "$part: $line" ;; esac
+	done
+)
 
 # restic dump.  If its reader has gone, restic would die of SIGPIPE and leave its lock.  So it is ended instead.
 dump() (
@@ -102,6 +157,9 @@ watch_storage() {
 	while sleep 2; do
 		before=$line line=$(tail -n 1 /tmp/said)
 		case $line in
+		'Save(<lock/'*) [ ! -e /tmp/impatient ] || killall -KILL restic || true ;;
+		esac
+		case $line in
 		*' returned error, retrying after '*) failing=$((failing + 2)) ;;
 		'Save('*') failed: '*) [ "$action" != save ] || killall cat || true ;;
 		*) failing=0 ;;
@@ -113,12 +171,12 @@ watch_storage() {
 	done
 }
 
-# Print runtimed's answer to a question about the snapshots in /tmp/list; answer.h has the questions.  A runtimed that
-# was restarted meanwhile is asked again.
+# Print runtimed's answer to a question about the snapshots in /tmp/list, or in the file $body; questions.h has the
+# questions.  A runtimed that was restarted meanwhile is asked again.
 ask() {
 	read -r number </proc/sys/kernel/random/uuid
 	while :; do
-		(echo "$number $*" && cat /tmp/list) >/jaco/ask || true
+		(echo "$number $*" && cat "${body:-/tmp/list}") >/jaco/ask || true
 		for _ in $(seq 500); do
 			sleep 0.02
 			{
@@ -143,7 +201,7 @@ tagged() {
 }
 
 snapshots() {
-	tagged '' restic snapshots "$wait" --json "$@"
+	tagged '' restic snapshots --no-lock --json "$@"
 }
 
 newest() {
@@ -151,56 +209,48 @@ newest() {
 	ask find "$all_names" latest | cut -d ' ' -f 1
 }
 
-# The host name in restic's refusal.
-find_holder() {
-	sed -n 's/.* by PID [0-9]* on \([^ ]*\) .*/\1/p' /tmp/refused | head -n 1
-}
-
-# Wait for a running prune.  A lock that has not been refreshed for half an hour was left by a killed restic, and is
-# removed.  So is the exclusive lock of this job's previous run: no valid lock can exist beside it, and no other job
-# removes it meanwhile.
-unlock() {
-	[ "$(restic list locks --quiet)" ] || return 0
-	locks='' unchanged_since=$(date +%s)
-	for _ in $(seq 100); do
-		restic unlock --quiet
-		before=$locks locks=$(restic list locks --quiet) || return 0
-		[ "$locks" = "$before" ] || unchanged_since=$(date +%s)
-		restic snapshots --retry-lock=20s --latest 1 --tag "$part" >/tmp/list 2>/tmp/refused && return
-		[ $? = 11 ] || return 0 # the backup reports other errors
-		needed=$(ask ended "$(find_holder)") || needed=
-		[ -z "$needed" ] || [ $(($(date +%s) - unchanged_since)) -lt "$needed" ] || restic unlock --quiet --remove-all
-	done
-}
-
 # Save the data from the pipe $1.  It is complete if the file $2 exists and is empty.
 save_pipe() {
 	pipe=$1 end=$2
 	shift 2
-	restic backup "$wait" --quiet --host jaco --group-by tags "$@" --stdin-filename dump \
-		--stdin-from-command -- /bin/sh -c "cat /jaco/$pipe && [ -e /jaco/$end ] && [ ! -s /jaco/$end ]" && return
+	back_up "$@" --stdin-filename dump --stdin-from-command -- \
+		/bin/sh -c "cat /jaco/$pipe && [ -e /jaco/$end ] && [ ! -s /jaco/$end ]" && return
 	[ ! -s "/jaco/$end" ] || grep -vx 'restic stopped reading' "/jaco/$end" >&2 || true # restic has said why
 	return 1
 }
 
-# List the backups of the part, for reading.  A lock keeps prunes away from the reader.  But storage that is full,
-# read-only or locked by a dead server is read without one.
-list_backups() {
-	limit="timeout -s KILL 10"
-	tagged '' restic snapshots --json >/tmp/list 2>/dev/null || true
-	limit=
-	if [ "$status" = 11 ]; then # a prune may be removing files, and only a drill has time for a long one
-		[ "$action" != drill ] || unlock
-		tagged '' restic snapshots --retry-lock=30s --json >/tmp/list 2>/dev/null || true
+# Run a command that takes a lock, and end it as soon as the storage refuses to write that.
+impatient() {
+	: >/tmp/impatient
+	"$@" && status=0 || status=$?
+	rm /tmp/impatient
+	return "$status"
+}
+
+# try_lock COMMAND...: set $wait for reading.  A lock keeps prunes away from the reader.  But storage that is full,
+# read-only or locked by a dead server is read without one.  Only a drill has time for a long prune.
+try_lock() {
+	[ "$action" = drill ] || blocked=0 wait=--retry-lock=30s
+	if impatient "$@" "$wait" 2>/dev/null; then
+		[ "$action" = drill ] || wait=--retry-lock=30m
+	else
+		wait=--no-lock
 	fi
-	[ "$status" = 0 ] || wait=--no-lock
+}
+
+# List the backups of the part, for reading.
+list_backups() {
+	try_lock tagged '' restic snapshots --json >/tmp/list
 	[ "$wait" != --no-lock ] || snapshots >/tmp/list
 }
 
 # Set $id, $bytes and $kind to those of backup $1 of the part; a guessed id could belong to another deployment.
 choose_backup() {
 	ask find "$all_names" "$1" >/tmp/found
-	! read -r id bytes kind </tmp/found || return 0
+	if read -r id bytes kind </tmp/found; then
+		[ "$action" != drill ] || rm -f "$RESTIC_CACHE_DIR"/*/snapshots/*/"$id"*
+		return 0
+	fi
 	if [ "$1" = latest ]; then echo "$part has no backup"; else echo "$part has no backup $1"; fi >&2
 	return 1
 }
@@ -210,54 +260,9 @@ open_backup() {
 	choose_backup "$1"
 }
 
-# Run a command that needs the repository for itself.  Status 11: it is locked, and a later run does the work.  Only
-# other jobs are worth minutes of waiting: the lock of a lost server stays for half an hour.  The state's job does not
-# wait, since it may have the next change to save.
-alone() {
-	retry=0s jobs=0 holders=
-	for _ in $(seq 30); do
-		[ "${part#*/}" = state ] || retry=10s jobs=$(ask jobs) || jobs=0
-		restic "$@" --quiet --retry-lock=$retry 2>/tmp/refused && return
-		[ "$status" = 11 ] || { cat /tmp/refused >&2 && return "$status"; }
-		# Jobs must not wait for each other while a third lock blocks them all.
-		holder=$(find_holder)
-		case $holders in *" $holder "*) jobs=$(ask jobs "$holder") || jobs=0 ;; esac
-		holders="$holders $holder "
-		[ "$jobs" != 0 ] || break
-	done
-	return 11
-}
-
 # A snapshot with the tag $1, and the tag $2 if that is given, records when something was done.
 mark() {
 	echo | restic backup "$wait" --quiet --host jaco --tag "$1${2:+,$2}" --stdin --stdin-filename "${1##*.}"
-}
-
-# Remove the backups that the options do not keep, except for the most recent ones.
-remove_old() {
-	tagged .confirmed snapshots --tag jaco.pruned >/tmp/list
-	ask old "$all_names" >/tmp/found
-	read -r shrink is_prune_due </tmp/found
-	if [ "$shrink" != 0 ]; then
-		echo "the data shrank by $shrink%" >&2
-		exit 80 # JACO_BACKUP_SHRANK
-	fi
-	[ -z "${APPEND_ONLY:-}" ] || return 0
-	# The state is saved after each change, when a server is most likely to go away and leave its lock.
-	if [ "$part" = jaco-backup/state ] && [ "$is_prune_due" = 0 ] && [ "$(ask this-hour "$part")" -gt 1 ]; then return; fi
-	before=
-	for word; do
-		[ "$before" != --keep-last ] || [ "$word" -lt "$recent" ] || recent=$word
-		before=$word
-	done
-	group_by=tags
-	[ "$all_names" = "$part" ] || group_by=host # or each former name would keep its last backups for ever
-	tagged '' alone forget --host jaco --group-by $group_by "$@" --keep-last "$recent" || { [ $? = 11 ]; return; }
-	expired=$(ask hourly-old "$all_names")
-	# shellcheck disable=SC2086
-	[ -z "$expired" ] || alone forget $expired || { [ $? = 11 ]; return; }
-	[ "$is_prune_due" = 0 ] ||
-		{ alone prune && alone forget --tag jaco.pruned --unsafe-allow-remove-all && mark jaco.pruned; } || [ $? = 11 ]
 }
 
 # Write data/ to $1, with its owner and mode.
@@ -419,25 +424,29 @@ create() {
 	}
 }
 
+# An hourly run does only what is cheap.
+save() {
+	if [ -p /jaco/dump ]; then
+		save_pipe dump end --tag "$part"
+	elif [ -p /jaco/copy ]; then
+		exit_if_unchanged
+		save_files
+	else
+		skip_if_hourly "its writers would have to stop"
+		save_stopped
+	fi
+	[ "${HOURLY:-}" ] || [ ! -p /jaco/images ] || save_images
+	shrink=0
+	{ [ "${HOURLY:-}" ] && has_kept_size; } || judge_size
+	remember_files
+	[ "${HOURLY:-}" ] || remove_old "$@"
+	exit_if_shrunk
+}
+
 act() {
 	case $action in
-	save)
-		unlock
-		if [ -p /jaco/dump ]; then
-			save_pipe dump end --tag "$part"
-		elif [ -p /jaco/copy ]; then
-			save_files
-		else
-			save_stopped
-		fi
-		[ -z "${HOURLY:-}" ] || return 0
-		[ ! -p /jaco/images ] || save_images
-		remove_old "$@"
-		;;
-	list)
-		wait=--no-lock
-		snapshots
-		;;
+	save) save "$@" ;;
+	list) snapshots ;;
 	read)
 		open_backup "$1"
 		if { [ -p /jaco/dump ] && [ "$kind" = dump ]; } || [ "${part#*:}" = images ]; then
@@ -459,8 +468,8 @@ act() {
 	drill) drill "$@" ;;
 	confirm) mark "$part.confirmed" ;;
 	restored)
-		wait=--retry-lock=20s limit="timeout 30" # a command is waiting, and runtimed tries again
-		mark "$part.restored" "restored=$1"
+		wait=--retry-lock=20s blocked=0 # a command is waiting, and runtimed tries again
+		impatient mark "$part.restored" "restored=$1"
 		;;
 	restores) tagged .restored restic snapshots --no-lock --json ;;
 	create) create ;;
@@ -485,6 +494,7 @@ close() {
 		sleep 0.2
 	done
 	[ "$action" != save ] || killall -0 restic 2>/dev/null || remove_copy # else restic would save what is left
+	[ ! -d /cache/repositories ] || trim_cache
 	[ "$1" != 1 ] || [ ! -e /jaco/cut ] || exit 83 # JACO_BACKUP_INTERRUPTED
 	exit "$1"
 }
@@ -493,7 +503,13 @@ for file in /jaco/*.sh; do
 	# shellcheck disable=SC1090
 	[ ! -e "$file" ] || . "$file" # the jaco command runs this file alone
 done
-case $action in log-save | log-base) "log_${action#log-}" "$@"; exit ;; esac
+open_cache
+case $action in log-save | log-base) # without watch_storage: two may run at once, and restic gives up after 15 minutes
+	said=/tmp/said.$action
+	"log_${action#log-}" "$@"
+	exit
+	;;
+esac
 
 : >/tmp/said
 : >/tmp/list
@@ -505,3 +521,4 @@ watcher=$!
 trap 'close 143' TERM INT
 act "$@" &
 wait $! || close $?
+[ ! -d /cache/repositories ] || trim_cache

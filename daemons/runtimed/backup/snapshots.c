@@ -11,9 +11,11 @@
 
 #define POSITION     "position="
 #define POSITION_MAX 512
-#define SHORT_DIGITS 8
 #define NUMBER_MAX   (UINT64_C(1) << 62)
 #define PRUNE_MS     (INT64_C(24) * 3600 * 1000)
+#define EMPTIED_MS   (3 * PRUNE_MS)
+#define LARGE_LOSS   10000000 /* bytes */
+#define TINY_LOSS    100000
 
 enum position_field {
 	FIELD_SERIES,
@@ -68,7 +70,8 @@ static enum snapshot_kind snapshots_read_kind(const char *tag, const char *part)
 	static const char *const suffixes[] = {[SNAPSHOT_BACKUP] = "",
 					       [SNAPSHOT_BASE] = ":base",
 					       [SNAPSHOT_LOG] = ":log",
-					       [SNAPSHOT_CONFIRMED] = ".confirmed"};
+					       [SNAPSHOT_CONFIRMED] = ".confirmed",
+					       [SNAPSHOT_RESTORED] = ".restored"};
 
 	while (*part) {
 		size_t n = strcspn(part, ",");
@@ -90,13 +93,15 @@ static bool snapshots_read_one(const json_t *item, const char *part, struct jaco
 	json_int_t bytes = json_integer_value(
 		json_object_get(json_object_get(item, "summary"), "total_bytes_processed"));
 	const char *path = json_string_value(json_array_get(paths, 0));
+	const char *host = json_string_value(json_object_get(item, "hostname"));
 	const char *position = "";
 
 	*out = (struct snapshot){
 		.kind = SNAPSHOT_KIND_END,
 		.bytes = JACO_MIN((uint64_t)JACO_MAX(bytes, (json_int_t)0), NUMBER_MAX),
-		.is_hourly = jaco_str_eq(json_string_value(json_object_get(item, "hostname")),
-					 JACO_BACKUP_HOURLY_HOST),
+		.is_hourly = jaco_str_eq(host, JACO_BACKUP_HOURLY_HOST) ||
+			     jaco_str_eq(host, JACO_BACKUP_UPDATE_HOST),
+		.is_update = jaco_str_eq(host, JACO_BACKUP_UPDATE_HOST),
 		.is_files = json_array_size(paths) == 1 && jaco_str_eq(path, "/data")};
 	if (!id || strspn(id, "0123456789abcdef") < SNAPSHOTS_ID_DIGITS || !time ||
 	    !jaco_rfc3339_parse(time, &out->time_ms))
@@ -151,6 +156,31 @@ int snapshots_read(const char *json, size_t n, const char *part, struct jaco_are
 			    "restic's list of snapshots is not valid at byte %zu", at);
 }
 
+int snapshots_print_rejected(const char *json, size_t n, struct jaco_buf *out, struct jaco_err *err)
+{
+	json_t *groups;
+
+	if (snapshots_skip_space(json, n, 0) == n) /* no snapshot has matched */
+		return 0;
+	groups = json_loadb(json, n, 0, NULL);
+	if (!groups)
+		return jaco_err_set(err, JACO_VALIDATION_FAILED,
+				    "restic's list of snapshots to remove is not valid");
+	for (size_t i = 0; i < json_array_size(groups); i++) {
+		const json_t *list = json_object_get(json_array_get(groups, i), "remove");
+
+		for (size_t k = 0; k < json_array_size(list); k++) {
+			const char *id =
+				json_string_value(json_object_get(json_array_get(list, k), "id"));
+
+			if (id && strspn(id, "0123456789abcdef") >= SNAPSHOTS_ID_DIGITS)
+				jaco_buf_printf(out, "%.*s\n", SNAPSHOTS_ID_DIGITS, id);
+		}
+	}
+	json_decref(groups);
+	return 0;
+}
+
 /* --- backups --- */
 
 const struct snapshot *snapshots_find(const struct snapshots *all, const char *id)
@@ -158,33 +188,69 @@ const struct snapshot *snapshots_find(const struct snapshots *all, const char *i
 	for (size_t i = all->n; i-- > 0;)
 		if (all->v[i].kind == SNAPSHOT_BACKUP &&
 		    (jaco_str_eq(id, "latest") ||
-		     (strlen(id) == SHORT_DIGITS && jaco_str_starts(all->v[i].id, id))))
+		     (strlen(id) == SNAPSHOTS_SHORT_DIGITS && jaco_str_starts(all->v[i].id, id))))
 			return &all->v[i];
 	return NULL;
 }
 
+/* From hour to hour, a small volume also halves when SQLite empties its log. */
+static bool snapshots_is_shrunk(const struct snapshot *one, uint64_t before)
+{
+	if (one->bytes * 2 >= before)
+		return false;
+	return !one->is_hourly || before - one->bytes >= LARGE_LOSS ||
+	       (before - one->bytes >= TINY_LOSS && one->bytes <= before / 10);
+}
+
+struct sizes {
+	uint64_t last, regular; /* of the latest backup, and of the latest regular one */
+	uint64_t before;        /* of the data before it shrank; 0: it has grown back */
+	bool is_files, is_excused, is_restored;
+	int64_t refilled_ms; /* when it last grew back by itself; 0: never */
+};
+
+static void snapshots_add_size(struct sizes *sizes, const struct snapshot *one)
+{
+	uint64_t larger;
+
+	if (one->is_files != sizes->is_files) /* a dump is far smaller than the files */
+		*sizes = (struct sizes){.is_files = one->is_files};
+	if (sizes->before && one->bytes * 2 >= sizes->before) {
+		sizes->refilled_ms = sizes->is_restored ? sizes->refilled_ms : one->time_ms;
+		sizes->before = sizes->regular = 0;
+	}
+	larger = JACO_MAX(sizes->last, sizes->regular);
+	if (sizes->before && sizes->is_excused && one->time_ms - sizes->refilled_ms >= EMPTIED_MS)
+		sizes->before = sizes->regular = 0;
+	else if (!sizes->before && snapshots_is_shrunk(one, larger))
+		*sizes =
+			(struct sizes){.before = larger,
+				       .is_files = one->is_files,
+				       .is_excused = sizes->refilled_ms &&
+						     one->time_ms - sizes->refilled_ms < EMPTIED_MS,
+				       .refilled_ms = sizes->refilled_ms};
+	sizes->last = one->bytes;
+	if (!one->is_hourly)
+		sizes->regular = one->bytes;
+}
+
 unsigned snapshots_find_shrink(const struct snapshots *all)
 {
-	uint64_t before = 0, last = 0;
-	bool was_files = false;
+	struct sizes sizes = {.last = 0};
 
 	for (size_t i = 0; i < all->n; i++) {
 		const struct snapshot *one = &all->v[i];
 
+		if (one->kind == SNAPSHOT_BACKUP)
+			snapshots_add_size(&sizes, one);
+		sizes.is_restored |= one->kind == SNAPSHOT_RESTORED;
 		if (one->kind == SNAPSHOT_CONFIRMED)
-			before = last = 0;
-		if (one->kind != SNAPSHOT_BACKUP || one->is_hourly)
-			continue;
-		if (one->is_files != was_files) /* a dump is far smaller than the files */
-			before = last = 0;
-		was_files = one->is_files;
-		if (one->bytes * 2 >= before)
-			before = 0;
-		if (!before && one->bytes * 2 < last)
-			before = last;
-		last = one->bytes;
+			sizes = (struct sizes){.is_files = sizes.is_files,
+					       .refilled_ms = sizes.refilled_ms};
 	}
-	return before ? (unsigned)(100 - 100.0 * (double)last / (double)before) : 0;
+	if (!sizes.before || sizes.is_excused)
+		return 0;
+	return (unsigned)(100 - 100.0 * (double)sizes.last / (double)sizes.before);
 }
 
 /* A mark from the future must not end all prunes. */

@@ -3,6 +3,7 @@
  * reconcile.c - one pass: what the cluster wants of this node becomes intents, what is seen becomes
  * facts, plan_next() says what to do, and the step is begun.  Harmless to repeat. */
 #include "daemons/runtimed/reconcile/reconcile.h"
+#include "daemons/runtimed/backup/grant.h"
 #include "daemons/runtimed/backup/questions.h"
 #include "daemons/runtimed/image/update.h"
 #include "daemons/runtimed/session/feed.h"
@@ -743,6 +744,7 @@ void reconcile(struct runtimed *rt)
 	files_sweep(rt);
 	feed_sweep(rt, false);
 	questions_sweep(rt, false);
+	grant_sweep(rt);
 	change_sweep(rt, false);
 	operation_sweep(rt);
 	loss_sweep(rt);

@@ -2,6 +2,7 @@
  *
  * runtimed.c - ties the parts together: opens and closes them, and turns pokes into passes. */
 #include "daemons/runtimed/reconcile/runtimed.h"
+#include "daemons/runtimed/backup/grant.h"
 #include "daemons/runtimed/backup/questions.h"
 #include "daemons/runtimed/change/change.h"
 #include "daemons/runtimed/image/update.h"
@@ -57,9 +58,9 @@ const struct jaco_service_row runtimed_methods[] = {
 #include "libjaco/wire/pass_end.h"
 
 const char *const runtimed_topics[] = {
-	"/cluster/meta", "/node/",     "/deployment/",  "/revision/",       "/replica/",
-	"/subnet/",      "/obs/node/", "/obs/replica/", "/operation/",      "/expected/",
-	"/standby/",     "/cron/",     "/counter/",     JACO_DATA_PREFIXES, NULL,
+	"/cluster/meta", "/node/",           "/deployment/", "/revision/", "/replica/", "/subnet/",
+	"/obs/node/",    "/obs/replica/",    "/operation/",  "/expected/", "/standby/", "/cron/",
+	"/counter/",     JACO_DATA_PREFIXES, "/grant/",      NULL,
 };
 
 /* The view may already be that of another cluster, before it has announced the change. */
@@ -75,6 +76,7 @@ static void end_sessions(struct runtimed *rt, const struct jaco_err *why)
 {
 	feed_sweep(rt, true);
 	questions_sweep(rt, true);
+	grant_fini(rt);
 	change_sweep(rt, true);
 	operation_fini(rt);
 	loss_stop_all(rt);

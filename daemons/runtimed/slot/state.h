@@ -96,6 +96,7 @@ struct runtimed {
 	bool is_files_swept;
 	TAILQ_HEAD(, feed) feeds;
 	TAILQ_HEAD(, questions) questions;
+	struct grant *grant;                   /* NULL before the first pass */
 	char backup_repository[JACO_PATH_MAX]; /* last known; a path means a local directory */
 
 	struct image_list images;

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Storage for backups: over SFTP, append-only, and read with restic alone."""
 import base64
+import contextlib
 import datetime
 import json
 import os
@@ -8,12 +9,15 @@ import pty
 import shutil
 import subprocess
 import tarfile
+import time
 
+import msgpack
 import pytest
 
 import lab
 import lab_backup
 from conditions import advised, commands
+from jacorpc import Rpc
 from lab_backup import backups, list_stored
 
 pytestmark = pytest.mark.newer_engine
@@ -243,7 +247,9 @@ def test_pruning_keeps_three_backups_and_pauses_after_the_data_shrinks(host, rec
         assert r.returncode != 0 and "run: jaco backup prune shop/uploads" in r.stderr, r
         assert len(list_stored(host, "shop/uploads")) == n
         kept = host.condition("backup_shrank", "shop", name="shop/uploads")
-        assert "the data shrank by " in kept["cause"] and commands(kept) == ["jaco backup prune shop/uploads"]
+        assert "the data shrank by " in kept["cause"] and "jaco backup prune shop/uploads" in commands(kept)
+    said = host.jaco("backup", "restore", "shop/uploads", "--output", host.dir + "/shrunk.tar").stderr
+    assert "jaco backup restore shop/uploads --id " + list_stored(host, "shop/uploads")[2] in said
     host.do(*advised(kept, "jaco backup prune")[1:])
     assert len(list_stored(host, "shop/uploads")) == 3
     assert not host.condition("backup_shrank", "shop")
@@ -338,20 +344,25 @@ def test_the_lock_of_a_lost_server_does_not_delay_a_backup(host, recovery):
                 for part in ("shop/uploads", "twin/uploads")]
         assert [run.wait(2 * lab.WAIT_S) for run in runs] == [0, 0], "the jobs wait for each other"
     finally:
-        host.delete("twin")
         os.unlink(lock)
-    assert list_stored(host, "shop/uploads")[0] != before
+    assert list_stored(host, "shop/uploads")[0] != before and len(list_stored(host, "shop/uploads")) > 3
+    host.do("backup", "run", "twin")    # any later job removes what had to stay
+    host.delete("twin")
+    assert len(list_stored(host, "shop/uploads")) == 3
 
 
-def test_a_job_removes_the_lock_of_its_failed_run(host, recovery):
-    before, config = list_stored(host, "shop/uploads")[0], host.dir + "/storage/config"
-    os.rename(config, config + ".away")
-    assert host.jaco("backup", "run", "shop/uploads").returncode != 0
-    os.rename(config + ".away", config)
-    failed = max(host.get("job", "history", "shop/backup-uploads"), key=lambda run: run["started"])
-    leave_lock(host, recovery, 0, holder=failed["replica"])
+def test_exclusive_lock_of_a_dead_server_is_removed_once_its_right_has_lapsed(host, recovery):
+    """As it leaves the cluster and the storage.  Until then, its restic could still be running."""
+    meta = msgpack.unpackb(host.call("kv.get", key="/cluster/meta")["entry"]["value"])
+    before = list_stored(host, "shop/uploads")[0]
+    with contextlib.closing(Rpc(host.root + "/run/raftd/runtimed.sock")) as node:
+        node.call("kv.txn", puts=[{"key": "/grant/storage", "value": msgpack.packb({"holder": "dead"})}])
+    lock = leave_lock(host, recovery, 0, holder="jaco-%.8s-%d-0a1b2c3d" % (meta["id"], meta["cluster_epoch"]))
+    began = time.monotonic()
     run = lab.begin(*host.enter(lab.JACO, "--root", host.root, "backup", "run", "shop/uploads"))
-    assert run.wait(2 * lab.WAIT_S) == 0 and list_stored(host, "shop/uploads")[0] != before
+    lab.wait_for("the removal of the lock", lambda: not os.path.exists(lock), 3 * lab.WAIT_S)
+    assert time.monotonic() - began > 55, "its restic had no time to end"
+    assert run.wait(lab.WAIT_S) == 0 and list_stored(host, "shop/uploads")[0] != before
 
 
 def test_a_restore_waits_for_a_prune_that_replaces_the_index(host, recovery):
@@ -375,7 +386,7 @@ def test_a_restore_waits_for_a_prune_that_replaces_the_index(host, recovery):
         assert any(name.endswith("/a") for name in archive.getnames())
 
 
-def test_a_killed_prune_blocks_backups_for_half_an_hour_at_most(host, recovery):
+def test_lock_of_a_foreign_restic_blocks_backups_for_half_an_hour_at_most(host, recovery):
     leave_lock(host, recovery, 30 * 60 - 15)
     assert restic(host, recovery, "snapshots").returncode == 11     # locked
     host.do("backup", "run", "shop/uploads")

@@ -1,7 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
 """A backup of files holds one moment, and their writer keeps running."""
 import glob
+import itertools
 import os
+import shutil
 import subprocess
 import tarfile
 import time
@@ -153,24 +155,43 @@ def test_large_volume_needs_a_copy_only_if_a_binary_file_is_rewritten(host):
     assert "warning" not in back_up(host, "unknown")
 
 
-def test_hourly_run_saves_one_moment_and_never_stops_a_database(host, tmp_path):
-    def run_hourly(hours):
+def test_hourly_run_saves_one_moment_skips_unchanged_files_and_never_stops_a_database(host, tmp_path):
+    def run_hourly(name="known"):
         def list_hourly():
-            return [run for run in host.get("job", "history", "known/backup-files") if run.get("hourly")]
+            return [run for run in host.get("job", "history", name + "/backup-files") if run.get("hourly")]
         before = list_hourly()
-        clock.shift(hours * 3700)
+        clock.shift(next(hours) * 3700)
         return lab.wait_for("an hourly run", lambda: [
             run["state"] for run in list_hourly() if run not in before and run["state"] != "running"])[0]
+
+    def apply(name, compose):
+        at_noon = "timezone: Etc/GMT%+d" % (time.gmtime().tm_hour - 12)
+        host.apply(lab.write_manifest(host, name, compose % {"path": PATHS[name]},
+                                      (OVERLAY % name).replace('schedule: "0 0 29 2 *"', at_noon)))
+
+    def count_backups():
+        return len(lab_backup.list_stored(host, "known/files"))
     host.do("delete", "unknown", "--volumes", "--yes", "--wait")
-    clock = Clock(tmp_path)
+    clock, hours = Clock(tmp_path), itertools.count(1)
     host.stop()
     host.start("env", *map("=".join, clock.env.items()))
-    at_noon = "timezone: Etc/GMT%+d" % (time.gmtime().tm_hour - 12)
-    host.apply(lab.write_manifest(host, "known", WRITER % {"path": PATHS["known"]},
-                                  (OVERLAY % "known").replace('schedule: "0 0 29 2 *"', at_noon)))
-    assert run_hourly(1) == "succeeded"
+    apply("known", WRITER)
+    assert run_hourly() == "succeeded"
     assert lab_backup.backups(host, "known/files")[0]["hourly"]
     check_one_moment(host, "known")
     leave_free(host, 200)
-    assert run_hourly(2) == "skipped"
+    assert run_hourly() == "skipped"
     assert count_starts(host, "known") == 2 and not host.condition("backup_missing")
+
+    leave_free(host, 1300)
+    apply("known", WRITER.replace("while n=", "while read <&3; n="))    # it writes no more
+    back_up(host, "known")
+    before, keys = count_backups(), os.path.dirname(host.recovery) + "/storage/keys"
+    os.rename(keys, keys + ".away")
+    assert run_hourly() == "succeeded", "unchanged files need no storage"
+    os.rename(keys + ".away", keys)
+    shutil.rmtree(host.root + "/cache/runtimed/restic")
+    assert run_hourly() == "succeeded" and count_backups() == before + 1
+    inside(host, "known", "rm m n")
+    assert run_hourly() == "succeeded" and count_backups() == before + 2
+    assert host.condition("backup_shrank", "known")

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "daemons/runtimed/backup/answer.h"
+#include "daemons/runtimed/backup/expired.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -79,6 +80,18 @@ static const struct {
 	{"d1=db,1,100 d2=db,2,2 c1=db.confirmed,3,1 d3=db,3,2", "old db", 3, "0 1"},
 	{"f1=db,1,100 d2=db,2,2", "old db", 3, "0 0"},
 	{"f1=db,1,100 92=db,2,60 f3=db,3,40", "old db", 3, "60 0"},
+	/* an hourly backup counts, unless a small volume has only emptied a log */
+	{"f1=db,1,30000000 92=db,2,14000000", "old db", 3, "53 0"},
+	{"f1=db,1,5000000 92=db,2,1000000", "old db", 3, "0 0"},
+	{"f1=db,1,5000000 92=db,2,1000", "old db", 3, "99 0"},
+	{"f1=db,1,10 92=db,2,5000000 93=db,3,1000 94=db,4,1000", "old db", 5, "99 0"},
+	{"f1=db,1,90000000 92=db,2,60000000 93=db,3,40000000", "old db", 5, "55 0"},
+	/* a queue is emptied often, but data that had to be restored is none */
+	{"f1=db,1,5000000 92=db,2,0 93=db,3,5000000 94=db,4,0 f5=db,5,0", "old db", 6, "0 0"},
+	{"f1=db,1,5000000 92=db,2,0 c1=db.restored,2,1 93=db,3,5000000 94=db,4,0", "old db", 6,
+	 "100 0"},
+	{"f1=db,1,100 f2=db,2,0 f3=db,3,100 e1=jaco.pruned,90,1 f4=db,99,0", "old db", 99, "100 0"},
+	{"e1=jaco.pruned,1,1 e2=jaco.pruned,25,1 d1=db,26,9", "hourly-old db", 26, "e1"},
 	/* hourly backups go after two days, also if no more are made */
 	{"f1=db,1,9 92=db,2,9 93=db,4,9 f4=db,51,9", "hourly-old db", 51, "92"},
 	{"f1=db,1,9 92=db,2,9", "hourly-old db", 99, ""},
@@ -159,5 +172,36 @@ JT_CASE(list_that_was_cut_off_decides_nothing)
 	JT_EQ(out.n, 0);
 }
 
-JT_MAIN(JT_RUN(questions_get_the_answers_of_the_table),
+JT_CASE(only_the_ids_that_restic_would_remove_are_printed)
+{
+	static const char json[] =
+		"[{\"keep\":[{\"id\":\"a1" PAD "\"}],\"remove\":[{\"id\":\"b2" PAD
+		"ff\"},{\"id\":\"--all\"}]},{\"remove\":null}]";
+	jaco_auto(jaco_buf) struct jaco_buf out = JACO_BUF_INIT;
+	struct jaco_err err = JACO_ERR_INIT;
+
+	JT_OK(answer_question("rejected", "", 0, 0, &out, &err), &err);
+	JT_OK(answer_question("rejected", json, strlen(json), 0, &out, &err), &err);
+	JT_STR(jaco_buf_str(&out), "b2" PAD "\n");
+	JT_FAILS_WITH(answer_question("rejected", json, 20, 0, &out, &err), VALIDATION_FAILED,
+		      "not valid", &err);
+}
+
+JT_CASE(list_of_expired_snapshots_has_each_id_once)
+{
+	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
+	struct wire_strs ids = expired_read("aaaaaaaa\nlatest\n\nbbbbbbbb x\ncccccccc", &arena);
+	struct wire_strs all =
+		expired_add(ids, expired_read("cccccccc\ndddddddd\n", &arena), &arena);
+
+	JT_EQ(ids.n, 2);
+	JT_EQ(all.n, 3);
+	all = expired_drop(all, ids, &arena);
+	JT_EQ(all.n, 1);
+	JT_STR(all.v[0], "dddddddd");
+}
+
+JT_MAIN(JT_RUN(only_the_ids_that_restic_would_remove_are_printed),
+	JT_RUN(list_of_expired_snapshots_has_each_id_once),
+	JT_RUN(questions_get_the_answers_of_the_table),
 	JT_RUN(list_that_was_cut_off_decides_nothing))
