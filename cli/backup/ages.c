@@ -3,6 +3,7 @@
 
 #include <stdlib.h>
 
+#include "cli/backup/latest.h"
 #include "cli/backup/missing.h"
 #include "cli/backup/moment.h"
 #include "cli/follow/revision.h"
@@ -54,6 +55,7 @@ static int ages_add_part(struct ages *ages, const struct backup_part *part,
 	if (backups_read_rows(cli, ages->all.node, part, &one.rows, err) < 0 ||
 	    spans_read(cli, ages->all.node, part, &one.spans, err) < 0)
 		return jaco_err_pass(err);
+	latest_extend(cli, part, &one.rows);
 	one.is_files = job->backup->kind == JACO_BACKUP_VOLUME;
 	one.chosen_ms = choice ? ages_find_time(choice, &one.rows) : ages->now_ms;
 	for (size_t i = 0; i < one.spans.rows.n; i++) {

@@ -4,6 +4,7 @@
 #include <inttypes.h>
 
 #include "cli/backup/clone.h"
+#include "cli/backup/latest.h"
 #include "cli/backup/missing.h"
 #include "cli/backup/restored.h"
 #include "cli/backup/spans.h"
@@ -199,6 +200,8 @@ int restore_choose(struct cli *cli, const char *node, struct restore *restore, s
 		dump = rows.items[i].time < end_ms ? &rows.items[i] : NULL;
 	if (spans.is_wanted)
 		restore->at = restore_choose_time(cli, restore, &spans, dump, end_ms);
+	if (!restore->at && !restore->id && !day)
+		latest_warn_shrunk(cli, node, part);
 	if (restore->at || !day)
 		return 0;
 	if (!dump)
