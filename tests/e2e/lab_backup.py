@@ -89,7 +89,7 @@ def lower_key_cost(storage, recovery):
 
 
 def create_repository(storage, password):
-    """An empty one with a cheap key.  `jaco backup setup` alone starts restic about ten times."""
+    """An empty one with a cheap key: `jaco backup setup` alone starts restic about ten times.  Returns the master key."""
     for name in "data", "index", "keys", "locks", "snapshots":
         os.makedirs("%s/%s" % (storage, name))
     key = os.urandom(64)
@@ -98,6 +98,7 @@ def create_repository(storage, password):
     config = {"version": 2, "id": os.urandom(32).hex(), "chunker_polynomial": POLYNOMIAL}
     with open(storage + "/config", "wb") as f:
         f.write(seal(key, json.dumps(config).encode()))
+    return key
 
 
 def stop_saving_state(host):
