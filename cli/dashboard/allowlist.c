@@ -48,7 +48,7 @@ static const struct {
 	{"node uncordon *", ""},
 	{"promote *", "--dry-run,--cancel,--yes"},
 	{"restart *", ""},
-	{"rollback *", "--to *,--no-adopt"},
+	{"rollback *", "--to *,--no-adopt,--with-data,--yes"},
 	{"rpc volume.sizes -o json", ""},
 	{"run *", ""},
 	{"scale * *", ""},

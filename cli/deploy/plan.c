@@ -82,6 +82,9 @@ void plan_print_files(struct cli *cli, const struct wire_applied *got,
 		out_table(&table, cli, &wire_change_desc, rows, n,
 			  is_narrow ? narrow_columns : change_columns);
 		plan_add_kept_data(&table, cli, &got->kept_data);
+		if (got->backups.n > 0)
+			out_add_message(&table, cli->width, "backed up first: ",
+					jaco_neighbours_join(&got->backups, &cli->arena));
 		for (size_t i = 0; i < n; i++)
 			if (rows[i].hint)
 				out_add_message(&table, cli->width,

@@ -169,6 +169,7 @@ static void wait_look(struct waiter *waiter, const struct jaco_view *view)
 		return;
 	}
 	waiter_observe(waiter, view, deployment, rows, n, &arena);
+	waiter_print_backups(waiter, view, &arena);
 	waiter_print_delays(waiter, view, &arena);
 	waiter->n_wanted = 0;
 	for (size_t i = 0; i < deployment->services.n; i++) {

@@ -66,6 +66,10 @@ void waiter_print_service(struct waiter *waiter, const struct wire_service *serv
 void waiter_print_delays(struct waiter *waiter, const struct jaco_view *view,
 			 struct jaco_arena *arena);
 
+/* Say that the release waits for its backups, and name each part that it continues without. */
+void waiter_print_backups(struct waiter *waiter, const struct jaco_view *view,
+			  struct jaco_arena *arena);
+
 /* As with docker compose, the image of a tag is not pulled again: a surprise for a pipeline. */
 void waiter_print_tags(struct waiter *waiter, const struct jaco_view *view,
 		       struct jaco_arena *arena);

@@ -4,6 +4,7 @@
 #include "cli/follow/waiter.h"
 
 #include <stdio.h>
+#include <string.h>
 
 #include "cli/follow/wait.h"
 #include "cli/terminal/out.h"
@@ -11,8 +12,11 @@
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/keys.h"
 #include "libjaco/model/ids.h"
+#include "libjaco/model/manifest/service.h"
+#include "libjaco/rules/neighbours.h"
 #include "libjaco/status/conditions/conditions.h"
 #include "libjaco/status/report/report.h"
+#include "libjaco/status/report/standby.h"
 #include "libjaco/wire/records.h"
 
 #define SHOWN_LINES  20
@@ -148,6 +152,60 @@ void waiter_print_delays(struct waiter *waiter, const struct jaco_view *view,
 		if ((i < n_delays || list.v[i].id == JACO_CONDITIONS_FILE_KEPT) &&
 		    jaco_shown_is_news(&waiter->shown, list.v[i].key, text))
 			out_say(waiter->cli, "%s", text);
+	}
+}
+
+static void print_missing_backup(const struct waiter *waiter, const char *part,
+				 const struct wire_cron *cron, uint64_t update_ms,
+				 struct jaco_arena *arena)
+{
+	const struct wire_job_run *run = jaco_records_hourly_run(cron);
+	uint64_t last_ms = jaco_records_last_backup(cron);
+	int64_t age_ms = JACO_MAX(jaco_time_wall_ms() - (int64_t)last_ms, INT64_C(60000));
+	const char *why = "it could not start";
+
+	if (run && run->due == update_ms)
+		why = run->ended && run->message
+			      ? jaco_arena_strndup(arena, run->message, strcspn(run->message, "\n"))
+			      : "it took longer than a minute";
+	fprintf(stderr, "warning: the release continues without a new backup of %s/%s: %s. %s\n",
+		waiter->deployment, part, out_printable(arena, why),
+		last_ms ? jaco_arena_printf(
+				  arena, "Its latest backup is %s old",
+				  jaco_standby_format_span(age_ms - age_ms % 60000, arena))
+			: "It has no backup");
+}
+
+void waiter_print_backups(struct waiter *waiter, const struct jaco_view *view,
+			  struct jaco_arena *arena)
+{
+	const struct wire_deployment *deployment =
+		jaco_keys_find_deployment(view, waiter->deployment);
+	const struct wire_strs *parts = waiter->applied ? &waiter->applied->backups : NULL;
+	const char *prefix =
+		jaco_keys_rollout(arena, jaco_arena_printf(arena, "%s/", waiter->deployment));
+	bool has_begun = false;
+
+	if (!parts || parts->n == 0)
+		return;
+	if (jaco_shown_is_news(&waiter->shown, "backups", "said"))
+		out_say(waiter->cli, "%s: backing up %s before the release", waiter->deployment,
+			jaco_neighbours_join(parts, arena));
+	JACO_VIEW_FOREACH_RECORD(view, prefix, wire_rollout, rollout) {
+		if (jaco_str_eq(rollout->code, "backing_up"))
+			return;
+		has_begun |= rollout->to_revision == waiter->applied->revision;
+	}
+	for (size_t i = 0; has_begun && i < parts->n; i++) {
+		const char *name = jaco_arena_printf(arena, JACO_BACKUP_JOB "%s", parts->v[i]);
+		const struct wire_service *job = jaco_records_service(deployment, name);
+		const struct wire_cron *cron = jaco_keys_find_cron(
+			view, jaco_arena_printf(arena, "%s/%s", waiter->deployment, name));
+		uint64_t update_ms = job && job->job ? job->job->update : 0;
+
+		if (update_ms && !(cron && cron->hourly && cron->hourly->saved == update_ms) &&
+		    jaco_shown_is_news(&waiter->shown, name, "missing"))
+			print_missing_backup(waiter, parts->v[i], cron, update_ms, arena);
 	}
 }
 

@@ -14,6 +14,7 @@
 #include "libjaco/rules/group.h"
 #include "libjaco/rules/needs.h"
 #include "libjaco/rules/older_data.h"
+#include "libjaco/rules/operation.h"
 #include "libjaco/rules/shortage.h"
 #include "libjaco/rules/sites.h"
 #include "libjaco/rules/standby.h"
@@ -289,6 +290,7 @@ static void fill_services(struct world *world, const struct jaco_view *view,
 	JACO_VIEW_FOREACH(view, "/deployment/", entry) {
 		const struct wire_deployment *deployment = entry->msg;
 		struct jaco_older_data older = jaco_older_data_read(view, deployment, NULL);
+		bool is_held = jaco_operation_stops(view, deployment->name);
 
 		if (deployment->deleting)
 			world->deleted[world->n_deleted++] = deployment->name;
@@ -307,6 +309,7 @@ static void fill_services(struct world *world, const struct jaco_view *view,
 				expected_is_missing(view, deployment->name, service->name);
 			service->offers_backup =
 				expected_is_offered(view, deployment->name, service->name);
+			service->is_stopped |= is_held;
 			service->awaits_job = older.job != NULL;
 			service->prepared_ms = record_ms(older.passed);
 			take_sleep(world, view, service, entry, &deployment->services.v[i]);

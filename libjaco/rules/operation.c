@@ -80,6 +80,24 @@ bool jaco_operation_holds(const struct wire_operation *operation, const char *ho
 	       (operation->phase == JACO_PHASE_SWITCH || operation->phase == JACO_PHASE_REVERT);
 }
 
+bool jaco_operation_stops(const struct jaco_view *view, const char *deployment)
+{
+	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
+	const char *all = jaco_keys_operation(&arena, jaco_arena_printf(&arena, "%s/", deployment));
+	uint64_t held = 0;
+
+	JACO_VIEW_FOREACH_RECORD(view, all, wire_operation, one) {
+		if (one->group && one->phase == JACO_PHASE_SWITCH)
+			return true;
+		if (one->group && one->phase == JACO_PHASE_HOLD)
+			held = one->group;
+	}
+	JACO_VIEW_FOREACH_RECORD(view, all, wire_operation, one)
+		if (held && one->group == held && one->phase != JACO_PHASE_HOLD)
+			return false;
+	return held != 0;
+}
+
 bool jaco_operation_pauses(const struct wire_operation *operation)
 {
 	return operation->source == JACO_SOURCE_STANDBY && !operation->abandons &&

@@ -60,6 +60,10 @@ bool jaco_operation_exchanges(const struct wire_operation *operation);
  * exchanged. */
 bool jaco_operation_holds(const struct wire_operation *operation, const char *host);
 
+/* Must @deployment be stopped for a rollback with data?  That is so from the moment when all its
+ * operations have their data until the last one has switched. */
+bool jaco_operation_stops(const struct jaco_view *view, const char *deployment);
+
 /* Is it a planned promotion whose services stop or start again?  That takes seconds, so the
  * ingress delays the deployment's requests instead of letting them fail. */
 bool jaco_operation_pauses(const struct wire_operation *operation);

@@ -219,6 +219,21 @@ def night_of_backups(application):
 
 
 @step
+@only(Blog, Wiki, Git)
+def undo_upgrade(application):
+    """Nobody starts a backup.  The new version converts the data, and one command brings back the old one with it."""
+    application.use()
+    saved = list(application.entries)
+    apply_upgrade(application)
+    application.jaco("rollback --with-data --yes --wait " + application.name)
+    application.jaco("loss dismiss " + application.name)
+    application.edit(application.images[1], application.images[0])
+    application.entries = saved
+    application.shows(application.versions[0])
+    application.use()
+
+
+@step
 def upgrade(application):
     apply_upgrade(application)
 
@@ -335,21 +350,19 @@ def pause_migrated_release(application):
     with no_failed_request(application, "the migrated release"):
         said = release_fault(application, "missing library")
     require("table notes_note" in said, "the change is not named: " + said)
-    return re.findall("`jaco ((?:rollback|backup restore) [^`]*)`", said.rpartition("Error: ")[2])
+    return re.findall("`jaco (rollback [^`]*)`", said.rpartition("Error: ")[2])
 
 
 @step
 @only(Notes)
 def take_back_bad_releases(application):
-    """With start-first and standbys.  In the end, the printed commands undo a migration."""
+    """With start-first and standbys.  In the end, the printed command undoes a migration."""
     start_first(application)
     release_under_uploads(application)
     take_back_fault(application, "missing library")
     wait_for_standbys(application)
-    application.jaco("backup run notes")
-    roll_back, restore = pause_migrated_release(application)
-    require("table notes_note" in application.jaco(roll_back + " --wait"), "the rollback does not warn")
-    application.jaco(restore + " --wait --yes")
+    roll_back, = pause_migrated_release(application)
+    require("notes/db returns to" in application.jaco(roll_back + " --wait --yes"), "the database did not return")
     application.cluster.dismiss_losses()
     application.shows(application.versions[-2])
     application.use()

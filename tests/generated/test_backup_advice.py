@@ -106,22 +106,3 @@ def test_backups_follow_data_that_was_copied(site, old, new, is_copied):
     entry = json.loads(site.jaco("rpc", "kv.get", '{"key": "/expected/gen/uploads"}'))["entry"]
     record = msgpack.unpackb(base64.b64decode(entry["value"]["base64"]))
     assert record.get("former", []) == ["files"] * is_copied
-
-
-@pytest.mark.parametrize("is_saved", [False, True])
-def test_rollback_names_only_a_backup_that_exists(site, is_saved):
-    site.cluster.ask("backups", 0 if is_saved else 1, 2)
-    site.deploy()
-    site.ask_for_run()
-    site.cluster.settle(SETTLE_S, None)
-    path = pathlib.Path(site.cluster.directory, "compose.yaml")
-    path.write_text(path.read_text().replace("example/app", "example/next"))
-    site.jaco("apply", "--wait")
-    site.runs(SETTLE_S)
-    site.ask_for_run()
-    site.runs(SETTLE_S)
-    said = site.cluster.jaco("rollback", "gen", "--wait")[2]
-    advice = re.search("run: jaco (backup restore .*)", said)
-    assert bool(advice) == is_saved and ("gen/files has no backup from before" in said) != is_saved, said
-    if advice:
-        site.jaco(*advice[1].split(), "--yes")

@@ -1,7 +1,12 @@
 # SPDX-License-Identifier: Apache-2.0
 """Releases that migrate the shop's database, so that earlier releases cannot store an order, or upgrade it."""
+import math
+import re
+import time
+
 import life_shop
-from life_step import ALONE, is_running, step
+from life_company import NAME
+from life_step import ALONE, Violation, is_running, step
 from life_steps_app import WAIT, deploy, deploy_smoothly
 
 
@@ -44,6 +49,30 @@ def migrate_and_roll_back(act):
     with act.company.clients.paying(life_shop.API):
         act.attempt("jaco rollback shop" + WAIT, may_fail=True)
     act.expect("orders after the rollback", act.company.serving)
+    deploy(act)
+    leave_old_schema_behind(act)
+
+
+@step(ALONE, applies=lambda company: is_running(company) and company.habits & {"protect", "migration"} == {"protect"},
+      weight=0.5)
+def migrate_and_roll_back_with_data(act):
+    """The database returns to the moment of the release.  The same command follows a rollback that was killed."""
+    company, ledger = act.company, act.company.ledgers["db"]
+    kill_after, act.kill_after = act.kill_after, None
+    revision = company.get("get deployment shop")["revision"]
+    content = (ledger.content | ledger.acknowledged(-math.inf, time.monotonic())) - ledger.at_risk
+    deploy(act, "migration")
+    released = time.monotonic()
+    later = act.expect("later orders", lambda: ledger.acknowledged(released, time.monotonic()))
+    act.kill_after = kill_after
+    restore = ledger.begin_restore(content, time.monotonic(), may_be_later=True)
+    act.insist("jaco rollback shop --with-data --yes --to %d" % revision + WAIT)
+    ledger.confirm_restore(restore, time.monotonic())
+    act.kill_after = None
+    act.expect("orders after the rollback", company.serving)
+    if later & set(re.findall(NAME, company.do("exec shop/db -- pg_dumpall -U postgres"))):
+        raise Violation(1, "orders from after the release are still there")
+    company.habits.remove("migration")
     deploy(act)
     leave_old_schema_behind(act)
 

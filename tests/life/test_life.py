@@ -31,7 +31,7 @@ FIXED = {
 # They change the shop for good or take minutes, so the seed leaves them out.
 LAST_STEPS = ["migrate_while_stopped", "release_without_protect", "power_loss_of_primary", "reboot_servers",
               "update_servers", "stop_jaco_on_primary", "reboot_all_at_once", "upgrade_db", "restore_db_to_a_time",
-              "restart_all_daemons"]
+              "restart_all_daemons", "migrate_and_roll_back_with_data"]
 SEED, SEED_STEPS = 55, 3
 
 

@@ -41,6 +41,7 @@
 #include "daemons/raftd/admission/revision.h"
 #include "daemons/raftd/admission/secret.h"
 #include "daemons/raftd/admission/together.h"
+#include "daemons/raftd/admission/update.h"
 #include "daemons/raftd/admission/upgrade.h"
 #include "daemons/raftd/admission/variables.h"
 #include "daemons/raftd/admission/volume_options.h"
@@ -555,6 +556,8 @@ static int admission_plan(struct apply *apply, struct wire_applied *plan, struct
 	if (cause->rolled_back)
 		revision_find_crossed(apply, cause->rolled_back);
 	upgrade_describe(apply, plan);
+	update_decide(apply);
+	plan->backups = apply->backups;
 	if (admission_check_hash(apply->req->plan, apply->plan, err) < 0)
 		return jaco_err_pass(err);
 	return guard_conclude(apply, plan, err);
@@ -568,7 +571,7 @@ static int admission_write(struct apply *apply, struct wire_applied *plan, struc
 	if (upgrade_is_in_the_way(apply))
 		return upgrade_start(apply, plan, txn, err);
 	/* taking one back makes a new one even of the same text: the scheduler waits for it */
-	if (plan->same && !apply->cause->undoes) {
+	if (plan->same && !apply->cause->undoes && !apply->cause->group) {
 		commit_resume(apply, plan, txn);
 		return ADMISSION_RESUME;
 	}

@@ -13,6 +13,8 @@
 #include "daemons/raftd/store/draft.h"
 #include "libjaco/wire/rpc.h"
 
+struct deploy_result;
+
 /* The reason for an apply. */
 struct deploy_cause {
 	enum jaco_audit_type audit;
@@ -29,6 +31,10 @@ struct deploy_cause {
 	uint64_t upgrade_revision;            /* store revision of that record */
 	const char *author;                   /* of those files; NULL: the caller */
 	const void *req;                      /* request to run again after a conflict */
+	uint64_t group;                       /* rollback with data: that of its operations */
+	struct wire_strs replaced;            /* with @group: their parts */
+	/* Instead of the commit and the reply; see deploy/deploy.h.  May be NULL. */
+	int (*finish)(const struct deploy_result *result, struct jaco_err *err);
 };
 
 /* A question about a tag of the files, and the answers of the nodes. */

@@ -60,6 +60,7 @@ struct apply {
 	struct wire_deployment *after; /* its record, with the numbers of jaco scale */
 	struct wire_dict moves;        /* services that go to their data, each with that node */
 	struct jaco_diff diff;
+	struct wire_strs backups;        /* parts that are backed up first, update.h */
 	struct wire_question *questions; /* guard.h */
 	size_t n_questions;
 	struct wire_revision next; /* what images.c and inherit.c decide about the new revision */

@@ -13,6 +13,7 @@
 #include "daemons/raftd/admission/revision.h"
 #include "daemons/raftd/admission/secret.h"
 #include "daemons/raftd/admission/together.h"
+#include "daemons/raftd/admission/update.h"
 #include "daemons/raftd/admission/upgrade.h"
 #include "daemons/raftd/admission/variables.h"
 #include "libjaco/rules/provenance.h"
@@ -34,6 +35,7 @@ static void put_revision(struct draft *txn, const struct apply *apply,
 					 .previous = now->previous,
 					 .release = now->release,
 					 .skips = apply->next.skips,
+					 .converts = apply->next.converts,
 					 .jaco = apply->files.jaco,
 					 .compose = apply->stored,
 					 .masked = apply->masked,
@@ -49,6 +51,11 @@ static void put_revision(struct draft *txn, const struct apply *apply,
 					 .time = apply->facts->now_ms,
 					 .message = apply->req->message};
 
+	if (apply->cause->group) {
+		revision.group = apply->cause->group;
+		revision.data_of = apply->cause->restored->number;
+		revision.converts = apply->cause->replaced;
+	}
 	if (!apply->may_record)
 		appendix_move_volumes(&revision, txn->arena);
 	draft_put(txn, deploy_revision_key(txn->arena, now->name, now->revision),
@@ -169,6 +176,7 @@ static struct wire_deployment *commit_make_deployment(struct apply *apply, struc
 	deployment->created = deployment->updated = deployment->asked;
 	if (apply->had_old)
 		inherit_revision(apply, deployment, txn);
+	update_put(apply, deployment);
 	commit_copy_placement(apply, deployment);
 	sharing_put(&apply->sharing, deployment, txn);
 	if (apply_find_current(apply))

@@ -155,6 +155,7 @@ static void cover_keep_containers(struct wire_service *now, const struct wire_se
 {
 	if (now->job && before->job) {
 		now->job->asked = before->job->asked;
+		now->job->update = before->job->update;
 		now->job->required = before->job->required;
 	}
 	if (!now->job || !(now->job->backup || jaco_str_starts(now->name, JACO_DRILL_JOB)))

@@ -47,6 +47,8 @@ static enum guard_entrance guard_get_entrance(const struct apply *apply)
 
 	if (cause->is_by_user)
 		return apply->req->asks ? BY_COMMAND : BY_SCRIPT;
+	if (cause->group)
+		return BY_CLUSTER;
 	if (cause->undoes)
 		return BY_FAILURE;
 	if (cause->restored)

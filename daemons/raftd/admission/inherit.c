@@ -50,6 +50,7 @@ void inherit_overrides(const struct apply *apply, struct wire_deployment *deploy
 		inherit_note_pulled(apply, service);
 		if (service->job && old->job) {
 			service->job->asked = old->job->asked;
+			service->job->update = old->job->update;
 			service->job->required = service->job->prepares ? old->job->required : 0;
 		}
 		service->together = old->together; /* until together_decide() */
@@ -135,8 +136,11 @@ void inherit_revision(struct apply *apply, struct wire_deployment *deployment, s
 	deployment->previous_ended = inherit_find_end(apply, deployment);
 	if (restored && !apply->cause->undoes && !apply->next.skips)
 		deployment->rejected = old->revision;
+	deployment->with_data = apply->cause->group != 0;
 	if (!restored)
 		deployment->restores = is_same_release(apply) ? old->restores : 0;
+	else if (deployment->with_data) /* a backup may be older than its migrations, so they run */
+		deployment->restores = 0;
 	else if (apply->cause->undoes ||
 		 (!revision_leads_forward(apply) && revision_came_up(apply->facts, restored)))
 		deployment->restores = restored->number;
@@ -160,5 +164,6 @@ struct wire_provenance *inherit_provenance(const struct apply *apply)
 		code = cause->restored->provenance;
 	else if (!cause->is_by_user || (claim ? claim->same_code : apply->req->volumes.n > 0))
 		code = apply->old_text.provenance;
-	return jaco_provenance_make(apply->call->identity, claim, code, apply->arena);
+	return jaco_provenance_make(cause->author ? cause->author : apply->call->identity, claim,
+				    code, apply->arena);
 }

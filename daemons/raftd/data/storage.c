@@ -76,6 +76,14 @@ int storage_require(struct raftd *raftd, struct jaco_arena *arena,
 		       : 0;
 }
 
+bool storage_exists(struct raftd *raftd)
+{
+	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
+	struct wire_backup_storage storage;
+
+	return storage_read(raftd, &arena, &storage, &JACO_ERR_INIT) > 0;
+}
+
 /* S3 signs its requests, and sends no secret. */
 bool storage_exposes_password(struct raftd *raftd)
 {

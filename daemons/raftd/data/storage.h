@@ -10,5 +10,8 @@ int storage_require(struct raftd *raftd, struct jaco_arena *arena,
 		    const struct wire_deployment *deployment, const struct wire_service *job,
 		    struct jaco_err *err);
 
+/* Has the cluster a storage for backups? */
+bool storage_exists(struct raftd *raftd);
+
 /* Do backup jobs send the password of the storage over plain HTTP? */
 bool storage_exposes_password(struct raftd *raftd);

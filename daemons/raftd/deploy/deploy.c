@@ -47,6 +47,7 @@ static const struct api_facts *deploy_read_facts(struct raftd *raftd, const stru
 	deploy_add_looks(facts, request);
 	if (call->role & ROLE_ADMIN)
 		jaco_sshd_read("", &facts->sshd);
+	facts->has_storage = storage_exists(raftd);
 	facts->exposes_storage_password = call->scope && storage_exposes_password(raftd);
 	return facts;
 }
@@ -110,7 +111,8 @@ static int deploy_decide(struct deploy_attempt *attempt, struct jaco_err *err)
 		.cause = cause,
 		.caller = call,
 		.tags = &attempt->tags,
-		.looks = cause->upgrade ? NULL : &attempt->looks}; /* done when it was staged */
+		/* an operation has had them when it was submitted */
+		.looks = cause->upgrade || cause->group ? NULL : &attempt->looks};
 	const struct api_facts *facts = deploy_read_facts(raftd, call, &request, err);
 	struct draft txn = api_begin(raftd, call);
 	struct wire_applied plan, *answer;
@@ -126,6 +128,10 @@ static int deploy_decide(struct deploy_attempt *attempt, struct jaco_err *err)
 			      attempt);
 		return 0;
 	}
+	if (cause->finish)
+		return cause->finish(
+			&(struct deploy_result){raftd, call, facts, cause, &plan, outcome, &txn},
+			err);
 	if (outcome == ADMISSION_NOTHING) {
 		jaco_call_reply(call, raftd_deploy_apply, &plan);
 		return 0;

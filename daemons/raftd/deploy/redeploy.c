@@ -2,6 +2,8 @@
  *
  * redeploy.c - jaco rollback, jaco secret set and follow_tag: apply the files of a stored revision
  * again, unchanged, with another secret or with the new image of a tag. */
+#include "daemons/raftd/deploy/redeploy.h"
+
 #include <string.h>
 
 #include "daemons/raftd/admission/feature_gate.h"
@@ -31,9 +33,9 @@ static int redeploy_find_release(const struct api_facts *facts, const struct wir
 	return 0;
 }
 
-static int redeploy_read_rollback_target(const struct api_facts *facts,
-					 const struct wire_rollback *req, struct wire_revision *out,
-					 struct wire_rolled_back *answer, struct jaco_err *err)
+int redeploy_read_rollback_target(const struct api_facts *facts, const struct wire_rollback *req,
+				  struct wire_revision *out, struct wire_rolled_back *answer,
+				  struct jaco_err *err)
 {
 	struct wire_deployment now;
 	uint64_t to = req->to;

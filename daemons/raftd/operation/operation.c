@@ -11,6 +11,7 @@
 #include "daemons/raftd/operation/operation_draft.h"
 #include "daemons/raftd/operation/promotion.h"
 #include "daemons/raftd/operation/rewind.h"
+#include "daemons/raftd/operation/rollback_data.h"
 #include "daemons/raftd/request/api.h"
 #include "daemons/raftd/request/deployment.h"
 #include "libjaco/base/str.h"
@@ -215,7 +216,7 @@ int raftd_on_operation_cancel(struct raftd *raftd, struct jaco_call *call,
 	if (operation.phase != JACO_PHASE_FAILED &&
 	    (operation.switched ||
 	     (operation.phase == JACO_PHASE_SWITCH &&
-	      (operation.standby || jaco_operation_is_directory(&operation)))))
+	      (operation.standby || operation.group || jaco_operation_is_directory(&operation)))))
 		return jaco_err_set(err, JACO_CONFLICT,
 				    "the %s of %s/%s cannot be cancelled: it has switched to the "
 				    "new data",
@@ -392,6 +393,12 @@ int raftd_on_operation_switch(struct raftd *raftd, struct jaco_call *call,
 		return -(int)err->code;
 	if (operation.phase == JACO_PHASE_REVERT && operation.switched && !operation.reverted)
 		return operation_switch_back(raftd, facts, call, req, &operation, revision, err);
+	if (operation.group && operation.phase == JACO_PHASE_HOLD) {
+		if (rollback_data_apply(raftd, facts, call, req, &operation, &why) >= 0)
+			return 0;
+		operation_fail(&operation, jaco_arena_strdup(call->arena, why.text));
+		return operation_commit(&txn, call, req, &operation, revision, err);
+	}
 	if (operation.phase != JACO_PHASE_SWITCH) {
 		api_reply_changed(raftd, call, raftd->node.store.machine.applied, NULL);
 		return 0;

@@ -28,7 +28,7 @@ struct api_facts {
 
 	/* Only an apply needs these, and sets them. */
 	struct jaco_sshd sshd; /* of this node */
-	bool exposes_storage_password;
+	bool has_storage, exposes_storage_password;
 };
 
 /* For a call about @deployment, with its revisions.  NULL: about the whole cluster; "": only about

@@ -133,6 +133,8 @@ void deploy_continue(struct draft *txn, const struct api_facts *facts, struct wi
 	next.previous = now->previous;
 	next.author = who;
 	next.skips = NULL;
+	next.converts.n = 0;
+	next.data_of = next.group = 0;
 	next.traffic = NULL;
 	draft_put(txn, deploy_revision_key(txn->arena, now->name, next.number), &wire_revision_desc,
 		  &next);

@@ -510,7 +510,8 @@ void archive_before_stop(struct slot *slot, void (*then)(struct slot *slot))
 		then(slot);
 		return;
 	}
-	is_last |= archive_is_replaced(slot);
+	is_last |=
+		archive_is_replaced(slot) || jaco_operation_stops(slot->rt->view, slot->deployment);
 	jaco_life_hold(&slot->life);
 	archive->stop.slot = slot;
 	archive->stop.then = then;

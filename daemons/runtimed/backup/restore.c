@@ -378,6 +378,28 @@ static const struct jaco_backup *restore_fit_commands(struct fill *fill, const s
 	return own;
 }
 
+/* After a rollback with data, the version of that revision must be able to read the files. */
+static const struct slot *restore_find_server(struct fill *fill, const char *name)
+{
+	const struct wire_operation *record = fill->record;
+	struct jaco_arena *arena = &((struct restore *)fill->state)->arena;
+	const struct slot *now = once_find_service(fill->rt, record->deployment, name, arena);
+	const struct jaco_service *service;
+	const struct spec *spec;
+	struct slot *then;
+
+	if (!now || !record->group)
+		return now;
+	spec = spec_get(&fill->rt->specs, fill->rt->view, record->deployment, record->to_revision);
+	service = spec && spec->manifest ? jaco_manifest_service(spec->manifest, name) : NULL;
+	if (!service)
+		return NULL;
+	then = jaco_arena_memdup(arena, now, sizeof(*now));
+	then->revision = record->to_revision;
+	(void)jaco_str_copy(then->image, sizeof(then->image), service->image);
+	return then;
+}
+
 /* The database starts only now, so a mistyped id or failing storage costs nothing. */
 static void restore_on_found(struct fill *fill)
 {
@@ -388,8 +410,7 @@ static void restore_on_found(struct fill *fill)
 	int fd;
 
 	if (backup && backup->load && (!fill->record->at || backup->log_script))
-		spec.of = once_find_service(fill->rt, fill->record->deployment, backup->service,
-					    &restore->arena);
+		spec.of = restore_find_server(fill, backup->service);
 	if (!spec.of || !backup) {
 		restore_fail(fill, "the database or its load command was removed");
 		return;

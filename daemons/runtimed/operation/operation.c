@@ -464,7 +464,7 @@ static void operation_follow(struct runtimed *rt, const struct jaco_view_entry *
 	} else if (operation->attempt != attempt) {
 		operation_reset(operation, entry, JACO_PHASE_FILL, attempt);
 	} else if (record->phase == JACO_PHASE_HOLD && operation->phase == JACO_PHASE_FILL &&
-		   operation->stage == STAGE_ENDED) {
+		   !record->group && operation->stage == STAGE_ENDED) {
 		operation->phase = JACO_PHASE_HOLD;
 		operation->stage = STAGE_WAITING;
 	}

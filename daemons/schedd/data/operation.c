@@ -102,6 +102,23 @@ static bool step_blocks_takeover(const struct step *step, const struct world_nod
 	return false;
 }
 
+/* The first operation of the same rollback that is in @phase, or with @is_in false is not. */
+static const struct world_operation *step_find_in_group(const struct step *step,
+							enum jaco_operation_phase phase, bool is_in)
+{
+	for (size_t i = 0; step->one->group && i < step->world->n_operations; i++)
+		if (step->all[i].group == step->one->group &&
+		    (step->all[i].phase == phase) == is_in)
+			return &step->all[i];
+	return NULL;
+}
+
+static bool step_stops_deployment(const struct step *step)
+{
+	return step->one->group && (step->one->phase == JACO_PHASE_SWITCH ||
+				    !step_find_in_group(step, JACO_PHASE_HOLD, false));
+}
+
 /* Fail if @host stays away.  While directories are exchanged, only its removal ends the wait: the
  * services must not start on half of them. */
 static void step_check_node(struct step *step, const char *host)
@@ -110,7 +127,7 @@ static void step_check_node(struct step *step, const char *host)
 	const struct world_node *node = world_node(step->world, host);
 	bool is_promotion = one->source == JACO_SOURCE_STANDBY;
 	bool is_holding = is_promotion || (one->has_hold && one->phase != JACO_PHASE_FILL) ||
-			  step_blocks_takeover(step, node);
+			  step_stops_deployment(step) || step_blocks_takeover(step, node);
 	bool has_directory = is_promotion ? one->volumes[one->n_volumes - 1][0] == '/'
 					  : one->is_directory;
 	int64_t since_ms = 0;
@@ -219,12 +236,13 @@ static void step_on_finished(struct step *step)
 	if (is_filled && step_has_running_backup(step) &&
 	    !step_is_due(step, one->since_ms, OPERATION_BACKUP_MS))
 		return;
-	if (is_filled && operation_is_restore(one) && step_awaits_sibling(step))
+	if (is_filled && operation_is_restore(one) && !one->group && step_awaits_sibling(step))
 		return;
 	one->bytes = one->work.bytes;
 	one->copied = one->work.copied;
 	one->result = one->work.result;
-	step_enter(step, is_filled && one->has_hold ? JACO_PHASE_HOLD : JACO_PHASE_SWITCH,
+	step_enter(step,
+		   is_filled && (one->has_hold || one->group) ? JACO_PHASE_HOLD : JACO_PHASE_SWITCH,
 		   "its node has the data");
 }
 
@@ -285,10 +303,56 @@ static void step_choose_node(struct step *step)
 	}
 }
 
+/* --- a rollback with data: raftd's operation/rollback_data.h --- */
+
+/* A replica that still runs, or NULL.  One on an unreachable node stops when that returns. */
+static const struct world_replica *step_find_running(const struct step *step)
+{
+	for (size_t i = 0; i < step->world->n_replicas; i++) {
+		const struct world_replica *replica = &step->world->replicas[i];
+		const struct world_node *node = world_node(step->world, replica->now.host);
+
+		if (jaco_str_eq(replica->deployment, step->one->deployment) && node &&
+		    node->is_reachable)
+			return replica;
+	}
+	return NULL;
+}
+
+/* The operation that got its data last asks for the revision. */
+static void step_hold_group(struct step *step)
+{
+	const struct world_operation *one = step->one;
+	const struct world_replica *running = step_find_running(step);
+
+	for (size_t i = 0; i < step->world->n_operations; i++)
+		if (step->all[i].group == one->group && step->all[i].since_ms > one->since_ms)
+			return;
+	if (!running)
+		plan_op(step->plan, PLAN_SWITCH, "its deployment has stopped")->operation = *one;
+	else if (step_is_due(step, one->since_ms, OPERATION_HOLD_MS))
+		step_fail(step,
+			  jaco_arena_printf(step->plan->arena, "%s did not stop within 15 minutes",
+					    running->id));
+}
+
+/* Before the revision, all operations fail together.  jaco status reports only the cause. */
+static bool step_fails_with_group(struct step *step)
+{
+	if (step->one->phase == JACO_PHASE_SWITCH ||
+	    !step_find_in_group(step, JACO_PHASE_FAILED, true))
+		return false;
+	step_fail(step, "another part of the rollback has failed");
+	step->one->is_dismissed = true;
+	return true;
+}
+
 static void step_pending(struct step *step)
 {
 	struct world_operation *one = step->one;
 
+	if (step_fails_with_group(step))
+		return;
 	if (one->attempt == 0)
 		step_choose_node(step);
 	if (!operation_has_ended(one))
@@ -303,6 +367,8 @@ static void step_pending(struct step *step)
 		step_switch(step);
 	else if (!operation_has_ended(one))
 		step_fill(step);
+	if (one->phase == JACO_PHASE_HOLD && !step->why && step_stops_deployment(step))
+		step_hold_group(step);
 }
 
 /* A synchronous standby has all that a primary acknowledged before it died. */

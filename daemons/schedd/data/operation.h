@@ -8,7 +8,8 @@
  *   watch    the services start on the new data
  *   revert   they do not, so a move or an import takes the same switch in the other direction
  *
- * A promotion has its data already (standby.h), and begins with hold.
+ * A promotion has its data already (standby.h), and begins with hold.  The operations of a rollback
+ * with data wait in hold for each other, and then for their deployment to stop.
  *
  * Then it is done.  If it fails before the switch, the services keep their data and the node
  * removes the new volumes.  It never switches back while a writer runs on the new data.

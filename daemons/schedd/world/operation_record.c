@@ -63,6 +63,7 @@ static struct world_operation operation_record_read(const struct jaco_view *view
 	struct world_operation out = {
 		.deployment = record->deployment,
 		.id = record->id,
+		.group = record->group,
 		.source = record->source,
 		.phase = record->phase,
 		.names = jaco_arena_alloc_n(arena, record->volumes.n + 1, sizeof(char *)),

@@ -130,8 +130,9 @@ struct world_service record_service(const struct wire_deployment *deployment,
 		.converts = deployment->converts,
 		.has_schema = service->has_schema,
 		.is_inspectable = service->inspectable,
-		.previous_revision =
-			deployment->rejected ? deployment->rejected : deployment->previous,
+		.previous_revision = deployment->with_data  ? 0
+				     : deployment->rejected ? deployment->rejected
+							    : deployment->previous,
 		.is_undo = deployment->undoes != 0,
 		.restores = deployment->restores,
 		.spec_hash = service->spec_hash,

@@ -439,6 +439,7 @@ struct world_operation {
 	bool is_directory, is_clone;
 	bool has_hold, exchanges; /* rules/operation.h */
 	bool is_orphan; /* its deployment was deleted */
+	uint64_t group; /* of a rollback with data; 0: it is on its own */
 	const char *const *services;
 	size_t n_services;
 	const char *const *guests; /* "deployment/service" */

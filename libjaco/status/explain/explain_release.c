@@ -52,7 +52,8 @@ static struct release release_find(const struct jaco_view *view,
 			return (struct release){.number = 0};
 		is_suspect |= release_is_suspect(record, rollout, limit_ms);
 	}
-	return is_suspect && found.previous && !record->previous_failed && !record->undoes
+	return is_suspect && found.previous && !record->previous_failed && !record->undoes &&
+			       !record->with_data
 		       ? found
 		       : (struct release){.number = 0};
 }
@@ -67,19 +68,21 @@ static struct release release_find_restored(const struct wire_deployment *record
 		       : (struct release){.number = 0};
 }
 
-/* What a rollback of @release would not undo, as the end of a sentence. */
-static const char *release_describe_data(const struct jaco_view *view,
-					 const struct wire_deployment *record,
-					 struct release release, struct jaco_arena *arena)
+/* The rollback of @release, and what it does to migrated data, as the end of a sentence. */
+static const char *release_describe_rollback(const struct jaco_view *view,
+					     const struct wire_deployment *record,
+					     struct release release, struct jaco_arena *arena)
 {
 	struct jaco_migrated found = jaco_migrated_find(view, record, release.previous);
+	const char *restore = jaco_report_restore(record, release.previous, arena);
 
-	if (!found.is_found)
-		return "";
-	return jaco_arena_printf(
-		arena, ", which undoes no migration%s%s",
-		found.change ? ", although {change} has changed" : "",
-		release.previous == record->previous ? jaco_report_restore(record, arena) : "");
+	if (found.is_found && restore)
+		return jaco_arena_printf(arena, "%s%s", restore,
+					 found.change ? ", as {change} has changed" : "");
+	return jaco_arena_printf(arena, "`jaco rollback %s --to %llu`%s%s", record->name,
+				 (unsigned long long)release.previous,
+				 found.is_found ? ", which undoes no migration" : "",
+				 found.change ? ", although {change} has changed" : "");
 }
 
 bool chain_is_new_release(const struct jaco_view *view, const struct wire_deployment *record)
@@ -113,12 +116,9 @@ void chain_add_rollback(struct jaco_remedy *remedy, const struct jaco_view *view
 		return;
 	jaco_remedy_add(
 		remedy, &(struct jaco_remedy_scope){.arena = arena},
-		jaco_arena_printf(
-			arena,
-			"; if revision %llu is the cause, run `jaco rollback %s --to %llu`%s",
-			(unsigned long long)release.number, record->name,
-			(unsigned long long)release.previous,
-			release_describe_data(view, record, release, arena)),
+		jaco_arena_printf(arena, "; if revision %llu is the cause, run %s",
+				  (unsigned long long)release.number,
+				  release_describe_rollback(view, record, release, arena)),
 		JACO_VALUES("change", jaco_migrated_find(view, record, release.previous).change));
 }
 

@@ -335,21 +335,16 @@ const char *jaco_report_rollback(const struct wire_deployment *deployment, struc
 				 (unsigned long long)deployment->previous);
 }
 
-const char *jaco_report_restore(const struct wire_deployment *deployment, struct jaco_arena *arena)
+const char *jaco_report_restore(const struct wire_deployment *deployment, uint64_t revision,
+				struct jaco_arena *arena)
 {
-	char time[JACO_RFC3339_BYTES];
-	bool has_backup = false;
-
 	for (size_t i = 0; i < deployment->services.n; i++)
-		has_backup |=
-			deployment->services.v[i].job && deployment->services.v[i].job->backup;
-	if (!has_backup || !deployment->previous_ended)
-		return "";
-	jaco_rfc3339_render(time, (int64_t)deployment->previous_ended);
-	return jaco_arena_printf(arena,
-				 "; if the old release fails on the data, then run `jaco backup "
-				 "restore %s --at %.19s.%03dZ`, which loses all later writes",
-				 deployment->name, time, (int)(deployment->previous_ended % 1000));
+		if (deployment->services.v[i].job && deployment->services.v[i].job->backup)
+			return jaco_arena_printf(arena,
+						 "`jaco rollback %s --to %llu --with-data`, which "
+						 "gives up the writes since the release",
+						 deployment->name, (unsigned long long)revision);
+	return NULL;
 }
 
 /* The choices after a release that has migrated data, or may have. */
@@ -358,13 +353,16 @@ static const char *report_choices(const struct wire_deployment *deployment,
 {
 	const char *text = "fix this and run `jaco apply` again, which loses no data";
 	const char *rollback = jaco_report_rollback(deployment, arena);
+	const char *restore = jaco_report_restore(deployment, deployment->previous, arena);
 
 	if (rollout->overdue)
 		text = jaco_arena_printf(arena, "wait, as it keeps running; or %s", text);
 	if (!rollback)
 		return text;
-	return jaco_arena_printf(arena, "%s; or run `%s`, which undoes no migration%s", text,
-				 rollback, jaco_report_restore(deployment, arena));
+	if (restore)
+		return jaco_arena_printf(arena, "%s; or run %s", text, restore);
+	return jaco_arena_printf(arena, "%s; or run `%s`, which undoes no migration", text,
+				 rollback);
 }
 
 const char *jaco_report_rollout(const struct wire_deployment *deployment,

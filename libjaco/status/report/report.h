@@ -63,9 +63,10 @@ bool jaco_report_is_ready(const struct wire_replica_row *row);
 const char *jaco_report_rollback(const struct wire_deployment *deployment,
 				 struct jaco_arena *arena);
 
-/* The clause that follows advice to roll back onto migrated data: it restores the data from before
- * the release.  "" without a backup. */
-const char *jaco_report_restore(const struct wire_deployment *deployment, struct jaco_arena *arena);
+/* Advice after a migration: the command that returns code and data to @revision, and what that
+ * costs.  NULL: @deployment has no backups. */
+const char *jaco_report_restore(const struct wire_deployment *deployment, uint64_t revision,
+				struct jaco_arena *arena);
 
 /* Describe a rollout that did not complete, and why.  @out_remedy gets the remedy. */
 const char *jaco_report_rollout(const struct wire_deployment *deployment,

@@ -37,6 +37,10 @@ static const char *report_operation_filling(const struct wire_operation *operati
 		what = "copying the last changes to";
 	if (work->phase == JACO_PHASE_CHECK)
 		return jaco_arena_printf(arena, "checking the data on %s", operation->node);
+	if (operation->group && operation->phase == JACO_PHASE_HOLD)
+		return jaco_arena_printf(arena,
+					 "%s has the data; %s stops when all parts have theirs",
+					 operation->node, operation->deployment);
 	if (work->finished && operation->phase == JACO_PHASE_FILL)
 		return jaco_arena_printf(arena,
 					 "%s has the data; running backups and restores end first",

@@ -90,6 +90,25 @@ def test_offered_time_has_a_file_for_each_row_also_after_new_backups(shop):
     assert shop.tokens() == files() == expected and "differ in age" not in said
 
 
+def test_update_is_taken_back_with_its_rows_and_files_and_brought_back(shop):
+    def read():
+        return shop.tokens(), set(shop.by.do("exec", "shop/web", "--", "ls", "/data").split())
+    shop.write(2)
+    shop.by.do("backup", "run", "shop/uploads")
+    before = read()
+    shop.by.api.call("POST", "/images/postgres:test/tag?repo=postgres&tag=next")
+    shop.compose = shop.compose.replace("jaco/test:1", "jaco/test:2").replace("postgres:test", "postgres:next")
+    shop.apply(backup="point_in_time: 7d, drill: off, volumes: [uploads]")
+    shop.sql("alter table rows add column converted text")
+    shop.write(2)
+    shop.by.do("exec", "shop/web", "--", "touch", "/data/converted")
+    after = read()
+    said = shop.by.do("rollback", "shop", "--with-data", "--yes", "--wait")
+    assert read() == before and "converted" not in shop.sql("\\d rows") and "(its log)" in said
+    shop.by.do(*re.search("run: jaco (rollback .*)", said)[1].split(), "--yes", "--wait")
+    assert read() == after
+
+
 def apply_files(host, name, data):
     compose = ("services: {db: {image: 'jaco/test:1', entrypoint: [], command: [kit, pause], volumes: ['%s:/data']}}\n"
                "volumes: {data: {}}\n" % data)

@@ -30,7 +30,9 @@ static json_t *storage_find_mounted(const struct sim_node *node, const json_t *c
 /* Restic's list also has the records of restores, which have a @tag and no data. */
 static json_t *storage_add(const json_t *container, const char *tag)
 {
-	time_t now_s = (time_t)(jaco_time_wall_ms() / 1000);
+	int64_t update_s = sim_parse(json_object_get(container, "env"), "UPDATE");
+	int64_t ms = update_s ? update_s * 1000 : jaco_time_wall_ms();
+	time_t now_s = (time_t)(ms / 1000);
 	char date[32];
 	json_t *one;
 
@@ -38,7 +40,7 @@ static json_t *storage_add(const json_t *container, const char *tag)
 	(void)strftime(date, sizeof(date), "%FT%TZ", gmtime(&now_s));
 	one = json_pack("{s:o, s:s, s:I, s:s, s:[o*]}", "short_id",
 			json_sprintf("%08zx", json_array_size(snapshots) + 1), "time", date, "ms",
-			(json_int_t)jaco_time_wall_ms(), "part", storage_word(container, 1), "tags",
+			(json_int_t)ms, "part", storage_word(container, 1), "tags",
 			tag ? json_sprintf("restored=%s", tag) : NULL);
 	json_array_append_new(snapshots, one);
 	return one;

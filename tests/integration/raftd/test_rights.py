@@ -112,7 +112,8 @@ FILES = Values([COMPOSE, mounting("'d:/d'", "{d: {external: true, name: jaco_min
 NAMES = {
     **{message + ".deployment": DEPLOYMENTS for message in (
         "backup_open deploy_report deployment_ref exec_open load_query logs_query operation_ref operation_submit "
-        "env_set part_ref rollback scale secret_set status_query volume_former volume_query volume_remove").split()},
+        "env_set part_ref rollback rollback_data scale secret_set status_query volume_former volume_query "
+        "volume_remove").split()},
     "delete.deployment": DEPLOYMENTS._replace(own=["pr-1"]),
     "volume_open.deployment": Values(["mine"], ["pr-1", *DEPLOYMENTS.foreign]),
     "apply.secrets_of": DEPLOYMENTS,
@@ -382,6 +383,20 @@ def test_restore_writes_to_no_path_of_a_node(lab):
     fails("path_not_found", "", restore, lab.confined, "pr-data", "../theirs/data")
     fails("permission_denied", "read-only", restore, lab.confined_reader, "pr-data", "data")
     assert restore(lab.confined, "pr-data", "data")
+
+
+def test_rollback_with_data_needs_the_rights_to_its_revision_and_its_parts(lab):
+    def roll_back(rpc, name):
+        plan = rpc.call("deploy.rollback_data", deployment=name, to=1)
+        return rpc.call("deploy.rollback_data", deployment=name, to=1, current=plan["current"],
+                        parts=[dict(part, snapshot="0123abcd") for part in plan["parts"]])["parts"][0]["operation"]
+    for name, first in ("pr-back", COMPOSE), ("pr-was", COMPOSE.replace(b"data:/data'", b"data:/data', '/etc:/e'")):
+        for compose in first, COMPOSE.replace(b"image: x", b"image: y"):
+            lab.admin.call("deploy.apply", jaco=b"{deployment: %s, backup: {volumes: [data]}}" % name.encode(),
+                           compose=compose)
+    fails("permission_denied", "read-only", roll_back, lab.confined_reader, "pr-back")
+    fails("permission_denied", "", roll_back, lab.confined, "pr-was")
+    assert roll_back(lab.confined, "pr-back") and roll_back(lab.privileged, "pr-was")
 
 
 @tries("apply.anonymous")

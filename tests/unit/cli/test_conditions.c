@@ -334,19 +334,17 @@ JT_CASE(a_start_is_noted_after_a_minute_with_the_way_to_end_it)
 JT_CASE(a_paused_migration_offers_the_backup_from_before_it)
 {
 	struct wire_service job = {.name = "backup-db", .job = &(struct wire_job){.backup = true}};
-	struct wire_deployment shop = {
-		.name = "shop", .previous = 1, .previous_ended = 1500, .services = {&job, 1}};
+	struct wire_deployment shop = {.name = "shop", .previous = 1, .services = {&job, 1}};
 	struct wire_rollout rollout = {
 		.service = "web", .state = JACO_ROLLOUT_PAUSED, .to_revision = 2, .migrated = true};
 	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
 	const char *remedy;
 
 	(void)jaco_report_rollout(&shop, &rollout, &remedy, &arena);
-	JT_TRUE(strstr(remedy, "`jaco rollback shop --to 1`") &&
-		strstr(remedy, "`jaco backup restore shop --at 1970-01-01T00:00:01.500Z`"));
+	JT_TRUE(strstr(remedy, "`jaco rollback shop --to 1 --with-data`") != NULL);
 	job.job = NULL;
 	(void)jaco_report_rollout(&shop, &rollout, &remedy, &arena);
-	JT_TRUE(strstr(remedy, "`jaco rollback shop --to 1`") && !strstr(remedy, "restore"));
+	JT_TRUE(strstr(remedy, "`jaco rollback shop --to 1`") && !strstr(remedy, "with-data"));
 }
 
 JT_MAIN(JT_RUN(a_run_that_blocks_three_others_is_a_fault_unless_the_job_has_a_timeout),

@@ -1,0 +1,22 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * update.h - finds the backed-up parts that new images may convert, and has them backed up before
+ * the release.  operation/rollback_data.h brings them back. */
+#pragma once
+
+#include "daemons/raftd/admission/apply.h"
+
+/* The backup of @part; or NULL.  Accepts a NULL @manifest. */
+const struct jaco_backup *update_find_backup(const struct jaco_manifest *manifest,
+					     const char *part);
+
+/* Add the parts that @service may convert: the databases of @manifest, and those in its own files.
+ * Its other files, such as uploads, count only @with_files. */
+void update_add_parts(const struct jaco_manifest *manifest, const struct jaco_service *service,
+		      bool with_files, struct wire_strs *parts, struct jaco_arena *arena);
+
+/* Set @apply->next.converts and @apply->backups.  The images must have been chosen. */
+void update_decide(struct apply *apply);
+
+/* Start the backups of @apply->backups with the new revision @deployment. */
+void update_put(const struct apply *apply, struct wire_deployment *deployment);

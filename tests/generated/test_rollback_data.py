@@ -1,0 +1,231 @@
+# SPDX-License-Identifier: Apache-2.0
+"""An update is backed up first, and `jaco rollback --with-data` returns code and data to that moment."""
+import json
+import re
+import shlex
+
+import pytest
+
+from generated_deployment import Deployment, server
+from test_hourly import site  # noqa: F401 - the fixture
+
+PROTECT = ("protect: true\nbackup: {drill: off, schedule: '0 0 29 2 *'}\n"
+           "routes: [{domain: web.localhost, service: web, port: 80}]\n")
+PATHS = "/data", "/pages"
+BACK = "rollback", "gen", "--with-data", "--yes", "--wait"
+
+
+@pytest.fixture
+def gen(site):
+    """The cluster has a storage."""
+    return Deployment(site.cluster)
+
+
+def release(number, role="server", image="example/app:%d", **environment):
+    web = server(number, role, image=image % number, volumes=["files:/data", "./pages:/pages"])
+    web["environment"].update(environment)
+    return {"web": web, "other": server(volumes=["notes:/data"])}
+
+
+def read(gen, service="web"):
+    """The marks in the data of @service, which then adds one."""
+    gen.settle()
+    gen.cluster.write()
+    found = gen.events("write", service)[-1]["found"]
+    return {(path, mark) for path in PATHS for mark in found.get(path, ())}
+
+
+def install(gen, **keys):
+    """Release 1, with a backup.  Returns its data."""
+    gen.apply(release(1, **keys), PROTECT)
+    before = read(gen)
+    for part in "files", "pages", "notes":
+        gen.run("rpc", "job.run", json.dumps({"deployment": "gen", "service": "backup-" + part}))
+    gen.settle()
+    return before
+
+
+def update(gen):
+    """Returns the data of release 1, of which only the update makes a complete backup, and what release 2 adds."""
+    install(gen)
+    read(gen)
+    before = read(gen)
+    gen.apply(release(2), PROTECT)
+    saved = read(gen)
+    return before, read(gen) - saved
+
+
+def follow(gen, said):
+    command = re.findall(r"jaco (rollback [^`\n]*--with-data)", said)[-1]
+    return gen.run(*shlex.split(command), "--yes", "--wait")
+
+
+def get_revision(gen):
+    return gen.get("get", "deployment", "gen")["revision"]
+
+
+def submit(gen):
+    """As a command that is killed after its request."""
+    plan = json.loads(gen.run("rpc", "deploy.rollback_data", '{"deployment": "gen"}'))
+    for part in plan["parts"]:
+        part["snapshot"] = gen.get("backup", "list", "gen/" + part["name"])[0]["id"]
+    request = {"deployment": "gen", "parts": plan["parts"], "current": plan["current"]}
+    return json.loads(gen.run("rpc", "deploy.rollback_data", json.dumps(request)))
+
+
+def test_code_and_data_return_together_and_come_back(gen):
+    before, later = update(gen)
+    notes = read(gen, "other")
+    gen.cluster.take_events()
+    said = gen.run(*BACK)
+    assert "gen/files returns to" in said and "gen/pages returns to" in said and "gen/notes stays" in said
+    found = read(gen)
+    assert [start["env"]["RELEASE"] for start in gen.events("start", "web")] == ["1"]
+    assert before <= found and not later & found and notes <= read(gen, "other")
+    assert "nothing to roll back" in gen.run(*BACK) and get_revision(gen) == 3
+
+    old = read(gen) - found
+    said = follow(gen, said)
+    found = read(gen)
+    assert "the kept data" in said and gen.releases("web") == [2] and later <= found and not old & found
+    follow(gen, said)
+    assert old <= read(gen) and gen.releases("web") == [1]
+
+
+def test_data_follows_a_plain_rollback(gen):
+    before, later = update(gen)
+    follow(gen, gen.run("rollback", "gen", "--wait"))
+    found = read(gen)
+    assert before <= found and not later & found and gen.releases("web") == [1]
+    gen.run("rollback", "gen", "--to", "2", "--with-data", "--yes", "--wait")
+    assert later <= read(gen) and gen.releases("web") == [2]
+
+
+def test_data_follows_an_automatic_rollback(gen):
+    install(gen)
+    overlay = PROTECT + "services: [{name: web, rollout: {on_failure: rollback}}]\n"
+    assert "revision 2 was rolled back" in gen.apply(release(2, "crash"), overlay, status=1)
+    later = read(gen)
+    later = read(gen) - later
+    assert "returned to revision 1" in gen.run(*BACK)
+    assert later and not later & read(gen)
+
+
+def test_paused_release_is_taken_back_with_its_data_as_advised(gen):
+    before = install(gen)
+    assert "--to 1 --with-data" in gen.apply(release(2, "crash"), PROTECT, status=1)
+    assert gen.rollouts()["web"] == "paused"
+    follow(gen, gen.cluster.jaco("explain", "gen")[1])
+    assert before <= read(gen) and gen.releases("web") == [1]
+    for part in "files", "pages":
+        gen.run("loss", "dismiss", "gen/" + part)
+    assert gen.get("explain", "gen")["well"]
+
+
+def test_nothing_changes_without_an_answer_or_a_backup(gen):
+    gen.cluster.ask("backups", 1, 2)
+    update(gen)
+    assert "has no backup from before the release" in gen.refuse(*BACK)
+    gen.cluster.ask("backups", 0, 2)
+    gen.apply(release(1), PROTECT)
+    gen.apply(release(2), PROTECT)
+    running = gen.running("web")
+    assert "add --yes" in gen.refuse("rollback", "gen", "--with-data")
+    gen.settle()
+    assert gen.running("web") == running
+
+
+def test_cluster_completes_the_rollback_alone(gen):
+    before, later = update(gen)
+    submit(gen)
+    assert "returns to" not in gen.run(*BACK), "the command follows the same operations"
+    assert not later & read(gen) and gen.releases("web") == [1] and get_revision(gen) == 3
+
+
+@pytest.mark.parametrize("fault", ["cancel", "apply"])
+def test_one_failure_leaves_everything_as_it_is(gen, fault):
+    before, later = update(gen)
+    gen.cluster.ask("backups", 0, 20)
+    part = submit(gen)["parts"][-1]
+    if fault == "cancel":
+        gen.run("backup", "restore", "gen/" + part["name"], "--cancel")
+    else:
+        gen.save(release(2, NOTE="x"), PROTECT)
+        gen.run("apply")
+    assert later <= read(gen) and gen.releases("web") == [2] and get_revision(gen) == 2 + (fault == "apply")
+    gen.run(*BACK, "--to", "1")
+    assert not later & read(gen)
+
+
+def test_old_release_that_fails_does_not_bring_the_new_one_back(gen):
+    """It starts on empty volumes, but not on those that it has written to."""
+    overlay = PROTECT + "services: [{name: web, rollout: {on_failure: rollback}}]\n"
+    for services in release(1, BAD_MARK=1), release(2):
+        gen.apply({"web": services["web"]}, overlay)
+    gen.cluster.take_events()
+    assert "exited with status 1" in gen.refuse(*BACK)
+    gen.cluster.settle(600, None)
+    assert {start["env"]["RELEASE"] for start in gen.events("start", "web")} == {"1"} and get_revision(gen) == 3
+
+
+@pytest.mark.parametrize("image, parts", [("example/app:%d", ["db", "files", "pages"]),
+                                          ("jaco.local/gen/web:%d", ["db"])])
+def test_uploads_return_with_a_pulled_image_and_stay_with_a_built_one(gen, image, parts):
+    database = {"db": server(image="postgres:17", volumes=["db:/var/lib/postgresql/data"])}
+    for number in 1, 2:
+        gen.save({**release(number, image=image, ONLY_LOGS=1), **database}, PROTECT)
+        said = gen.run("apply")     # no time passes: the simulator has no model of the log
+    assert ("backed up first: files, pages\n" in said) == ("files" in parts)      # the database has its log
+    plan = json.loads(gen.run("rpc", "deploy.rollback_data", '{"deployment": "gen", "to": 1}'))
+    assert sorted(part["name"] for part in plan["parts"]) == parts
+
+
+def test_release_without_a_new_image_has_no_data_to_return(gen):
+    install(gen)
+    gen.apply(release(1, NOTE="x"), PROTECT)
+    assert "without --with-data" in gen.refuse(*BACK)
+
+
+def test_lost_server_fails_the_rollback_of_all_parts(gen):
+    before, later = update(gen)
+    gen.cluster.ask("backups", 0, 20)
+    node, = gen.nodes("web")
+    submit(gen)
+    gen.cluster.power(node, False)
+    gen.cluster.settle(400, None)
+    assert later <= read(gen) and gen.releases("web")[-1] == 2 and get_revision(gen) == 2
+
+
+def test_tag_that_has_moved_is_backed_up_and_taken_back(gen):
+    services = release(1, image="registry.test/app:%d")
+    install(gen, image="registry.test/app:%d")
+    version = gen.running("web")[0]["version"]
+    gen.cluster.move_tags()
+    gen.save({**services, "other": {**services["other"], "pull_policy": "never"}}, PROTECT)
+    assert "backed up first: files, pages\n" in gen.run("apply", "--pull", "--wait")
+    assert gen.running("web")[0]["version"] != version
+    gen.run(*BACK)
+    assert gen.running("web")[0]["version"] == version
+
+
+def test_only_a_new_pulled_image_is_backed_up_first(gen):
+    install(gen)
+    gen.save(release(1, NOTE="x"), PROTECT)
+    assert "backed up first" not in gen.run("apply", "--wait")
+    gen.save(release(2), PROTECT)
+    assert "backed up first: files, pages" in gen.run("apply", "--dry-run")
+    said = gen.run("apply", "--wait")
+    assert "backing up files, pages" in said and "warning" not in said
+    times = {one["name"]: one["job"].get("update") for one in gen.get("get", "deployment", "gen")["services"]
+             if "job" in one}
+    assert times["backup-files"] and times["backup-files"] == times["backup-pages"] and not times["backup-notes"]
+    assert "backed up first" not in gen.run("rollback", "gen", "--wait")
+
+
+@pytest.mark.parametrize("status, takes, why", [(1, 2, ""), (0, 200, "it took longer than a minute")])
+def test_release_continues_without_its_backup(gen, status, takes, why):
+    install(gen)
+    gen.cluster.ask("backups", status, takes)
+    said = gen.apply(release(2), PROTECT)
+    assert "without a new backup of gen/files: " + why in said and "Its latest backup is" in said
+    assert gen.releases("web") == [2]
