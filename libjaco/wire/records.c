@@ -839,3 +839,19 @@ const struct wire_service *jaco_records_find_owner(const struct wire_deployment 
 
 	return name && !guest->job ? jaco_records_service(deployment, name) : NULL;
 }
+
+int jaco_records_check_storage(const struct wire_dict *env, struct jaco_err *err)
+{
+	for (size_t i = 0; i < env->n; i++) {
+		const char *name = env->v[i].key;
+
+		if (!*name || jaco_ascii_is_digit(*name) ||
+		    name[strspn(name, "ABCDEFGHIJKLMNOPQRSTUVWXYZ_0123456789")])
+			return jaco_err_set(err, JACO_VALIDATION_FAILED,
+					    "\"%.60s\" is not a valid variable name", name);
+	}
+	if (!wire_dict_get(env, "RESTIC_REPOSITORY") || !wire_dict_get(env, "RESTIC_PASSWORD"))
+		return jaco_err_set(err, JACO_VALIDATION_FAILED,
+				    "RESTIC_REPOSITORY and RESTIC_PASSWORD are required");
+	return 0;
+}

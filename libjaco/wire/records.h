@@ -105,3 +105,7 @@ const struct wire_job_run *jaco_records_hourly_run(const struct wire_cron *cron)
 /* The service whose namespace @guest shares, so that both need one node; or NULL. */
 const struct wire_service *jaco_records_find_owner(const struct wire_deployment *deployment,
 						   const struct wire_service *guest);
+
+/* Check the settings of a storage for backups, which become shell variables.
+ * Errors: VALIDATION_FAILED. */
+int jaco_records_check_storage(const struct wire_dict *env, struct jaco_err *err);

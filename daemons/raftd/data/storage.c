@@ -8,27 +8,9 @@
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"
 #include "libjaco/model/manifest/service.h"
+#include "libjaco/wire/records.h"
 
 #define KEY "/secret/backup"
-
-#define NAME "ABCDEFGHIJKLMNOPQRSTUVWXYZ_0123456789"
-
-/* The keys become shell variables, so they must be valid names. */
-static int storage_check(const struct wire_backup_storage *storage, struct jaco_err *err)
-{
-	for (size_t i = 0; i < storage->env.n; i++) {
-		const char *name = storage->env.v[i].key;
-
-		if (!*name || jaco_ascii_is_digit(*name) || name[strspn(name, NAME)])
-			return jaco_err_set(err, JACO_VALIDATION_FAILED,
-					    "\"%.60s\" is not a valid variable name", name);
-	}
-	if (!wire_dict_get(&storage->env, "RESTIC_REPOSITORY") ||
-	    !wire_dict_get(&storage->env, "RESTIC_PASSWORD"))
-		return jaco_err_set(err, JACO_VALIDATION_FAILED,
-				    "RESTIC_REPOSITORY and RESTIC_PASSWORD are required");
-	return 0;
-}
 
 int raftd_on_backup_setup(struct raftd *raftd, struct jaco_call *call,
 			  const struct wire_backup_storage *req, struct jaco_err *err)
@@ -41,8 +23,9 @@ int raftd_on_backup_setup(struct raftd *raftd, struct jaco_call *call,
 		draft_delete(&txn, KEY);
 		return api_commit(&txn, call, NULL, api_reply_changed, NULL, err);
 	}
-	if (storage_check(req, err) < 0 || api_seal(raftd, KEY, &wire_backup_storage_desc, req,
-						    call->arena, &record.data, err) < 0)
+	if (jaco_records_check_storage(&req->env, err) < 0 ||
+	    api_seal(raftd, KEY, &wire_backup_storage_desc, req, call->arena, &record.data, err) <
+		    0)
 		return -(int)err->code;
 	draft_put(&txn, KEY, &wire_sealed_desc, &record);
 	return api_commit(&txn, call, NULL, api_reply_changed, NULL, err);

@@ -150,6 +150,7 @@ NAMES = {
     "service_network.name": nothing("default"),
     "token_issue.networks": nothing(["shared"]),
     "backup_storage.env": nothing(repository("/srv/backups"), repository("s3:https://storage.test/a")),
+    "backup_open.storage": nothing(repository("/srv/backups"), repository("s3:https://storage.test/a")),
     "places_query.paths": nothing(["/srv/mine"], ["/var/lib/jaco/files/mine/data"], ["/etc"]),
     "mount_source.source": anything("./data", "/etc"),
     "mount_source.target": anything("/data"),
