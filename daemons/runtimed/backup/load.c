@@ -80,7 +80,7 @@ struct load {
 	struct runtimed *rt;
 	struct jaco_arena arena;
 	const char *configure, *load, *check;
-	bool is_kept, may_omit, has_summary, is_replay;
+	bool is_kept, may_omit, has_summary, is_replay, is_offline;
 	const char *omitted; /* what the load could not make; NULL: nothing */
 	const char *user;    /* of the commands; NULL: the container's */
 	enum load_step step;
@@ -296,6 +296,9 @@ static void load_shut_down(struct load *load)
 		load_finish(load, "");
 	else if (!container)
 		load_finish(load, "the temporary database has exited");
+	else if (load->is_offline) /* it is empty, and must not save that over the loaded files */
+		load->call = engine_container_signal(load->rt->engine, container, "SIGKILL",
+						     load_on_stopped, load);
 	else
 		load->call = engine_container_stop(
 			load->rt->engine, container,
@@ -548,6 +551,8 @@ struct load *load_begin(const struct load_spec *spec, int take_fd, load_done_fn 
 	load->load = load_copy_command(load, spec->commands->load);
 	load->check = load_copy_command(load, spec->commands->check);
 	load->is_kept = spec->places != NULL;
+	load->is_offline =
+		spec->commands->recipe && jaco_recipe_find_type(spec->commands->recipe)->is_offline;
 	load->may_omit = spec->may_omit;
 	load->has_summary = spec->has_summary;
 	load->done = done;

@@ -27,7 +27,8 @@ find_program() {
 	for program; do
 		! command -v "$program" || return 0
 	done
-	fail "the image has no $1"
+	echo "the image has no $1" >&2
+	exit 127 # as the shell does: runtimed then saves the files instead of a dump
 }
 
 # Print the variable $1, or the contents of the file that $1_FILE names.

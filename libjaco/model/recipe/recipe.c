@@ -290,6 +290,22 @@ void jaco_recipe_expand(const struct jaco_recipe *recipe, const struct jaco_serv
 	backup->check = jaco_arena_printf(arena, "action=check %s", jaco_buf_str(&body));
 }
 
+bool jaco_recipe_may_copy(const struct jaco_backup *backup)
+{
+	return backup && (backup->may_copy || (backup->recipe && !backup->is_drill));
+}
+
+bool jaco_recipe_needs_no_save(const struct jaco_service *service)
+{
+	const char *const *words = service->command.items;
+
+	for (size_t i = 0; i + 1 < service->command.n; i++)
+		if ((jaco_str_eq(words[i], "--appendonly") && jaco_str_eq(words[i + 1], "yes")) ||
+		    (jaco_str_eq(words[i], "--save") && !*words[i + 1]))
+			return true;
+	return false;
+}
+
 const char *jaco_recipe_save(const struct jaco_service *service, struct jaco_arena *arena)
 {
 	const struct jaco_recipe *recipe = jaco_recipe_find(service);

@@ -63,6 +63,13 @@ bool jaco_recipe_is_data_directory(const struct jaco_service *service,
 void jaco_recipe_expand(const struct jaco_recipe *recipe, const struct jaco_service *service,
 			struct jaco_arena *arena, struct jaco_backup *backup);
 
+/* Does the job of @backup, which may be NULL, need room for a consistent copy?  That of a recipe
+ * saves the files where no dump can run. */
+bool jaco_recipe_may_copy(const struct jaco_backup *backup);
+
+/* Are the files of @service current without the next command, according to its command line? */
+bool jaco_recipe_needs_no_save(const struct jaco_service *service);
+
 /* The command that makes @service write what it has only in memory; NULL if it needs none. */
 const char *jaco_recipe_save(const struct jaco_service *service, struct jaco_arena *arena);
 

@@ -3,7 +3,8 @@
 # Redis and Valkey.  The dump is an RDB file.
 #
 # A running server cannot load one.  So load turns off its persistence, and a second server on a Unix socket writes the
-# files that the service reads at its next start.  The first one stays empty and needs no memory.
+# files that the service reads at its next start.  The first one stays empty and needs no memory.  It may refuse CONFIG,
+# so runtimed kills it: it would save as it stops.
 
 # The client exits with 0 after an error reply, so callers look at the text.
 ask() {
@@ -19,8 +20,18 @@ must() {
 	[ "$answer" = OK ] || fail "$2 $3 $4 failed: $answer"
 }
 
+info() {
+	ask info "$1" | sed -n "s/^$2://p"
+}
+
+# Print the setting $1.  If CONFIG is renamed or denied, that is its directive, or else $2.
 config() {
-	ask config get "$1" | sed -n 2p
+	if [ "$has_config" ]; then
+		ask config get "$1" | sed -n 2p
+	else
+		written=$(directive "$1")
+		printf %s "${written:-${2:-}}"
+	fi
 }
 
 # Print the server's directive $1, from its command line or its configuration file.
@@ -88,10 +99,13 @@ save() {
 	ask info persistence | grep -qx rdb_last_bgsave_status:ok || fail "BGSAVE failed; see the log of the service"
 }
 
+# The server changes to its directory, but only its own user may see that.  The default is where this command started.
 find_files() {
-	data=$(config dir)
-	[ "$data" ] || fail "the server does not allow the command CONFIG, which a restore needs"
-	rdb=$(config dbfilename) aof=$(config appendfilename) aof_dir=$(config appenddirname)
+	has_config=$(ask config get dir | sed -n '1{/^dir$/p;}')
+	data=$(config dir "$PWD")
+	[ "$has_config" ] || data=$(readlink "/proc/$(info server process_id)/cwd" || (cd "$data" && pwd))
+	rdb=$(config dbfilename dump.rdb) aof=$(config appendfilename) aof_dir=$(config appenddirname appendonlydir)
+	case $(info server redis_version) in [1-6].*) aof_dir= ;; esac
 	aof=${aof:-appendonly.aof} socket=$data/.jaco.sock log=$data/.jaco.log
 	cd "$data" || exit
 	umask 077
@@ -108,7 +122,7 @@ start_second() {
 		set -- "$@" --loadmodule "$module"
 	done
 	"$server" --port 0 --unixsocket "$socket" --dir "$data" --dbfilename "$rdb" --appendfilename "$aof" \
-		${aof_dir:+--appenddirname "$aof_dir"} --databases "$(config databases)" --save '' "$@" \
+		${aof_dir:+--appenddirname "$aof_dir"} --databases "$(config databases 16)" --save '' "$@" \
 		</dev/null >"$log" 2>&1 &
 	second=$!
 	action=load await is_second_ready
@@ -123,7 +137,7 @@ stop_second() {
 	wait "$second"
 	rm -f "$log"
 	[ "$(id -u)" = 0 ] || return 0
-	owner=$(sed -nE 's/^[UG]id:[[:space:]]+([0-9]+).*/\1/p' "/proc/$(ask info server | sed -n 's/^process_id://p')/status")
+	owner=$(sed -nE 's/^[UG]id:[[:space:]]+([0-9]+).*/\1/p' "/proc/$(info server process_id)/status")
 	for file in "$rdb" "$aof" "$aof_dir"; do
 		[ ! -e "$file" ] || chown -R "$(printf %s "$owner" | tr '\n' :)" "$file"
 	done
@@ -133,19 +147,32 @@ is_rewritten() {
 	! ask_second info persistence | grep -qxE 'aof_rewrite_(in_progress|scheduled):1'
 }
 
+# Files under another name would be ignored, and the service would start empty.
+confirm_files() {
+	rm -f "$rdb"
+	if { [ "$(ask save)" = OK ] && [ ! -e "$rdb" ]; } ||
+		{ [ "$has_aof" = 1 ] && [ ! -e "$aof" ] && [ ! -e "$aof_dir" ]; }; then
+		fail "the server refuses CONFIG, and its files are not in $data. Add --dir and their names to its command"
+	fi
+}
+
 load() {
 	find_files
 	require_volume "$data"
-	[ "$(config cluster-enabled)" != yes ] || fail "a node of a Redis cluster cannot be restored from a dump"
-	has_aof=$(config appendonly)
-	must ask config set save ''
-	must ask config set appendonly no
-	ask config set shutdown-on-sigterm nosave >/dev/null
+	[ "$(info cluster cluster_enabled)" != 1 ] || fail "a node of a Redis cluster cannot be restored from a dump"
+	has_aof=$(info persistence aof_enabled)
+	if [ "$has_config" ]; then
+		must ask config set save ''
+		must ask config set appendonly no
+		ask config set shutdown-on-sigterm nosave >/dev/null
+	else
+		confirm_files
+	fi
 	rm -rf "$aof" "$aof_dir"
 	cat >"$rdb"
 	head -c 6 "$rdb" | grep -qE '^(REDIS|VALKEY)' || fail_format 'Redis or Valkey'
 	start_second
-	if [ "$has_aof" = yes ]; then
+	if [ "$has_aof" = 1 ]; then
 		must ask_second config set appendonly yes
 		await is_rewritten
 		ask_second info persistence | grep -qx aof_last_bgrewrite_status:ok || fail "the server cannot write its AOF"
