@@ -35,7 +35,7 @@ void relay_out_init(struct relay_out *out, struct jaco_life *life)
 
 int relay_out_send(struct relay_out *out, const void *data, size_t n, struct jaco_err *err)
 {
-	struct wire_volume_piece piece = {.data = {data, n}};
+	struct wire_volume_piece piece = {.data = {data, n}, .unsaved = out->is_unsaved};
 
 	JACO_SET(&piece, volume_piece, frozen_ms, (uint32_t)out->frozen_ms);
 	if (jaco_call_event(out->call, runtimed_volume_send, &piece, err) < 0)

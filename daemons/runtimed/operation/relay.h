@@ -14,6 +14,7 @@ struct relay_out {
 	struct jaco_call *call;
 	struct copier *copier;
 	int64_t frozen_ms;      /* sent with each piece */
+	bool is_unsaved;        /* likewise */
 	struct jaco_timer poll; /* armed while the copier is paused */
 };
 

@@ -50,6 +50,7 @@ struct copy_follow {
 	uint64_t promotion; /* that asked for it; 0: none */
 	uint64_t prepares;  /* likewise, in phase fill */
 	uint64_t begun_wall_ms;
+	bool is_unsaved; /* the files of this pass are no newer than those of the last one */
 	int64_t begun_ms, due_ms; /* monotonic */
 	int64_t frozen_ms;
 
@@ -231,12 +232,13 @@ static void follow_on_done(struct copy_follow *follow, const char *origin)
 {
 	struct wire_obs_standby *report = &follow->standby->report;
 	bool is_idle = follow->has_passed && !follow->frozen_ms && !follow->promotion;
-	bool is_same_minute = report->copied / 60000 == follow->begun_wall_ms / 60000;
+	uint64_t copied = follow->is_unsaved ? report->copied : follow->begun_wall_ms;
+	bool is_same_minute = report->copied / 60000 == copied / 60000;
 	struct jaco_err err = JACO_ERR_INIT;
 
 	follow_stop_pass(follow);
 	(void)jaco_str_copy(follow->origin, sizeof(follow->origin), origin);
-	report->copied = follow->begun_wall_ms;
+	report->copied = copied;
 	report->foreign = false;
 	report->bytes = report->total = 0;
 	if (!(is_idle && is_same_minute) && follow_save(follow, &err) < 0) {
@@ -318,6 +320,7 @@ static void follow_on_data(void *ctx, const struct wire_volume_piece *piece)
 	struct copy_follow *follow = ctx;
 
 	follow->offset += piece->data.n;
+	follow->is_unsaved = piece->unsaved;
 	follow->frozen_ms = JACO_HAS(piece, volume_piece, frozen_ms) ? piece->frozen_ms : GUESS_MS;
 }
 

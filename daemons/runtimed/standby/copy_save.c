@@ -27,10 +27,14 @@ static void copy_save_next(void *ctx, const struct jaco_err *err)
 	struct standby *standby = save->standby;
 	const struct slot *slot;
 
-	if (err)
-		(void)jaco_str_format(standby->problem, sizeof(standby->problem),
-				      "the copy lacks what the server has only in memory: %s",
-				      err->text);
+	if (err && save->is_needed) {
+		save->has_failed = true;
+		(void)jaco_str_format(
+			standby->problem, sizeof(standby->problem),
+			"the copy lacks what the server has only in memory, unless it "
+			"runs with --appendonly yes: %.300s",
+			err->text);
+	}
 	TAILQ_FOREACH(slot, &standby->rt->slots, entry) {
 		const char *text = copy_save_is_due(save, slot)
 					   ? jaco_recipe_save(slot->service, &arena)
@@ -39,6 +43,7 @@ static void copy_save_next(void *ctx, const struct jaco_err *err)
 		if (text && (!spec.text || strcmp(slot->c.id, spec.container) < 0)) {
 			spec.text = text;
 			spec.container = slot->c.id;
+			save->is_needed = !jaco_recipe_needs_no_save(slot->service);
 		}
 	}
 	if (!spec.text) {

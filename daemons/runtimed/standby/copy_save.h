@@ -11,12 +11,14 @@ struct copy_save {
 	struct standby *standby;
 	struct pg_script script;
 	char container[ENGINE_ID_BYTES]; /* the last one that was asked */
+	bool is_needed;                  /* its files may be old without that */
+	bool has_failed;
 	void (*on_end)(void *ctx);
 	void *ctx;
 };
 
 /* Ask each such server of @standby in turn, then call @on_end, perhaps at once.  A failure becomes
- * the standby's problem, and does not prevent the pass. */
+ * the standby's problem.  It does not prevent the pass, but the copy keeps its earlier time. */
 void copy_save_begin(struct copy_save *save, struct standby *standby, void (*on_end)(void *ctx),
 		     void *ctx);
 

@@ -155,7 +155,10 @@ static bool serve_watch_writers(void *ctx)
 
 static void serve_on_saved(void *ctx)
 {
-	serve_command(ctx, 'w');
+	struct copy_serve *serve = ctx;
+
+	serve->out.is_unsaved = serve->save.has_failed;
+	serve_command(serve, 'w');
 }
 
 /* In a promotion, a server saves as it stops. */
@@ -391,6 +394,7 @@ int copy_serve_open(struct standby *standby, struct jaco_call *call,
 	serve->n_checks = 0;
 	serve->prepares = req->prepares;
 	serve->out.frozen_ms = 0;
+	serve->out.is_unsaved = false;
 	freezer_reset(&serve->freezer);
 	if (continues)
 		serve_walk(serve);

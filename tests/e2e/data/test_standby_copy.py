@@ -312,6 +312,22 @@ def test_redis_saves_before_each_pass(cluster):
         wait_for("the write", lambda: "OK" in cluster.n1.do("exec", "cache/db", "--", "redis-cli", "-a", "tiger",
                                                             "set", key, "x"))
         wait_for("the key in the copy", lambda: copy_has(key))
+
+    def read_row():
+        return json.loads(cluster.n1.jaco("status", "cache", "-o", "json").stdout)["standbys"][0]
+
+    def run(script):
+        cluster.n1.do("exec", "cache/db", "--", "sh", "-c", "export REDISCLI_AUTH=tiger; " + script)
+    run("mkdir /data/new; rm /data/dump.rdb; mv /data/new /data/dump.rdb; redis-cli set third x")
+    wait_for("the failed save", lambda: "BGSAVE failed" in read_row().get("problem", ""))
+    copied = read_row()["copied"]
+    for name in "one", "two":   # the passes continue, but the copy gets no newer
+        run("touch /data/" + name)
+        wait_for("a pass", lambda: any(os.path.exists(path + "/" + name) for host in cluster
+                                       for path in volumes(host, "jaco_cache_data.0.").values()))
+    assert read_row()["copied"] == copied
+    run("rmdir /data/dump.rdb")
+    wait_for("a good save", lambda: read_row()["copied"] != copied)
     cluster.n1.do("delete", "cache", "--volumes", "--yes")
 
 
