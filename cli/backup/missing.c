@@ -357,13 +357,16 @@ static int images_find_in_deployment(struct cli *cli, const struct wire_backup_o
 	(void)revision_read(cli, record.name, record.revision, &revision, &manifest, NULL);
 	while ((name = jaco_records_next_image(&record, &at))) {
 		const struct wire_pin *pin = jaco_pins_find_tag(&revision, name);
+		bool is_pulled = pin && pin->id && !pin->given && strchr(pin->content, '@');
 
-		if (ship_exists(cli, name))
+		if (is_pulled ? ship_has_recorded(cli, pin) : ship_exists(cli, name))
 			continue;
 		list = list ? list : backups_read_list(cli, backup, err);
 		if (!list)
 			return -(int)err->code;
-		if (!pin || !images_add_newest(cli, backup, list, name, pin->id, out))
+		if (pin && images_add_newest(cli, backup, list, name, pin->id, out))
+			continue;
+		if (!is_pulled) /* else the registry has it, and a saved one is an older release */
 			(void)images_add_newest(cli, backup, list, name, NULL, out);
 	}
 	return 0;

@@ -17,6 +17,7 @@
 #include "libjaco/base/str.h"
 #include "libjaco/io/sock.h"
 #include "libjaco/model/image_filter.h"
+#include "libjaco/wire/pins.h"
 
 #define CHUNK_BYTES   (128u << 10)
 #define CHUNKS_MAX    8 /* in flight */
@@ -82,6 +83,7 @@ int ship_find(struct ship_image *image, struct jaco_err *err)
 /* --- image lookup --- */
 
 struct lookup {
+	const struct wire_pin *pin; /* only its image counts; may be NULL */
 	bool exists;
 	uint64_t newest; /* creation time */
 };
@@ -91,7 +93,7 @@ static void ship_on_lookup_row(void *ctx, const void *event)
 	const struct wire_image_row *row = event;
 	struct lookup *lookup = ctx;
 
-	if (!row->id)
+	if (!row->id || (lookup->pin && row->pin && !jaco_pins_is_same(lookup->pin, row->pin)))
 		return;
 	lookup->exists = true;
 	lookup->newest = JACO_MAX(lookup->newest, row->created);
@@ -108,6 +110,20 @@ static struct lookup ship_lookup(struct cli *cli, const struct wire_image_query 
 bool ship_exists(struct cli *cli, const char *name)
 {
 	return ship_lookup(cli, &(struct wire_image_query){.image = name, .expect = true}).exists;
+}
+
+bool ship_has_recorded(struct cli *cli, const struct wire_pin *pin)
+{
+	const char *names[] = {pin->image, pin->content, pin->id};
+	struct lookup lookup = {.pin = pin};
+
+	for (size_t i = 0; !lookup.exists && i < JACO_ARRAY_SIZE(names) && names[i]; i++) {
+		struct wire_image_query query = {.image = names[i], .expect = true};
+
+		(void)cli_stream(cli, &wire_runtimed_image_list, &query, ship_on_lookup_row,
+				 &lookup, NULL);
+	}
+	return lookup.exists;
 }
 
 bool ship_is_newer(struct cli *cli, const char *name, const char *than)

@@ -30,6 +30,8 @@ int ship_find(struct ship_image *image, struct jaco_err *err);
 
 /* True if any node has an image called @name. */
 bool ship_exists(struct cli *cli, const char *name);
+/* True if any node has the image of @pin, under any name. */
+bool ship_has_recorded(struct cli *cli, const struct wire_pin *pin);
 /* True if an image called @name is newer than all images called @than. */
 bool ship_is_newer(struct cli *cli, const char *name, const char *than);
 

@@ -8,12 +8,14 @@
 #include <unistd.h>
 
 #include "daemons/runtimed/backup/grant.h"
+#include "daemons/runtimed/oneoff/once.h"
 #include "daemons/runtimed/prepare/files.h"
 #include "libjaco/base/random.h"
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/keys.h"
 #include "libjaco/io/fs.h"
 #include "libjaco/model/manifest/yaml/read.h"
+#include "libjaco/model/recipe/recipe.h"
 #include "libjaco/wire/records.h"
 
 #define DEADLINE_MS 10000
@@ -138,7 +140,7 @@ static int backup_write_files(const struct slot *slot, const struct wire_backup_
 		return -(int)err->code;
 	if (backup_write_file(dir, BACKUP_ANSWER, "", 0, err) < 0 ||
 	    backup_make_pipe(dir, BACKUP_ASK, err) < 0 ||
-	    (backup->may_copy && backup_make_pipe(dir, BACKUP_COPY, err) < 0) ||
+	    (jaco_recipe_may_copy(backup) && backup_make_pipe(dir, BACKUP_COPY, err) < 0) ||
 	    (backup_has_images(backup) && backup_make_pipe(dir, BACKUP_IMAGES, err) < 0) ||
 	    (backup_has_replay(backup) && backup_make_pipe(dir, BACKUP_REPLAY, err) < 0) ||
 	    (backup_pipe(backup) && backup_make_pipe(dir, backup_pipe(backup), err) < 0))
@@ -149,12 +151,13 @@ static int backup_write_files(const struct slot *slot, const struct wire_backup_
 static void backup_on_storage(void *ctx, const void *reply, const struct jaco_err *why)
 {
 	struct slot *slot = ctx;
-	const struct wire_backup_storage *storage = reply;
+	const struct wire_backup_storage *candidate = once_find_storage(slot->once);
+	const struct wire_backup_storage *storage = candidate ? candidate : reply;
 	struct jaco_err err = JACO_ERR_INIT;
 	const char *repository;
 
 	slot->rpc = NULL;
-	if (why) {
+	if (why && !candidate) {
 		slot->prepared(slot, why);
 		return;
 	}

@@ -9,6 +9,7 @@
 #include "daemons/runtimed/backup/answer.h"
 #include "daemons/runtimed/backup/backup.h"
 #include "daemons/runtimed/backup/grant.h"
+#include "daemons/runtimed/backup/unsaved.h"
 #include "daemons/runtimed/image/disk.h"
 #include "daemons/runtimed/prepare/files.h"
 #include "libjaco/base/mem.h"
@@ -83,6 +84,10 @@ static int questions_answer(const struct questions *questions, const char *quest
 	if (jaco_str_starts(question, RESERVE) &&
 	    jaco_str_to_u64(question + strlen(RESERVE), INT64_MAX, &bytes))
 		return questions_reserve(questions->slot, bytes, out, err);
+	if (jaco_str_eq(question, "unsaved")) {
+		unsaved_note(questions->slot, list);
+		return 0;
+	}
 	if (questions_answer_grant(questions->slot, question, list, out))
 		return 0;
 	if (input->overflow)

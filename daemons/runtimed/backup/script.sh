@@ -427,7 +427,7 @@ create() {
 # An hourly run does only what is cheap.
 save() {
 	if [ -p /jaco/dump ]; then
-		save_pipe dump end --tag "$part"
+		save_dump
 	elif [ -p /jaco/copy ]; then
 		exit_if_unchanged
 		save_files

@@ -4,8 +4,10 @@
 #include "daemons/runtimed/backup/backup.h"
 #include "daemons/runtimed/helper/copier.h"
 #include "daemons/runtimed/image/disk.h"
+#include "daemons/runtimed/prepare/namespace.h"
 #include "daemons/runtimed/volume/freezer.h"
 #include "libjaco/base/mem.h"
+#include "libjaco/model/manifest/data/mounts.h"
 
 #define PASSES_MAX 3    /* a freeze may expire because the node is busy for a moment */
 #define PAUSE_MS   3000 /* between them */
@@ -123,6 +125,22 @@ static void staging_on_output(void *ctx, const void *data, size_t n)
 	}
 }
 
+const char *staging_find_data(const struct slot *job)
+{
+	const struct jaco_backup *backup = job->service->backup;
+	const struct jaco_mount *mount;
+	const struct slot *database;
+
+	if (backup->kind != JACO_BACKUP_DUMP)
+		return backup_get_data(job->service);
+	database = namespace_owner(job, backup->service);
+	mount = database && database->service ? jaco_mounts_find_only_data(database->service)
+					      : NULL;
+	if (!mount)
+		return NULL;
+	return mount->type == JACO_MOUNT_BIND ? mount->source : mount->engine_name;
+}
+
 struct staging *staging_begin(const struct slot *job, void (*done)(void *ctx, const char *problem),
 			      void *ctx)
 {
@@ -143,7 +161,7 @@ struct staging *staging_begin(const struct slot *job, void (*done)(void *ctx, co
 	staging->rt = job->rt;
 	staging->deployment = jaco_arena_strdup(&staging->arena, job->deployment);
 	staging->volume.name = jaco_arena_strdup(&staging->arena, job->service->backup->part);
-	staging->volume.from = jaco_arena_strdup(&staging->arena, backup_get_data(job->service));
+	staging->volume.from = jaco_arena_strdup(&staging->arena, staging_find_data(job));
 	staging->done = done;
 	staging->ctx = ctx;
 	jaco_life_begin(&staging->life, job->rt->loop, staging_on_over);

@@ -10,8 +10,12 @@
 
 struct staging;
 
-/* @done is called once, from the loop, and the staging is gone after it.  @problem is "" if the
- * copy is complete. */
+/* The volume or path that @job copies.  For a database, that is its only data volume; NULL if it
+ * has several, or is not on this node. */
+const char *staging_find_data(const struct slot *job);
+
+/* That must exist.  @done is called once, from the loop, and the staging is gone after it.
+ * @problem is "" if the copy is complete. */
 struct staging *staging_begin(const struct slot *job, void (*done)(void *ctx, const char *problem),
 			      void *ctx);
 

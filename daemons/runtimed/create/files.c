@@ -9,6 +9,7 @@
 #include "daemons/runtimed/engine/json_out.h"
 #include "libjaco/base/str.h"
 #include "libjaco/model/manifest/data/mounts.h"
+#include "libjaco/model/recipe/recipe.h"
 
 static json_t *bind_text(const struct jaco_mount *m)
 {
@@ -193,7 +194,7 @@ static void put_volumes(struct create_out *o)
 			json_array_append_new(mounts, mount_object(o, m));
 	}
 	put_image_volumes(o, mounts);
-	if (o->service->backup && o->service->backup->may_copy) /* removed with the container */
+	if (jaco_recipe_may_copy(o->service->backup)) /* removed with the container */
 		json_object_set_new(o->root, "Volumes", json_pack("{s:{}}", JACO_BACKUP_COPY));
 	for (size_t i = 0; i < o->service->n_files; i++)
 		if (!tar_reaches(o->service, &o->service->files[i]))

@@ -136,7 +136,7 @@ static void image_list_on_inspected(void *ctx, const struct engine_image *image,
 		row.pin = &pin;
 		row.brought = prune_is_tracked(export->rt, export->name);
 		row.id = image->id;
-		row.digest = image->is_from_registry ? image->digest : NULL;
+		row.digest = prune_is_pulled(export->rt, image) ? image->digest : NULL;
 		row.platform = image->platform;
 		row.bytes = image->bytes;
 		row.created = (uint64_t)JACO_MAX(image->created_ms, 0);
@@ -298,7 +298,7 @@ static void image_export_on_surveyed(void *ctx, const struct jaco_err *why)
 	jaco_image_archive_end(&export->survey);
 	if (!why && jaco_image_archive_lacks_layer(&export->survey))
 		jaco_err_set(&err, JACO_IMAGE_PULL_FAILED,
-			     "the engine lacks a layer to copy; pull the image there again");
+			     "the engine lacks a layer of the image, and cannot export it");
 	if (err.code)
 		image_export_reply(export, &err);
 	else

@@ -34,6 +34,7 @@ struct prune_item {
 	int64_t expected_ms;      /* wall: when a user sent it for an apply; 0: in use since then */
 	int64_t named_ms;         /* wall: when @id was last set; 0: unknown */
 	bool is_sent;             /* by a user */
+	bool is_pulled;           /* @id came from a registry */
 };
 
 struct prune {
@@ -75,11 +76,11 @@ static void prune_save(struct runtimed *rt)
 	for (size_t i = 0; i < rt->prune->n; i++) {
 		const struct prune_item *item = &rt->prune->items[i];
 
-		json_array_append_new(root,
-				      json_pack("{s:s, s:s, s:I, s:I, s:b}", "image", item->name,
-						"id", item->id, "idle_ms",
-						(json_int_t)item->idle_ms, "named_ms",
-						(json_int_t)item->named_ms, "sent", item->is_sent));
+		json_array_append_new(root, json_pack("{s:s, s:s, s:I, s:I, s:b, s:b}", "image",
+						      item->name, "id", item->id, "idle_ms",
+						      (json_int_t)item->idle_ms, "named_ms",
+						      (json_int_t)item->named_ms, "sent",
+						      item->is_sent, "pulled", item->is_pulled));
 	}
 	json_out_dump(root, false, &text);
 	if (jaco_fs_replace_cache(rt->prune->path, text.data, text.n, 0600, &err) < 0)
@@ -112,17 +113,45 @@ void prune_set_id(struct runtimed *rt, const char *image, const char *id, bool i
 {
 	struct prune_item *item = prune_find(rt, image);
 	char before[ENGINE_ID_BYTES];
+	bool was_pulled;
 
 	if (!item)
 		return;
+	was_pulled = item->is_pulled;
+	item->is_pulled &= jaco_str_eq(item->id, id);
 	item->named_ms = jaco_time_wall_ms();
 	item->is_sent = is_sent;
 	(void)jaco_str_copy(before, sizeof(before), item->id);
 	(void)jaco_str_copy(item->id, sizeof(item->id), id);
 	if (before[0] && !jaco_str_eq(before, id) &&
-	    !prune_find(rt, before)) /* the old image is untagged now: track it by id */
+	    !prune_find(rt, before)) { /* the old image is untagged now: track it by id */
 		prune_append(rt->prune, before, 0);
+		if (was_pulled)
+			prune_set_pulled(rt, before);
+	}
 	prune_save(rt);
+}
+
+void prune_set_pulled(struct runtimed *rt, const char *image)
+{
+	struct prune_item *item = prune_find(rt, image);
+
+	if (!item)
+		return;
+	item->is_pulled = true;
+	prune_save(rt);
+}
+
+bool prune_is_pulled(const struct runtimed *rt, const struct engine_image *info)
+{
+	for (size_t i = 0; info->digest[0] && i < rt->prune->n; i++) {
+		const struct prune_item *item = &rt->prune->items[i];
+
+		if (item->is_pulled &&
+		    (jaco_str_eq(item->id, info->id) || jaco_str_eq(item->name, info->id)))
+			return true;
+	}
+	return info->is_from_registry;
 }
 
 int64_t prune_find_given_ms(const struct runtimed *rt, const char *image,
@@ -192,6 +221,7 @@ static void prune_load(struct prune *prune)
 		(void)jaco_str_copy(prune->items[n].id, sizeof(prune->items[n].id), id);
 		prune->items[n].named_ms = json_integer_value(json_object_get(entry, "named_ms"));
 		prune->items[n].is_sent = json_is_true(json_object_get(entry, "sent"));
+		prune->items[n].is_pulled = json_is_true(json_object_get(entry, "pulled"));
 	}
 	json_decref(root);
 }

@@ -24,6 +24,12 @@ void prune_track(struct runtimed *rt, const char *image);
 /* Record that the tracked @image has the id @id.  @is_sent: by a user, instead of being fetched. */
 void prune_set_id(struct runtimed *rt, const char *image, const char *id, bool is_sent);
 
+/* Record that a registry has provided the id of the tracked @image. */
+void prune_set_pulled(struct runtimed *rt, const char *image);
+
+/* Did @info come from a registry?  With containerd's store, Docker tells that only since 29.2. */
+bool prune_is_pulled(const struct runtimed *rt, const struct engine_image *info);
+
 /* When a user has made the tag @image refer to @info; 0: at an unknown time; -1: JACO has. */
 int64_t prune_find_given_ms(const struct runtimed *rt, const char *image,
 			    const struct engine_image *info);

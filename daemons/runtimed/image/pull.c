@@ -168,6 +168,10 @@ static void image_on_inspected(void *ctx, const struct engine_image *info,
 		image->error[0] = '\0';
 	if (info && image->is_fresh)
 		prune_set_id(image->rt, pull_get_tracked_name(image), info->id, false);
+	if (info && image->is_fresh && !image->here[0]) /* not copied from a node */
+		prune_set_pulled(image->rt, pull_get_tracked_name(image));
+	if (info)
+		image->info.is_from_registry = prune_is_pulled(image->rt, info);
 	if (err || !jaco_str_eq(image->info.id, image->here))
 		image->here[0] = '\0';
 	image->is_fresh = false;

@@ -279,7 +279,8 @@ static void tag_request(struct tag_query *query)
 	const char *path = strchr(query->repository, '/');
 	const char *slash = strrchr(query->image, '/');
 	const char *colon = strchr(slash ? slash : query->image, ':');
-	const char *tag = colon ? colon + 1 : "latest";
+	const char *at = strchr(query->image, '@');
+	const char *tag = at ? at + 1 : colon ? colon + 1 : "latest";
 	jaco_auto(jaco_buf) struct jaco_buf url = JACO_BUF_INIT;
 
 	jaco_buf_printf(&url, "%s://", tag_is_local(query->repository) ? "http" : "https");

@@ -16,7 +16,8 @@ struct tag_query;
  * @id      of that image on this node; "" if it is missing */
 typedef void tag_fn(void *ctx, const char *digest, const char *id, const struct jaco_err *err);
 
-/* @image must have no digest.  Never NULL.  @done is called once, from the loop, and then the query
+/* With a digest in @image, this checks that the registry still has it.
+ * Never NULL.  @done is called once, from the loop, and then the query
  * is freed.  Errors: UNAVAILABLE, TIMEOUT - no response; IMAGE_NOT_FOUND; PERMISSION_DENIED;
  * LIMIT_EXCEEDED - too many requests. */
 struct tag_query *tag_resolve(struct runtimed *rt, const char *image, tag_fn *done, void *ctx);

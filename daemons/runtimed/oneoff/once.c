@@ -31,6 +31,7 @@ struct once {
 	struct jaco_pairs places;        /* of its data; empty: that is dropped */
 	int64_t stuck_ms;                /* monotonic: first seen without its image; 0: never */
 	struct jaco_mount filled;        /* restic restores into it; no target: none */
+	struct wire_backup_storage storage; /* empty: that of the cluster */
 	const struct jaco_service *from; /* NULL: not read yet */
 	struct jaco_service service;     /* @from with our overrides */
 	struct engine_attach *attach;
@@ -343,6 +344,21 @@ void once_mount_target(struct once *once, const char *name, const char *place)
 						   .target = JACO_BACKUP_DATA,
 						   .is_external = true,
 						   .no_copy = true};
+}
+
+void once_set_storage(struct once *once, const struct wire_dict *env)
+{
+	struct wire_dict *own = &once->storage.env;
+
+	for (size_t i = 0; i < env->n; i++)
+		*JACO_ARENA_APPEND(&once->arena, own->v, own->n) =
+			(struct wire_pair){jaco_arena_strdup(&once->arena, env->v[i].key),
+					   jaco_arena_strdup(&once->arena, env->v[i].value)};
+}
+
+const struct wire_backup_storage *once_find_storage(const struct once *once)
+{
+	return once && once->storage.env.n ? &once->storage : NULL;
 }
 
 void once_replace_mounts(struct once *once, const struct jaco_pairs *places)

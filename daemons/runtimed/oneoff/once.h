@@ -9,6 +9,7 @@
 
 #include "daemons/runtimed/engine/attach.h"
 #include "libjaco/model/manifest/data/mounts.h"
+#include "libjaco/wire/wire.h"
 
 struct runtimed;
 struct slot;
@@ -39,6 +40,13 @@ struct once *once_adopt(struct slot *slot, const struct slot *of,
  * volumes, and only right after once_begin(). */
 #define ONCE_PARENT "/host"
 void once_mount_target(struct once *once, const char *name, const char *place);
+
+/* Give a backup job the settings @env, which are copied, instead of the cluster's storage.  Empty
+ * ones change nothing.  Only right after once_begin(). */
+void once_set_storage(struct once *once, const struct wire_dict *env);
+
+/* Those settings, or NULL.  Accepts NULL. */
+const struct wire_backup_storage *once_find_storage(const struct once *once);
 
 /* Give a copy volumes or directories that outlive it.  @places maps the sources of its data mounts
  * to engine names or paths, or to "" for a file.  Only right after once_begin(). */

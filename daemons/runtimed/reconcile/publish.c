@@ -6,6 +6,7 @@
 
 #include <unistd.h>
 
+#include "daemons/runtimed/backup/unsaved.h"
 #include "daemons/runtimed/change/change.h"
 #include "daemons/runtimed/image/content.h"
 #include "daemons/runtimed/image/disk.h"
@@ -225,6 +226,7 @@ void publish_engine(struct runtimed *rt)
 		record.message = jaco_faults_export(&hung, &record.fault, &arena);
 	}
 	record.logs = jaco_faults_export(log_export_problem(rt), &record.logs_fault, &arena);
+	unsaved_fill(rt, &record, &arena);
 	record.image_came = (uint64_t)rt->last_upload_ms;
 	record.since = rt->is_engine_up ? 0 : (uint64_t)rt->engine_lost_wall_ms;
 	if (record.message && !record.message[0])

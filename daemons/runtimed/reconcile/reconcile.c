@@ -7,6 +7,7 @@
 #include "daemons/runtimed/backup/questions.h"
 #include "daemons/runtimed/image/update.h"
 #include "daemons/runtimed/session/feed.h"
+#include "daemons/runtimed/session/feed_images.h"
 #include "daemons/runtimed/slot/port_watch.h"
 #include "daemons/runtimed/telemetry/log_export.h"
 #include "daemons/runtimed/telemetry/logs.h"
@@ -610,6 +611,7 @@ static bool advance(struct slot *slot, const struct gate_state *gate, int64_t no
 	content_check(slot);
 	cgroup_locate(slot);
 	feed_check(slot);
+	feed_images_check(slot);
 	questions_check(slot);
 	pg_cleanup_check(slot);
 	archive_check(slot);

@@ -3,7 +3,9 @@
  * runtimed.c - ties the parts together: opens and closes them, and turns pokes into passes. */
 #include "daemons/runtimed/reconcile/runtimed.h"
 #include "daemons/runtimed/backup/grant.h"
+#include "daemons/runtimed/backup/origin.h"
 #include "daemons/runtimed/backup/questions.h"
+#include "daemons/runtimed/backup/unsaved.h"
 #include "daemons/runtimed/change/change.h"
 #include "daemons/runtimed/image/update.h"
 #include "daemons/runtimed/session/feed.h"
@@ -188,6 +190,8 @@ void runtimed_cleanup(struct runtimed *rt)
 	(void)runtimed_shutdown_error(rt, &why);
 	memory_close(rt);
 	prune_close(rt);
+	origin_fini(rt);
+	unsaved_fini(rt);
 	durable_close(rt);
 	end_sessions(rt, &why);
 	standby_close(rt);

@@ -20,6 +20,7 @@
 #include "libjaco/base/log.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
+#include "libjaco/wire/records.h"
 #include "libjaco/io/life.h"
 #include "libjaco/model/manifest/compose/compose.h"
 
@@ -488,6 +489,7 @@ static void backup_run(struct exec_session *session)
 				   &ops, session);
 	if (req->volume)
 		once_mount_target(session->once, req->part, req->volume);
+	once_set_storage(session->once, &req->storage);
 }
 
 static void backup_on_volume_ready(void *ctx, const char *container, const struct jaco_err *err)
@@ -505,6 +507,8 @@ static int backup_check(struct runtimed *rt, const struct wire_backup_open *req,
 	    req->snapshot[strspn(req->snapshot, "0123456789abcdef")])
 		return jaco_err_set(err, JACO_VALIDATION_FAILED,
 				    "the id of a backup has only the digits 0-9 and a-f");
+	if (req->storage.n && jaco_records_check_storage(&req->storage, err) < 0)
+		return jaco_err_pass(err);
 	if (req->volume && !req->snapshot)
 		return jaco_err_set(err, JACO_VALIDATION_FAILED, "volume: name a snapshot");
 	if (req->volume && req->volume[0] == '/' &&

@@ -12,56 +12,19 @@
 #include "daemons/runtimed/engine/attach.h"
 #include "daemons/runtimed/prepare/files.h"
 #include "daemons/runtimed/prepare/namespace.h"
+#include "daemons/runtimed/session/feed_inner.h"
 #include "daemons/runtimed/volume/transfer.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
-#include "libjaco/daemon/keys.h"
 #include "libjaco/io/fs.h"
 #include "libjaco/io/sock.h"
-#include "libjaco/rules/expected.h"
-#include "libjaco/wire/pins.h"
-#include "libjaco/wire/records.h"
+#include "libjaco/model/recipe/recipe.h"
 #include "libjaco/wire/state_file.h"
 
 #define STATE_MAX (1u << 30)
 #define POLL_MS   50
-#define BUSY_MS   2000 /* before a node that sends too many images is asked again */
+#define NOTICE_MAX 1024 /* Docker reports a failed exec on standard output */
 #define RESTARTED "jaco-runtimed was restarted in the meantime"
-
-struct feed {
-	struct jaco_life life;
-	TAILQ_ENTRY(feed) entry;
-	struct slot *slot; /* holds a reference */
-	char dir[FILES_DIR_BYTES];
-	char pipe[BACKUP_PIPE_BYTES], end[BACKUP_PIPE_BYTES + 4];
-	void (*run)(struct feed *feed);
-	int fd;       /* of the pipe; -1: not open yet, or everything is written */
-	bool is_read; /* a drill reads from the pipe */
-	struct jaco_timer poll, busy;
-	struct jaco_io io;
-	struct jaco_buf waiting; /* output buffer; the first @n_sent bytes are written */
-	size_t n_sent;
-	struct engine_attach *attach;
-	uint64_t n_bytes;
-	char words[LAST_OUTPUT_BYTES]; /* last stderr lines of the command */
-	struct jaco_pending *rpc;
-	struct jaco_arena arena;
-	struct jaco_state_file state; /* the cluster state received from raftd */
-	struct drill *drill;
-	struct staging *staging;
-	struct transfer *transfer; /* the volume, while its writers are stopped */
-	struct feed_image {
-		char name[JACO_IMAGE_MAX + 1], id[ENGINE_ID_BYTES], node[JACO_HOST_MAX + 1];
-		uint64_t created;
-		bool is_from_registry;
-		bool is_by_id; /* the nodes are asked for the image that its revision records */
-	} image;
-	char owner[JACO_DEPLOYMENT_MAX + 1]; /* the deployment whose images are being listed */
-	size_t n_listed;                     /* of these, so far */
-	unsigned n_images;
-	bool has_client;
-	struct jaco_client client; /* dedicated: it is paused while restic is slow */
-};
 
 static void on_feed_over(struct jaco_life *life)
 {
@@ -95,8 +58,7 @@ static void feed_end(struct feed *feed)
 	jaco_life_end(&feed->life);
 }
 
-/* Write the end file and close the pipe.  @problem is "" if the data is complete. */
-static void feed_close(struct feed *feed, const char *problem)
+void feed_close(struct feed *feed, const char *problem)
 {
 	struct jaco_err err = JACO_ERR_INIT;
 	char path[FILES_PATH_BYTES], line[JACO_ERR_TEXT_MAX + 1];
@@ -110,7 +72,7 @@ static void feed_close(struct feed *feed, const char *problem)
 	jaco_fd_close(&feed->fd);
 }
 
-static void feed_flush(struct feed *feed)
+void feed_flush(struct feed *feed)
 {
 	while (feed->n_sent < feed->waiting.n) {
 		ssize_t rc = write(feed->fd, feed->waiting.data + feed->n_sent,
@@ -162,12 +124,35 @@ static void feed_on_dump_start(void *ctx)
 	engine_attach_finish(((struct feed *)ctx)->attach);
 }
 
+static void feed_get_no_dump_path(const struct feed *feed, char out[static FILES_PATH_BYTES])
+{
+	(void)jaco_str_format(out, FILES_PATH_BYTES, "%s/%s", feed->dir, BACKUP_NO_DUMP);
+}
+
+/* Tell the job if the image lacks the shell or a program of the recipe.  Podman may refuse to start
+ * the command instead. */
+static void feed_note_no_dump(const struct feed *feed, int status, const struct jaco_err *err)
+{
+	const struct jaco_service *job = feed->slot->service;
+	const char *why = *feed->words && !strstr(feed->words, "OCI runtime")
+				  ? feed->words
+				  : "the image has no /bin/sh";
+	char path[FILES_PATH_BYTES];
+
+	if (!job || !job->backup || !job->backup->recipe || feed->n_bytes > NOTICE_MAX ||
+	    (err ? !strstr(err->text, "/bin/sh") : status != 126 && status != 127))
+		return;
+	feed_get_no_dump_path(feed, path);
+	(void)jaco_fs_replace(path, why, strlen(why), 0644, &JACO_ERR_INIT);
+}
+
 static void feed_on_dump_end(void *ctx, int status, const struct jaco_err *err)
 {
 	struct feed *feed = ctx;
 	char problem[JACO_ERR_TEXT_MAX] = "";
 
 	feed->attach = NULL;
+	feed_note_no_dump(feed, status, err);
 	if (err)
 		(void)jaco_str_copy(problem, sizeof(problem), err->text);
 	else if (status)
@@ -192,8 +177,10 @@ static void feed_run_dump(struct feed *feed)
 	const struct slot *of = namespace_owner(feed->slot, backup->service);
 	const char *argv[] = {"/bin/sh", "-c", backup->dump};
 	struct jaco_strings command = {.items = argv, .n = JACO_ARRAY_SIZE(argv)}, env = {.n = 0};
-	char problem[128];
+	char problem[128], path[FILES_PATH_BYTES];
 
+	feed_get_no_dump_path(feed, path);
+	(void)unlink(path); /* left by an earlier run of the same container */
 	if (of && of->has_container && engine_container_is_up(&of->c)) {
 		feed->attach = engine_attach(
 			feed->slot->rt->engine, of->c.id,
@@ -281,7 +268,10 @@ static void feed_on_staged(void *ctx, const char *problem)
 
 static void feed_run_staging(struct feed *feed)
 {
-	feed->staging = staging_begin(feed->slot, feed_on_staged, feed);
+	if (staging_find_data(feed->slot))
+		feed->staging = staging_begin(feed->slot, feed_on_staged, feed);
+	else
+		feed_close(feed, "they are not in a single volume. List its volumes under backup:");
 }
 
 /* --- volumes whose writers are stopped --- */
@@ -334,7 +324,7 @@ static void feed_stop_writers(struct feed *feed)
 
 /* --- start and end --- */
 
-static struct feed *feed_find(const struct slot *slot, const char *pipe)
+struct feed *feed_find(const struct slot *slot, const char *pipe)
 {
 	struct feed *feed;
 
@@ -389,7 +379,7 @@ static void feed_mark_cut(const struct feed *feed)
 	(void)jaco_fs_replace(path, "", 0, 0644, &JACO_ERR_INIT);
 }
 
-static struct feed *feed_begin(struct slot *slot, const char *pipe, void (*run)(struct feed *feed))
+struct feed *feed_begin(struct slot *slot, const char *pipe, void (*run)(struct feed *feed))
 {
 	struct feed *feed = jaco_alloc(sizeof(*feed));
 	bool is_part = run == feed_run_part;
@@ -417,178 +407,6 @@ static struct feed *feed_begin(struct slot *slot, const char *pipe, void (*run)(
 	return feed;
 }
 
-/* --- images that no registry has --- */
-
-static void feed_on_image_piece(void *ctx, const void *event)
-{
-	const struct wire_image_piece *piece = event;
-	struct feed *feed = ctx;
-
-	jaco_buf_add(&feed->waiting, piece->data.data, piece->data.n);
-	feed_flush(feed);
-}
-
-static void feed_on_image_end(void *ctx, const void *reply, const struct jaco_err *err)
-{
-	struct feed *feed = ctx;
-
-	feed->rpc = NULL;
-	if (err && err->code == JACO_TOO_MANY_REQUESTS) /* nothing was sent */
-		jaco_timer_arm(&feed->busy, BUSY_MS);
-	else if (err)
-		feed_close(feed, err->text);
-	else
-		feed_flush(feed);
-}
-
-static void feed_on_image_due(struct jaco_timer *timer, void *ctx)
-{
-	struct feed *feed = ctx;
-
-	feed->rpc = jaco_client_stream(
-		&feed->client, &wire_runtimed_image_get,
-		&(struct wire_image_get){.node = feed->image.node, .image = feed->image.id},
-		feed_on_image_piece, feed_on_image_end, feed);
-}
-
-/* Stream the image from the node that has it, which may be this one. */
-static void feed_run_image(struct feed *feed)
-{
-	jaco_client_open(&feed->client, feed->slot->rt->loop, feed->slot->rt->daemon->raftd.path,
-			 NULL, NULL);
-	feed->client.once = feed->has_client = true;
-	jaco_timer_disarm(&feed->client.retry);
-	jaco_life_timer(&feed->life, &feed->busy, feed_on_image_due, feed);
-	feed_on_image_due(&feed->busy, feed);
-}
-
-static void feed_name_image(char out[static BACKUP_PIPE_BYTES], unsigned number)
-{
-	(void)jaco_str_format(out, BACKUP_PIPE_BYTES, "image%u", number);
-}
-
-/* Create a pipe for the image, and add it to the list. */
-static int feed_offer_image(struct feed *feed, struct jaco_err *err)
-{
-	char pipe[BACKUP_PIPE_BYTES];
-
-	feed_name_image(pipe, feed->n_images++);
-	if (backup_make_pipe(feed->dir, pipe, err) < 0)
-		return -(int)err->code;
-	feed_begin(feed->slot, pipe, feed_run_image)->image = feed->image;
-	jaco_buf_printf(&feed->waiting, "%s %s=%s %s\n", feed->owner, feed->image.name,
-			feed->image.id, pipe);
-	return 0;
-}
-
-/* Combine all replies: a node that copied the image does not know that a registry has it. */
-static void feed_on_holder(void *ctx, const void *event)
-{
-	struct feed_image *image = &((struct feed *)ctx)->image;
-	const struct wire_image_row *row = event;
-
-	image->is_from_registry |= row->digest != NULL;
-	if (!row->id || (image->id[0] && row->created <= image->created))
-		return;
-	image->created = row->created;
-	(void)jaco_str_copy(image->id, sizeof(image->id), row->id);
-	(void)jaco_str_copy(image->node, sizeof(image->node), row->node);
-}
-
-static void feed_list_images(struct feed *feed);
-static void feed_ask_holders(struct feed *feed, const char *id);
-
-static void feed_on_holders_end(void *ctx, const void *reply, const struct jaco_err *why)
-{
-	struct jaco_err err = why ? *why : (struct jaco_err)JACO_ERR_INIT;
-	struct feed *feed = ctx;
-
-	feed->rpc = NULL;
-	if (!why && !feed->image.id[0] && feed->image.is_by_id) {
-		feed_ask_holders(feed, NULL);
-		return;
-	}
-	if (!why && feed->image.id[0] && !feed->image.is_from_registry)
-		(void)feed_offer_image(feed, &err);
-	if (err.code != JACO_OK)
-		feed_close(feed, err.text);
-	else
-		feed_list_images(feed);
-}
-
-/* A saved state is of no use without the images of its releases. */
-static bool feed_saves_images_of(const struct feed *feed, const struct wire_deployment *record)
-{
-	const struct slot *job = feed->slot;
-	struct jaco_expected part;
-	size_t at = 0;
-
-	return jaco_str_eq(job->deployment, JACO_BACKUP_DEPLOYMENT)
-		       ? jaco_expected_next(job->rt->view, record, &at, &part) &&
-				 !jaco_str_eq(record->name, job->deployment)
-		       : jaco_str_eq(record->name, job->deployment);
-}
-
-static const char *feed_next_image(struct feed *feed)
-{
-	JACO_VIEW_FOREACH_RECORD(feed->slot->rt->view, "/deployment/", wire_deployment, record) {
-		const char *image;
-
-		if (strcmp(record->name, feed->owner) < 0 || !feed_saves_images_of(feed, record))
-			continue;
-		if (!jaco_str_eq(record->name, feed->owner))
-			feed->n_listed = 0;
-		(void)jaco_str_copy(feed->owner, sizeof(feed->owner), record->name);
-		image = jaco_records_next_image(record, &feed->n_listed);
-		if (image)
-			return image;
-	}
-	return NULL;
-}
-
-static void feed_ask_holders(struct feed *feed, const char *id)
-{
-	struct wire_image_query query = {.image = id ? id : feed->image.name};
-
-	feed->image.is_by_id = id != NULL;
-	feed->rpc = jaco_client_stream(&feed->slot->rt->daemon->raftd, &wire_runtimed_image_list,
-				       &query, feed_on_holder, feed_on_holders_end, feed);
-}
-
-static void feed_list_images(struct feed *feed)
-{
-	const char *name = feed_next_image(feed);
-	struct runtimed *rt = feed->slot->rt;
-	const struct wire_pin *pin;
-	const struct spec *spec;
-
-	if (!name) {
-		feed_flush(feed);
-		return;
-	}
-	spec = spec_get(&rt->specs, rt->view, feed->owner,
-			jaco_keys_find_deployment(rt->view, feed->owner)->revision);
-	pin = spec ? jaco_pins_find_tag(&spec->pins, name) : NULL;
-	feed->image = (struct feed_image){.created = 0};
-	(void)jaco_str_copy(feed->image.name, sizeof(feed->image.name), name);
-	feed_ask_holders(feed, pin ? pin->id : NULL);
-}
-
-/* After runtimed has restarted, tell the job that its image feeds have failed. */
-static void feed_resume_images(struct slot *slot)
-{
-	char dir[FILES_DIR_BYTES], path[FILES_PATH_BYTES], pipe[BACKUP_PIPE_BYTES];
-
-	files_dir(slot, dir);
-	for (unsigned i = 0;; i++) {
-		feed_name_image(pipe, i);
-		(void)jaco_str_format(path, sizeof(path), "%s/%s", dir, pipe);
-		if (access(path, F_OK) < 0)
-			return;
-		(void)feed_begin(slot, pipe, feed_run_image);
-	}
-}
-
 /* --- for the slot --- */
 
 void feed_check(struct slot *slot)
@@ -609,13 +427,8 @@ void feed_check(struct slot *slot)
 		drill_check(feed->drill);
 	else if (backup_has_replay(backup))
 		(void)feed_begin(slot, BACKUP_REPLAY, feed_run_drill);
-	if (backup->may_copy && !feed_find(slot, BACKUP_COPY))
+	if (jaco_recipe_may_copy(backup) && !feed_find(slot, BACKUP_COPY))
 		(void)feed_begin(slot, BACKUP_COPY, feed_run_staging);
-	if (!backup_has_images(backup) || feed_find(slot, BACKUP_IMAGES))
-		return;
-	(void)feed_begin(slot, BACKUP_IMAGES, feed_list_images);
-	if (!slot->is_begun)
-		feed_resume_images(slot);
 }
 
 void feed_sweep(struct runtimed *rt, bool all)

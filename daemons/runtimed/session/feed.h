@@ -4,9 +4,6 @@
  * database dump from another container, or the cluster state.  In a drill, the pipe carries the
  * dump back.  For a volume, one pipe asks for a copy, and another one stops the writers.
  *
- * BACKUP_IMAGES lists the images that no registry has, one per line: "DEPLOYMENT NAME=ID
- * PIPE".  Reading that pipe yields the archive of the image.
- *
  * A backup is complete only if BACKUP_END exists and is empty; for the other pipes, PIPE.end.  So
  * no backup is saved if the dump fails or the daemon is killed. */
 #pragma once

@@ -104,6 +104,8 @@ struct runtimed {
 	struct disk *disk;
 	struct shortage shortage;
 	struct prune *prune;
+	struct origin *origins;
+	struct unsaved *unsaved;
 	struct durable *durable;
 	bool may_have_sent_files; /* some deployment, image/sent.h */
 	struct layers_refusals *refusals;

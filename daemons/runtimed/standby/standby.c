@@ -586,6 +586,8 @@ static struct wire_obs_standby standby_describe(struct tracked *one)
 	report.deployment = one->standby.record->deployment;
 	report.id = one->standby.record->id;
 	report.problem = *problem ? problem : NULL;
+	jaco_str_make_utf8(one->images_problem);
+	report.no_image = one->images_problem[0] ? one->images_problem : NULL;
 	report.cleaned = one->is_cleaned;
 	report.exchanged = one->exchanged;
 	return report;

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """A cluster backs up, drills and restores real databases.  test_recipes.py has the recipes' details."""
+import json
 import os
 import signal
 import subprocess
@@ -38,7 +39,7 @@ volumes: {data: {}, notes: {}}
 @pytest.fixture(scope="module")
 def host():
     with lab_backup.running_host() as made:
-        for name in "postgres", "sqlite", "mariadb":
+        for name in "postgres", "sqlite", "mariadb", "redis":
             lab_databases.make_image(made.socket, name)
         lab_backup.set_up_storage(made, saves_state=False)
         yield made
@@ -145,4 +146,34 @@ def test_backups_of_files_are_restored_after_the_change_to_dumps(host, tmp_path,
     assert done.returncode != 0 and "stop: auto} to backup.volumes in jaco.yaml" in done.stdout + done.stderr, done
     apply(files)
     host.do("backup", "run", name)
+    host.delete(name)
+
+
+@pytest.mark.parametrize("name", ["config", "shell"])
+def test_redis_is_restored_without_config_or_a_shell(host, name):
+    def ask(*words):
+        return lab.wait_for("the server", lambda: host.do("exec", name + "/db", "--", "redis-cli", *words).strip())
+
+    def docker(*words):
+        return lab.sh("docker", "-H", "unix://" + host.socket, *words).strip()
+
+    image, command = "redis:test", ["--dir", "/data", "--dbfilename", "own.rdb", "--rename-command", "CONFIG", ""]
+    if name == "shell":
+        image = "hardened/redis:test"
+        docker("run", "--name=stripped", "--network=none", "--entrypoint=rm", "redis:test", "/bin/sh")
+        docker("commit", "stripped", image)
+        docker("rm", "--volumes", "stripped")
+    compose = {"volumes": {"data": {}}, "services": {"db": {
+        "image": image, "entrypoint": ["redis-server"], "volumes": ["data:/data"],
+        "command": command + ["--repl-diskless-sync-delay", "0"]}}}
+    host.apply(lab.write_manifest(host, name, json.dumps(compose), (
+        "deployment: %s\nacme: off\nprotect: true\nservices: [{name: db, rollout: {monitor: 0s}}]\n"
+        "backup: {schedule: '0 0 29 2 *', retries: 0, drill: '0 0 29 2 *'}" % name)))
+    assert [ask("set", "a", "1"), ask("save")] == ["OK", "OK"]
+    done = host.jaco("backup", "run", name)
+    assert done.returncode == 0 and ("was saved as files" in done.stdout + done.stderr) == (name == "shell"), done
+    host.do("backup", "drill", name)
+    ask("set", "a", "2")
+    host.do("backup", "restore", name + "/db", "--yes", "--wait")
+    assert ask("get", "a") == "1"
     host.delete(name)

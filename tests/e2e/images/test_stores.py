@@ -169,7 +169,7 @@ def test_image_that_lacks_a_layer_is_reported_and_not_reused(cluster, tmp_path):
 
     moved = host.try_apply(describe(host, "holed", service, "n4", timeout="20s"))
     assert moved.returncode != 0 and "holed-web-0 cannot move from n1 to n4" in moved.stderr, moved
-    assert "n1: the engine lacks a layer to copy; pull the image there again" in moved.stderr
+    assert "n1: the engine lacks a layer of the image, and cannot export it" in moved.stderr
     assert cluster.where("holed") == {"holed-web-0": "n1"}
     host.delete("holed")
     with pytest.raises(AssertionError, match="lacks a layer of the image"):
