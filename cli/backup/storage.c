@@ -2,10 +2,12 @@
  *
  * storage.c - jaco backup setup and key: configures backup storage and writes the recovery file.
  *
- * An ordinary deployment backs up the cluster's own state. */
-#include <errno.h>
-#include <fcntl.h>
+ * An ordinary deployment backs up the cluster's own state.  The nodes test a storage before it is
+ * stored.  That creates the repository, so its password waits in a pending recovery file, where the
+ * next attempt finds it. */
+#include <signal.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -22,14 +24,18 @@
 #include "libjaco/base/random.h"
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"
+#include "libjaco/daemon/keys.h"
 #include "libjaco/io/fs.h"
 #include "libjaco/io/proc.h"
 #include "libjaco/io/sock.h"
 #include "libjaco/model/manifest/variables/dotenv.h"
+#include "libjaco/rules/gate.h"
 #include "libjaco/rules/liveness.h"
 #include "libjaco/status/conditions/conditions.h"
 
 #define DEPLOYMENT  STORAGE_DEPLOYMENT
+#define TESTER      "jaco-storage-test" /* exists only during the first setup */
+#define PENDING     ".pending"
 #define REPOSITORY  "RESTIC_REPOSITORY"
 #define PASSWORD    "RESTIC_PASSWORD"
 #define APPEND_ONLY "APPEND_ONLY"
@@ -53,6 +59,15 @@ static const char compose[] = "services: {}\n";
 static const struct wire_apply state_backup = {.jaco = {manifest, sizeof(manifest) - 1},
 					       .compose = {compose, sizeof(compose) - 1},
 					       .message = "backup setup"};
+
+/* The test needs the network of a backup job.  DEPLOYMENT would count as a working storage. */
+static const char test_manifest[] = "# Left by an interrupted jaco backup setup. Delete it.\n"
+				    "deployment: " TESTER "\n"
+				    "backup: {state: true, schedule: \"0 0 29 2 *\", drill: off}\n";
+static const struct wire_apply tester = {.jaco = {test_manifest, sizeof(test_manifest) - 1},
+					 .compose = {compose, sizeof(compose) - 1},
+					 .message = "backup setup"};
+static const struct wire_delete delete_tester = {.deployment = TESTER};
 
 static const char *const prefixes[] = {"/node/", "/obs/node/", "/deployment/", "/route/", NULL};
 
@@ -147,7 +162,30 @@ static int storage_prompt_keys(struct cli *cli, struct wire_dict *env, struct ja
 	return 0;
 }
 
-static int storage_build_env(struct cli *cli, struct wire_dict *env, struct jaco_err *err)
+/* Add what an earlier attempt has generated: the storage may already depend on it. */
+static void storage_resume_env(struct cli *cli, const char *pending, struct wire_dict *env)
+{
+	static const char *const names[] = {PASSWORD, SFTP_KEY, SFTP_HOSTS};
+	jaco_auto(jaco_buf) struct jaco_buf text = JACO_BUF_SECRET(0);
+	jaco_auto(jaco_vars) struct jaco_vars vars = JACO_VARS_INIT(&cli->arena);
+	struct jaco_err none = JACO_ERR_INIT;
+
+	if (jaco_fs_read(pending, ENV_MAX, &text, &none) < 0 ||
+	    jaco_dotenv_parse(pending, jaco_buf_str(&text), text.n, &vars, &none) < 0)
+		return;
+	for (size_t i = 0; i < JACO_ARRAY_SIZE(names); i++)
+		if (jaco_vars_get(&vars, names[i]) && !wire_dict_get(env, names[i]) &&
+		    (i == 0 || jaco_str_eq(jaco_vars_get(&vars, REPOSITORY), cli_arg(cli, 0))))
+			storage_env_add(cli, env, names[i], jaco_vars_get(&vars, names[i]));
+}
+
+static int storage_compare_names(const void *a, const void *b)
+{
+	return strcmp(((const struct wire_pair *)a)->key, ((const struct wire_pair *)b)->key);
+}
+
+static int storage_build_env(struct cli *cli, const char *pending, struct wire_dict *env,
+			     struct jaco_err *err)
 {
 	const char *path = cli_opt(cli, "env-file");
 	char password[2 * 24 + 1];
@@ -155,6 +193,7 @@ static int storage_build_env(struct cli *cli, struct wire_dict *env, struct jaco
 	env->v = jaco_arena_alloc_n(&cli->arena, VARIABLES_MAX, sizeof(*env->v));
 	if ((path ? storage_read_env(cli, path, env, err) : storage_prompt_keys(cli, env, err)) < 0)
 		return -(int)err->code;
+	storage_resume_env(cli, pending, env);
 	if (jaco_str_starts(cli_arg(cli, 0), "sftp:") &&
 	    sftp_add_keys(cli, cli_arg(cli, 0), env, err) < 0)
 		return -(int)err->code;
@@ -165,58 +204,70 @@ static int storage_build_env(struct cli *cli, struct wire_dict *env, struct jaco
 	if (cli_opt(cli, "append-only") && !wire_dict_get(env, APPEND_ONLY))
 		storage_env_add(cli, env, APPEND_ONLY, "1");
 	storage_env_add(cli, env, REPOSITORY, cli_arg(cli, 0));
+	qsort(env->v, env->n, sizeof(*env->v), storage_compare_names); /* each attempt alike */
 	return 0;
 }
 
 /* --- the recovery file --- */
 
-static int storage_write_recovery(const char *path, const struct wire_dict *env,
+static void storage_render_recovery(const struct wire_dict *env, struct jaco_buf *out)
+{
+	jaco_buf_printf(out,
+			"# The keys to all " RECOVERY_FILE_MARK ". Keep it outside the cluster.\n"
+			"# To bring it back on new servers: jaco restore --recovery FILE HOST ...\n"
+			"# To use restic directly:\n"
+			"#   set -a; . FILE\n");
+	if (wire_dict_get(env, CA))
+		jaco_buf_printf(out, "#   echo \"$" CA "\" >ca; " CA_FILE "=ca\n");
+	if (wire_dict_get(env, GOOGLE))
+		jaco_buf_printf(out, "#   umask 077; printf %%s \"$" GOOGLE
+				     "\" >google; " GOOGLE_FILE "=google\n");
+	if (wire_dict_get(env, SFTP_KEY))
+		jaco_buf_printf(out, "#   umask 077; echo \"$" SFTP_KEY
+				     "\" >key; echo \"$" SFTP_HOSTS "\" >hosts\n"
+				     "#   restic -o sftp.args='-i key -o UserKnownHostsFile=hosts' "
+				     "snapshots\n");
+	else
+		jaco_buf_printf(out, "#   restic snapshots\n");
+	for (size_t i = 0; i < env->n; i++)
+		jaco_buf_printf(out, "%s='%s'\n", env->v[i].key, env->v[i].value);
+}
+
+/* @text is for @path, which may have it already. */
+static int storage_check_recovery(const char *path, const struct jaco_buf *text,
 				  struct jaco_err *err)
 {
-	bool is_written;
-	FILE *out;
-	int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+	jaco_auto(jaco_buf) struct jaco_buf has = JACO_BUF_SECRET(0);
 
-	if (fd < 0 && errno == EEXIST)
-		return jaco_err_set(err, JACO_VALIDATION_FAILED,
-				    "%s already exists and may be the only key to older backups. "
-				    "Choose another name for the recovery file",
-				    path);
-	if (fd < 0) {
-		(void)jaco_err_errno(err, "cannot create the recovery file %s", path);
-		err->code = JACO_VALIDATION_FAILED;
-		return jaco_err_pass(err);
-	}
-	out = fdopen(fd, "w");
-	fprintf(out, "# The keys to all " RECOVERY_FILE_MARK ". Keep it outside the cluster.\n"
-		     "# To bring it back on new servers: jaco restore --recovery FILE HOST ...\n"
-		     "# To use restic directly:\n"
-		     "#   set -a; . FILE\n");
-	if (wire_dict_get(env, CA))
-		fprintf(out, "#   echo \"$" CA "\" >ca; " CA_FILE "=ca\n");
-	if (wire_dict_get(env, GOOGLE))
-		fprintf(out, "#   umask 077; printf %%s \"$" GOOGLE "\" >google; " GOOGLE_FILE
-			     "=google\n");
-	if (wire_dict_get(env, SFTP_KEY))
-		fprintf(out, "#   umask 077; echo \"$" SFTP_KEY "\" >key; echo \"$" SFTP_HOSTS
-			     "\" >hosts\n"
-			     "#   restic -o sftp.args='-i key -o UserKnownHostsFile=hosts' "
-			     "snapshots\n");
-	else
-		fprintf(out, "#   restic snapshots\n");
-	for (size_t i = 0; i < env->n; i++)
-		fprintf(out, "%s='%s'\n", env->v[i].key, env->v[i].value);
-	is_written = fflush(out) == 0 && fsync(fd) == 0;
-	return fclose(out) == 0 && is_written ? 0 : jaco_err_errno(err, "%s", path);
+	if (!jaco_fs_exists(path) || (jaco_fs_read(path, text->n, &has, NULL) >= 0 &&
+				      jaco_str_eq(jaco_buf_str(&has), jaco_buf_str(text))))
+		return 0;
+	return jaco_err_set(err, JACO_VALIDATION_FAILED,
+			    "%s already exists and may be the only key to older backups. "
+			    "Choose another name for the recovery file",
+			    path);
+}
+
+static int storage_write_recovery(const char *path, const struct jaco_buf *text,
+				  struct jaco_err *err)
+{
+	if (jaco_fs_replace(path, text->data, text->n, 0600, err) >= 0)
+		return 0;
+	err->code = JACO_VALIDATION_FAILED;
+	return jaco_err_wrap(err, "cannot create the recovery file");
 }
 
 int storage_key(struct cli *cli, struct jaco_err *err)
 {
+	jaco_auto(jaco_buf) struct jaco_buf text = JACO_BUF_SECRET(0);
 	struct wire_backup_storage storage;
 
-	if (cli_call(cli, &wire_raftd_backup_storage, NULL, &storage, err) < 0 ||
-	    storage_write_recovery(cli_arg(cli, 0), &storage.env, err) < 0)
-		return -(int)err->code;
+	if (cli_call(cli, &wire_raftd_backup_storage, NULL, &storage, err) < 0)
+		return jaco_err_pass(err);
+	storage_render_recovery(&storage.env, &text);
+	if (storage_check_recovery(cli_arg(cli, 0), &text, err) < 0 ||
+	    storage_write_recovery(cli_arg(cli, 0), &text, err) < 0)
+		return jaco_err_pass(err);
 	out_say(cli, "%s has the keys to all backups. Keep it outside the cluster",
 		cli_arg(cli, 0));
 	recovery_file_warn_written(cli, cli_arg(cli, 0));
@@ -296,17 +347,26 @@ int storage_fetch_state(struct cli *cli, const char *recovery, int fd, struct ja
 
 /* --- setup --- */
 
+struct setup {
+	struct cli *cli;
+	struct wire_backup_storage storage;
+	struct wire_strs nodes; /* that are reachable */
+	bool had_storage, has_tester;
+	bool has_old_node; /* it can test only the stored settings */
+	bool is_created;   /* the repository exists */
+	struct jaco_signal interrupt;
+};
+
 /* Retry, since a new node needs a moment to see the deployment and to connect to its engine. */
-static int storage_probe_node(struct cli *cli, const char *node, bool create, struct jaco_err *err)
+static int storage_probe_node(struct cli *cli, const struct wire_backup_open *open,
+			      struct jaco_err *err)
 {
-	const struct wire_backup_open open = {
-		.node = node, .deployment = DEPLOYMENT, .part = "state", .create = create};
 	struct jaco_time give_up = jaco_time_add_ms(jaco_time_now(), PROBE_MS);
 
-	while (channel_run_backup(cli, &open, NULL, err) < 0) {
+	while (channel_run_backup(cli, open, NULL, err) < 0) {
 		if ((err->code != JACO_PATH_NOT_FOUND && err->code != JACO_UNAVAILABLE) ||
 		    jaco_time_before(give_up, jaco_time_now()))
-			return jaco_err_wrap(err, "%s", node);
+			return jaco_err_wrap(err, "%s", open->node);
 		jaco_err_clear(err);
 		jaco_loop_once(&cli->loop, 200);
 	}
@@ -349,34 +409,102 @@ static void storage_warn_inside(struct cli *cli, const struct jaco_view *view)
 			owner);
 }
 
-/* The first node creates the repository; every node must reach it. */
-static int storage_probe_nodes(struct cli *cli, struct jaco_err *err)
+static int storage_survey(struct setup *setup, struct jaco_err *err)
 {
-	const char *nodes[JACO_NODES_MAX];
-	struct jaco_view view;
-	size_t n = 0;
+	jaco_auto(jaco_view) struct jaco_view view = {.n = 0};
+	const struct wire_deployment *state;
+	struct cli *cli = setup->cli;
 
 	if (cli_view(cli, &view, prefixes, err) < 0)
-		return -(int)err->code;
+		return jaco_err_pass(err);
 	JACO_VIEW_FOREACH_RECORD(&view, "/node/", wire_node, node)
-		if (n < JACO_NODES_MAX && !jaco_liveness_is_lost(&view, node->host))
-			nodes[n++] = jaco_arena_strdup(&cli->arena, node->host);
+		if (!jaco_liveness_is_lost(&view, node->host))
+			wire_strs_add(&setup->nodes, jaco_arena_strdup(&cli->arena, node->host),
+				      &cli->arena);
+	state = jaco_keys_find_deployment(&view, DEPLOYMENT);
+	setup->had_storage = state && !state->deleting;
+	setup->has_tester = jaco_keys_find_deployment(&view, TESTER) != NULL;
+	setup->has_old_node = jaco_gate_find_old_node(&view, JACO_FEATURE_UPDATES) != NULL;
 	storage_warn_inside(cli, &view);
-	jaco_view_close(&view);
-	for (size_t i = 0; i < n; i++)
-		if (storage_probe_node(cli, nodes[i], i == 0, err) < 0)
-			return -(int)err->code;
 	return 0;
 }
 
-/* Revert to the previous storage @before, which may be empty. */
-static void storage_revert(struct cli *cli, const struct wire_backup_storage *before)
+/* The first node creates the repository; every node must reach it. */
+static int storage_probe_nodes(struct setup *setup, const char *deployment, struct jaco_err *err)
 {
-	struct wire_delete delete = {.deployment = DEPLOYMENT};
+	struct wire_backup_open open = {.deployment = deployment, .part = "state"};
 
-	(void)cli_call(cli, &wire_raftd_backup_setup, before, NULL, NULL);
-	if (before->env.n == 0)
+	if (!setup->has_old_node)
+		open.storage = setup->storage.env;
+	for (size_t i = 0; i < setup->nodes.n; i++) {
+		open.node = setup->nodes.v[i];
+		open.create = i == 0;
+		if (storage_probe_node(setup->cli, &open, err) < 0)
+			return jaco_err_pass(err);
+		setup->is_created = true;
+	}
+	return 0;
+}
+
+static int storage_store(struct setup *setup, struct jaco_err *err)
+{
+	if (cli_call(setup->cli, &wire_raftd_backup_setup, &setup->storage, NULL, err) < 0)
+		return jaco_err_pass(err);
+	return cli_call(setup->cli, &wire_raftd_deploy_apply, &state_backup, NULL, err);
+}
+
+/* With older nodes: store the settings, and revert to the previous ones if they do not work. */
+static int storage_test_stored(struct setup *setup, struct jaco_err *err)
+{
+	struct wire_backup_storage before = {.has = 0};
+	struct wire_delete delete = {.deployment = DEPLOYMENT};
+	struct cli *cli = setup->cli;
+
+	if (cli_call(cli, &wire_raftd_backup_storage, NULL, &before, err) < 0 &&
+	    err->code != JACO_PATH_NOT_FOUND)
+		return jaco_err_pass(err);
+	jaco_err_clear(err);
+	if (storage_store(setup, err) >= 0 && storage_probe_nodes(setup, DEPLOYMENT, err) >= 0)
+		return 0;
+	(void)cli_call(cli, &wire_raftd_backup_setup, &before, NULL, NULL);
+	if (before.env.n == 0)
 		(void)cli_call(cli, &wire_raftd_deploy_delete, &delete, NULL, NULL);
+	return jaco_err_pass(err);
+}
+
+static void storage_on_tester_deleted(void *ctx, const void *reply, const struct jaco_err *err)
+{
+	(void)raise(SIGINT);
+}
+
+static void storage_on_interrupt(struct jaco_signal *sig, int signo, void *ctx)
+{
+	struct cli *cli = ctx;
+
+	jaco_signal_stop(sig);
+	(void)jaco_client_call(&cli->client, &wire_raftd_deploy_delete, &delete_tester, PROBE_MS,
+			       storage_on_tester_deleted, NULL);
+}
+
+static int storage_test(struct setup *setup, struct jaco_err *err)
+{
+	struct cli *cli = setup->cli;
+	struct sigaction now;
+	int rc = 0;
+
+	if (!setup->had_storage) {
+		setup->has_tester = true;
+		if (sigaction(SIGINT, NULL, &now) == 0 && now.sa_handler == SIG_DFL)
+			jaco_signal_start(&cli->loop, &setup->interrupt, SIGINT,
+					  storage_on_interrupt, cli);
+		rc = cli_call(cli, &wire_raftd_deploy_apply, &tester, NULL, err);
+	}
+	if (rc >= 0)
+		rc = storage_probe_nodes(setup, setup->had_storage ? DEPLOYMENT : TESTER, err);
+	if (setup->has_tester)
+		(void)cli_call(cli, &wire_raftd_deploy_delete, &delete_tester, NULL, NULL);
+	jaco_signal_stop(&setup->interrupt);
+	return rc;
 }
 
 int storage_save_state(struct cli *cli, struct jaco_err *err)
@@ -393,44 +521,47 @@ int storage_save_state(struct cli *cli, struct jaco_err *err)
 	return jaco_err_wrap(err, "the state of the cluster was not backed up");
 }
 
-static const char *storage_choose_recovery(struct cli *cli, struct jaco_err *err)
+static const char *storage_choose_recovery(struct cli *cli, const char **out_pending,
+					   struct jaco_err *err)
 {
+	const char *path = cli_opt(cli, "recovery"), *first = path;
 	struct wire_cluster_info info;
 
-	if (cli_opt(cli, "recovery"))
-		return cli_opt(cli, "recovery");
-	return cli_call(cli, &wire_raftd_cluster_status, NULL, &info, err) < 0
-		       ? NULL
-		       : recovery_file_choose(cli, info.name, err);
+	if (!path && cli_call(cli, &wire_raftd_cluster_status, NULL, &info, err) >= 0)
+		path = recovery_file_choose(cli, info.name, &first, err);
+	*out_pending = path ? jaco_arena_printf(&cli->arena, "%s" PENDING, first) : NULL;
+	return path;
+}
+
+/* Test the storage, write its recovery file to @path, and only then put it into effect. */
+static int storage_replace(struct setup *setup, const char *path, const char *pending,
+			   struct jaco_err *err)
+{
+	jaco_auto(jaco_buf) struct jaco_buf text = JACO_BUF_SECRET(0);
+	bool is_resumed = jaco_fs_exists(pending);
+
+	storage_render_recovery(&setup->storage.env, &text);
+	if (storage_check_recovery(path, &text, err) < 0 || storage_survey(setup, err) < 0 ||
+	    storage_write_recovery(pending, &text, err) < 0)
+		return jaco_err_pass(err);
+	if ((setup->has_old_node ? storage_test_stored : storage_test)(setup, err) < 0) {
+		if (!is_resumed && !setup->is_created)
+			(void)unlink(pending);
+		return jaco_err_wrap(err, "backups are not set up");
+	}
+	if (storage_write_recovery(path, &text, err) < 0)
+		return jaco_err_pass(err);
+	return setup->has_old_node ? 0 : storage_store(setup, err);
 }
 
 int storage_setup(struct cli *cli, struct jaco_err *err)
 {
-	const char *path;
-	struct wire_backup_storage storage = {.has = 0}, before = {.has = 0};
-	struct jaco_err none = JACO_ERR_INIT;
-	int rc;
+	struct setup setup = {.cli = cli};
+	const char *pending, *path = storage_choose_recovery(cli, &pending, err);
 
-	if (storage_build_env(cli, &storage.env, err) < 0)
-		return -(int)err->code;
-	if (cli_call(cli, &wire_raftd_backup_storage, NULL, &before, &none) < 0 &&
-	    none.code != JACO_PATH_NOT_FOUND) {
-		*err = none;
-		return -(int)err->code;
-	}
-	path = storage_choose_recovery(cli, err);
-	if (!path || storage_write_recovery(path, &storage.env, err) < 0)
-		return -(int)err->code;
-	rc = cli_call(cli, &wire_raftd_backup_setup, &storage, NULL, err);
-	if (rc >= 0)
-		rc = cli_call(cli, &wire_raftd_deploy_apply, &state_backup, NULL, err);
-	if (rc >= 0)
-		rc = storage_probe_nodes(cli, err);
-	if (rc < 0) {
-		storage_revert(cli, &before);
-		(void)unlink(path);
-		return jaco_err_wrap(err, "backups are not set up");
-	}
+	if (!path || storage_build_env(cli, pending, &setup.storage.env, err) < 0 ||
+	    storage_replace(&setup, path, pending, err) < 0)
+		return jaco_err_pass(err);
 	out_say(cli,
 		"%s has the keys to all backups. Keep a copy outside the cluster, for example in a "
 		"password manager: you need it to restore a lost cluster",
@@ -439,8 +570,9 @@ int storage_setup(struct cli *cli, struct jaco_err *err)
 		recovery_file_warn_written(cli, path);
 	if (storage_save_state(cli, err) < 0)
 		return -(int)err->code;
+	(void)unlink(pending);
 	out_say(cli, "the state of the cluster is backed up, now and after each change. %s",
-		before.env.n ? "To back up all data to this storage now, run: jaco backup run"
-			     : "To back up databases and volumes, add backup: to jaco.yaml");
+		setup.had_storage ? "To back up all data to this storage now, run: jaco backup run"
+				  : "To back up databases and volumes, add backup: to jaco.yaml");
 	return 0;
 }

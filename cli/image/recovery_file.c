@@ -20,7 +20,8 @@
 #define IGNORE_BYTES_MAX ((size_t)1024 * 1024)
 #define MOVE_IT          "Move it out of the project, for example to ~/.config/jaco/"
 
-const char *recovery_file_choose(struct cli *cli, const char *cluster, struct jaco_err *err)
+const char *recovery_file_choose(struct cli *cli, const char *cluster, const char **out_first,
+				 struct jaco_err *err)
 {
 	const char *dir = config_dir_find(&cli->arena), *path;
 
@@ -34,7 +35,7 @@ const char *recovery_file_choose(struct cli *cli, const char *cluster, struct ja
 	if (!cluster || strchr(cluster, '/'))
 		cluster = "jaco";
 	/* an existing file may be the only key to older backups */
-	path = jaco_arena_printf(&cli->arena, "%s/%s.recovery", dir, cluster);
+	path = *out_first = jaco_arena_printf(&cli->arena, "%s/%s.recovery", dir, cluster);
 	for (unsigned i = 2; jaco_fs_exists(path); i++)
 		path = jaco_arena_printf(&cli->arena, "%s/%s-%u.recovery", dir, cluster, i);
 	return path;

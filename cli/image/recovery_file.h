@@ -10,8 +10,10 @@
 #define RECOVERY_FILE_MARK "backups of a JACO cluster"
 
 /* An unused path for a recovery file of @cluster, in the user's configuration directory, which this
- * creates.  Errors: VALIDATION_FAILED - HOME is not set; INTERNAL. */
-const char *recovery_file_choose(struct cli *cli, const char *cluster, struct jaco_err *err);
+ * creates.  @out_first is the path that it prefers, used or not.
+ * Errors: VALIDATION_FAILED - HOME is not set; INTERNAL. */
+const char *recovery_file_choose(struct cli *cli, const char *cluster, const char **out_first,
+				 struct jaco_err *err);
 
 /* Is @path a recovery file?  Only files with "recovery" in their name are opened. */
 bool recovery_file_is(const char *path);

@@ -7,6 +7,7 @@ import json
 import os
 import pty
 import shutil
+import signal
 import subprocess
 import tarfile
 import time
@@ -96,6 +97,23 @@ def test_setup_reports_why_storage_is_unreachable(host):
     for storage in ("rest:http://10.99.0.1:1/", "s3:http://10.99.0.1:1/acme"):
         r = host.jaco("backup", "setup", storage, "--env-file", host.dir + "/keys", "--recovery", host.dir + "/none")
         assert r.returncode != 0 and r.stderr.endswith("n1: dial tcp 10.99.0.1:1: connect: connection refused\n"), r
+
+
+def test_interrupted_first_setup_leaves_no_deployment(host):
+    def list_own():
+        return host.call("kv.range", prefix="/deployment/jaco-").get("entries")
+    lab.wait_for("the end of earlier attempts", lambda: not list_own())
+    runtimed = host.pause("runtimed")   # so the test of the storage cannot end
+    try:
+        setup = lab.begin(*host.enter("env", "--default-signal=INT", lab.JACO, "--root", host.root, "backup", "setup",
+                                      host.dir + "/never", "--recovery", host.dir + "/never.recovery"))
+        lab.wait_for("its deployment", list_own)
+        setup.send_signal(signal.SIGINT)
+        assert setup.wait(30) == -signal.SIGINT
+    finally:
+        os.kill(runtimed, signal.SIGCONT)
+    lab.wait_for("its removal", lambda: not list_own())
+    assert "has no storage" in host.jaco("backup", "key", host.dir + "/none").stderr
 
 
 @pytest.mark.parametrize("address, env, reason", [
@@ -207,6 +225,25 @@ def test_existing_storage_needs_its_recovery_file(host, recovery):
     r = host.jaco("backup", "setup", host.dir + "/storage", "--recovery", host.dir + "/none")
     assert r.returncode != 0 and "already exists and has another password" in r.stderr, r
     host.do("backup", "setup", host.dir + "/storage", "--env-file", recovery, "--recovery", host.dir + "/copy")
+
+
+def test_killed_setup_changes_nothing_and_can_run_again(host, recovery):
+    """By then, the new repository has a password that the command has made up."""
+    def read_repository():
+        return host.call("backup.storage")["env"]["RESTIC_REPOSITORY"]
+    place = host.dir + "/killed"
+    os.mkdir(place)
+    words = "backup", "setup", place, "--recovery", place + ".recovery"
+    setup = lab.begin(*host.enter(lab.JACO, "--root", host.root, *words))
+    lab.wait_for("the container", lambda: os.listdir(place))
+    setup.send_signal(signal.SIGSTOP)
+    lab.wait_for("the repository", lambda: os.path.exists(place + "/config"))
+    setup.kill()
+    assert read_repository() == host.dir + "/storage" and not os.path.exists(place + ".recovery")
+    lab_backup.lower_key_cost(place, place + ".recovery.pending")
+    host.do(*words)
+    assert read_repository() == place and not os.path.exists(place + ".recovery.pending")
+    host.do("backup", "setup", host.dir + "/storage", "--env-file", recovery, "--recovery", recovery)
 
 
 def test_the_keys_stay_out_of_the_project_and_its_image(host, recovery, tmp_path):
