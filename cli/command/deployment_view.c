@@ -68,10 +68,26 @@ static bool deployment_view_needs_others(const struct jaco_view *view, const cha
 	return false;
 }
 
+/* A report also tells whether the cluster has a storage for backups. */
+static const char *const *deployment_view_list_prefixes(const char *deployment,
+							struct jaco_arena *arena)
+{
+	struct jaco_strings all = {.n = 0};
+
+	if (!deployment || jaco_str_starts(JACO_BACKUP_DEPLOYMENT, deployment))
+		return jaco_report_prefixes;
+	for (const char *const *prefix = jaco_report_prefixes; *prefix; prefix++)
+		jaco_strings_add(arena, &all, *prefix);
+	jaco_strings_add(arena, &all, jaco_keys_deployment(arena, JACO_BACKUP_DEPLOYMENT));
+	jaco_strings_add(arena, &all, NULL);
+	return all.items;
+}
+
 int deployment_view_open(struct cli *cli, struct jaco_view *view, const char *deployment,
 			 struct jaco_err *err)
 {
-	int rc = deployment_view_load(cli, view, jaco_report_prefixes, deployment, err);
+	int rc = deployment_view_load(
+		cli, view, deployment_view_list_prefixes(deployment, &cli->arena), deployment, err);
 
 	if (rc < 0 || !deployment || !deployment_view_needs_others(view, deployment))
 		return rc;

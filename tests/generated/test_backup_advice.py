@@ -67,15 +67,18 @@ def test_standby_takes_over_if_the_server_fails_during_a_restore(site):
     assert "the restore of gen/files failed" in site.jaco("status")
 
 
-def test_separate_copies_do_not_count_as_backed_up(site):
-    site.save({"web": app("files:/data", deploy={"mode": "global"})})
+@pytest.mark.parametrize("more, parts", [("protect: true", ""), ("", ", volumes: [files]")])
+def test_separate_copies_do_not_count_as_backed_up(site, more, parts):
+    site.save({"web": app("files:/data", deploy={"mode": "global"})}, more)
     path = pathlib.Path(site.cluster.directory, "jaco.yaml")
-    path.write_text(path.read_text().replace("backup: off", "backup: {drill: off}"))
+    path.write_text(path.read_text().replace("backup: off", "backup: {drill: off%s}" % parts))
     site.jaco("apply", "--wait")
     site.ask_for_run()
     site.runs(SETTLE_S)
     assert site.rows()["files"]["loss"] == "everything" and "only one is backed up" in site.rows()["files"]["note"]
-    assert "data_unprotected" in [row["code"] for row in site.status()["conditions"]]
+    cause, = (row["cause"] for row in site.status()["conditions"] if row["code"] == "data_unprotected")
+    saved, = {run["host"] for run in site.history()}
+    assert set(re.findall(r"\bn\d\b", cause)) == {"n1", "n2", "n3"} - {saved}
 
 
 def test_restore_names_another_deployment_that_switches_too(site):

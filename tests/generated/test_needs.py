@@ -336,3 +336,17 @@ def test_service_that_is_not_covered_takes_over_only_on_request(site, service):
     site.cluster.power(home, True)
     assert "not covered" not in site.apply({"web": service}, "protect: true\n" + STANDBY)
     assert not site.lose(site.node_of("web"))
+
+
+def test_standby_without_its_image_is_an_alarm_until_another_is_released(site):
+    def list_alarms():
+        report = json.loads(site.cluster.jaco("status", "-o", "json")[1])
+        return [row for row in report.get("conditions", ()) if row["code"] == "standby_unfit"]
+    site.apply({"web": app("files:/data", image="registry.test/dropped:1")}, STANDBY)
+    site.wait(120)
+    alarm, = list_alarms()
+    assert "manifest unknown" in alarm["cause"]
+    site.cluster.move_tags()
+    site.jaco(*alarm["commands"][0]["words"][1:], "--wait")
+    site.wait(120)
+    assert not list_alarms()

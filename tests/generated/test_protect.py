@@ -275,12 +275,30 @@ def test_third_server_brings_the_standbys_and_status_names_the_data_until_then(a
     application.jaco("scale", "gen/worker", "2")
     application.wait(SETTLE_S)
     containers = dict(application.running)
-    assert [set(cause.split(", ")) for cause in list_exposed()] == [{"files", "work"}]
+    assert [{name.split()[0] for name in cause.split(", ")} for cause in list_exposed()] == [{"files", "work"}]
     application.cluster.install("n3")
     application.cluster.power("n3", True)
     application.wait(SETTLE_S)
     assert all(application.rows()[name]["standby"] in NODES for name in ("files", "work"))
     assert application.running == containers and not list_exposed()
+
+
+def test_status_names_a_missing_storage_until_the_setup(application, tmp_path):
+    def find_notes(*words):
+        return [row for row in json.loads(application.jaco("status", *words, "-o", "json")).get("conditions", ())
+                if row["code"] == "no_storage"]
+    application.save({"web": app("files:/data")})
+    path = pathlib.Path(application.cluster.directory, "jaco.yaml")
+    path.write_text(path.read_text().replace("backup: off", ""))
+    application.jaco("apply", "--wait")
+    assert "jaco backup setup REPOSITORY" in application.jaco("status")
+    note, = find_notes("gen")
+    application.jaco(*note["commands"][0]["words"][1:-1], "rest:http://storage.test/", "--recovery",
+                     str(tmp_path / "keys"))
+    application.cluster.settle(SETTLE_S, None)
+    assert not find_notes() and not find_notes("gen")
+    assert "jaco-storage-test" not in application.jaco("status")
+    assert [one.name for one in tmp_path.iterdir()] == ["keys"]
 
 
 def test_cache_with_a_volume_in_its_image_moves_like_a_service_without_data(application):

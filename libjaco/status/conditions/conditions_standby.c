@@ -225,6 +225,15 @@ static void standby_add_gap(const struct standby_check *check)
 				      "is unfinished; see `jaco status {name}`");
 }
 
+static void standby_add_no_image(const struct standby_check *check)
+{
+	standby_advise(check,
+		       standby_add(check, JACO_CONDITIONS_STANDBY_UNFIT, check->seen.record->node,
+				   check->seen.copy.no_image),
+		       "fix this; it is retried automatically. If neither a node nor the registry "
+		       "can provide the image, release a newer one with `jaco apply --pull`");
+}
+
 static void standby_add_lag(const struct standby_check *check)
 {
 	const struct jaco_standby_seen *seen = &check->seen;
@@ -246,6 +255,8 @@ static void standby_add_lag(const struct standby_check *check)
 		standby_add_gap(check);
 	else if (started && is_late)
 		standby_add_late(check, problem);
+	else if (record->complete && seen->copy.no_image)
+		standby_add_no_image(check);
 	else if (!record->complete)
 		(void)standby_add(check, JACO_CONDITIONS_STANDBY_COPYING, record->node,
 				  problem ? problem : standby_describe_progress(check));

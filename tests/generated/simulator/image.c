@@ -105,6 +105,10 @@ static void image_model_on_pull(struct request *request)
 	char id[ENGINE_ID_BYTES];
 
 	image_model_resolve(name, id);
+	if (jaco_str_starts(name, REGISTRY "dropped@") && image_model_version(id) == 1) {
+		request_fail(request, JACO_IMAGE_NOT_FOUND, "manifest unknown");
+		return;
+	}
 	if (image_model_is_pulled(id)) {
 		json_object_set_new(request->node->images, id,
 				    json_sprintf("%.*s@%s", (int)strcspn(name, ":@"), name, id));
@@ -175,7 +179,7 @@ void tag_cancel(struct tag_query *query)
 	engine_cancel((struct engine_call *)query);
 }
 
-/* No node builds an image, and the registry keeps all versions. */
+/* No node builds an image, and the registry keeps all versions, except the first of "dropped". */
 static void image_model_on_fetch(struct request *request)
 {
 	struct jaco_err err = JACO_ERR_INIT;

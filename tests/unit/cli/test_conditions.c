@@ -64,7 +64,8 @@ static bool is_command(const char *text, size_t n, struct jaco_err *err)
 /* Only what the reader has to choose is left open, such as a server or a number. */
 static bool is_complete(const char *text, size_t n)
 {
-	static const char *const choices[] = {"HOST", "VOLUME", "DOMAIN", "N", "FILE"};
+	static const char *const choices[] = {"HOST", "VOLUME", "DOMAIN",
+					      "N",    "FILE",   "REPOSITORY"};
 
 	for (size_t at = 1; at < n; at++) {
 		size_t len = strspn(text + at, "ABCDEFGHIJKLMNOPQRSTUVWXYZ");
