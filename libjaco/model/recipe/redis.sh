@@ -45,12 +45,13 @@ directive() {
 	printf %s "$value"
 }
 
+# After a failed save, the server answers PING with MISCONF until the next one succeeds.
 is_ready() {
-	ask ping | grep -qE '^(PONG|NOAUTH)'
+	ask ping | grep -qE '^(PONG|MISCONF|NOAUTH)'
 }
 
 is_loaded() {
-	ask ping | grep -qx PONG
+	ask ping | grep -qE '^(PONG|MISCONF)'
 }
 
 connect() {
@@ -63,7 +64,8 @@ connect() {
 	! is_loaded || return 0
 	for REDISCLI_AUTH in "$(directive requirepass)" "$(setting REDIS_PASSWORD)" "$(setting VALKEY_PASSWORD)" "$given"; do
 		export REDISCLI_AUTH
-		[ "$REDISCLI_AUTH" ] && ask ping 2>/dev/null | grep -qE '^(PONG|LOADING)' && await is_loaded && return
+		[ "$REDISCLI_AUTH" ] && ask ping 2>/dev/null | grep -qE '^(PONG|MISCONF|LOADING)' &&
+			await is_loaded && return
 	done
 	fail "the server needs a password, and neither requirepass nor REDIS_PASSWORD has the right one"
 }
