@@ -30,7 +30,8 @@ def stage(where):
     subprocess.run([os.path.join(SOURCE, "tests", "images", "build"), "-o", where + "/images", "test"], check=True)
     for program in glob.glob(where + "/install/usr/libexec/jaco/jaco-*"):
         name = os.path.basename(program)
-        folder = os.path.join(where, "build", "daemons", "runtimed" if name in ("jaco-copy", "jaco-watchdog") else name[5:])
+        is_helper = name in ("jaco-copy", "jaco-files", "jaco-watchdog")
+        folder = os.path.join(where, "build", "daemons", "runtimed" if is_helper else name[5:])
         os.makedirs(folder, exist_ok=True)
         os.rename(program, os.path.join(folder, name))
     shutil.rmtree(where + "/install")

@@ -9,7 +9,10 @@
 #include "daemons/raftd/data/expected.h"
 #include "daemons/raftd/data/ledger.h"
 #include "daemons/raftd/forward/relay.h"
+#include "daemons/raftd/operation/operation_draft.h"
 #include "daemons/raftd/request/api.h"
+#include "daemons/raftd/request/deployment.h"
+#include "daemons/raftd/admission/feature_gate.h"
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/keys.h"
 #include "libjaco/model/ids.h"
@@ -134,17 +137,54 @@ static int relayed_audit_users(struct raftd *raftd, struct jaco_call *call, cons
 			 : relay_pass(raftd->relay, call, err);
 }
 
+/* Writing a file of a backup needs the rights for a restore of the whole part.  An operation on the
+ * same data could drop the file. */
+static int relayed_check_put(struct raftd *raftd, struct jaco_call *call,
+			     const struct wire_backup_open *open, struct jaco_err *err)
+{
+	const struct wire_operation_submit req = {
+		.deployment = open->deployment, .kind = JACO_OPERATION_RESTORE, .part = open->part};
+	const struct api_facts *facts = api_facts_read(raftd, open->deployment, call->arena, err);
+	struct wire_strs questions = {.n = 0}, warnings = {.n = 0};
+	struct wire_deployment deployment;
+	struct wire_operation plan;
+
+	if (!facts || feature_gate_require(facts, JACO_FEATURE_UPDATES, err) < 0 ||
+	    deploy_read(facts, open->deployment, &deployment, NULL, err) < 0 ||
+	    operation_draft(raftd, facts, call, &req, &deployment, 0, &plan, &questions, &warnings,
+			    err) < 0)
+		return jaco_err_pass(err);
+	JACO_VIEW_FOREACH_RECORD(facts->view, "/operation/", wire_operation, other)
+		for (size_t i = 0; jaco_operation_is_pending(other) && i < plan.volumes.n; i++)
+			if (JACO_FIND(other->volumes.v, other->volumes.n, .from,
+				      plan.volumes.v[i].from))
+				return jaco_err_set(
+					err, JACO_CONFLICT,
+					"the %s of %s/%s is in progress. Try again when it has "
+					"ended",
+					jaco_enum_word(&jaco_operation_kind_enum, other->kind),
+					other->deployment, other->part);
+	return 0;
+}
+
 /* A backup gives access to the data of the deployment. */
 static int relayed_audit_backup(struct raftd *raftd, struct jaco_call *call, const void *request,
 				struct jaco_err *err)
 {
 	const struct wire_backup_open *open = request;
+	const char *what = open->volume    ? "write_volume"
+			   : !open->path   ? NULL
+			   : !open->put    ? "path"
+			   : open->replace ? "replace_path"
+					   : "write_path";
+	const char *which = open->volume ? open->volume : open->path;
 
+	if (open->put && relayed_check_put(raftd, call, open, err) < 0)
+		return jaco_err_pass(err);
 	return relayed_audit(raftd, call, JACO_AUDIT_EXEC,
 			     (const char *const[]){"deployment", open->deployment, "node",
-						   open->node, "read_backup", open->part,
-						   open->volume ? "write_volume" : NULL,
-						   open->volume, NULL},
+						   open->node, "read_backup", open->part, what,
+						   which, NULL},
 			     err);
 }
 

@@ -7,6 +7,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "daemons/runtimed/backup/browse.h"
 #include "daemons/runtimed/backup/grant.h"
 #include "daemons/runtimed/oneoff/once.h"
 #include "daemons/runtimed/prepare/files.h"
@@ -138,6 +139,7 @@ static int backup_write_files(const struct slot *slot, const struct wire_backup_
 	    backup_write_file(dir, "storage", env.data, env.n, err) < 0 ||
 	    backup_write_scripts(dir, err) < 0)
 		return -(int)err->code;
+	browse_install_program(slot->service, dir);
 	if (backup_write_file(dir, BACKUP_ANSWER, "", 0, err) < 0 ||
 	    backup_make_pipe(dir, BACKUP_ASK, err) < 0 ||
 	    (jaco_recipe_may_copy(backup) && backup_make_pipe(dir, BACKUP_COPY, err) < 0) ||

@@ -18,6 +18,7 @@
 #   restored WHEN:AT:ID  record that a restore switched at WHEN to the log's state of AT, or for 0 to backup ID
 #   restores         print these records as JSON
 #   log-*            see log.sh
+#   browse-*         see browse.sh
 #
 # DEPLOYMENT:images instead of the part lists or reads the images of the deployment that no registry has.
 #
@@ -480,6 +481,7 @@ act() {
 		if [ -p /jaco/dump ]; then pipe_dump; else fetch_files "${2:-}" "${3:-}"; fi
 		;;
 	log-open | log-spans | log-fetch) "log_${action#log-}" "$@" ;;
+	browse-*) "browse_${action#browse-}" "$@" ;;
 	directory) database_directory "$@" ;;
 	esac
 }

@@ -32,6 +32,7 @@ struct once {
 	int64_t stuck_ms;                /* monotonic: first seen without its image; 0: never */
 	struct jaco_mount filled;        /* restic restores into it; no target: none */
 	struct wire_backup_storage storage; /* empty: that of the cluster */
+	bool writes_current;             /* @filled is the data that the backup job saves */
 	const struct jaco_service *from; /* NULL: not read yet */
 	struct jaco_service service;     /* @from with our overrides */
 	struct engine_attach *attach;
@@ -361,6 +362,11 @@ const struct wire_backup_storage *once_find_storage(const struct once *once)
 	return once && once->storage.env.n ? &once->storage : NULL;
 }
 
+void once_mount_current(struct once *once)
+{
+	once->writes_current = true;
+}
+
 void once_replace_mounts(struct once *once, const struct jaco_pairs *places)
 {
 	struct jaco_arena *arena = &once->arena;
@@ -573,6 +579,14 @@ static void once_isolate(struct once *once)
 	}
 }
 
+/* The engine must not create the data: it would be empty, and look like the real one. */
+static struct jaco_mount once_make_writable(struct jaco_mount mount)
+{
+	mount.read_only = mount.create_host_path = false;
+	mount.is_external = mount.no_copy = mount.type == JACO_MOUNT_VOLUME;
+	return mount;
+}
+
 const struct jaco_service *once_service(struct once *once, const struct jaco_service *service)
 {
 	struct jaco_service *own = &once->service;
@@ -599,6 +613,8 @@ const struct jaco_service *once_service(struct once *once, const struct jaco_ser
 	if (once->is_stand_in)
 		own->stop_grace_ms = (struct jaco_opt_i64){.is_set = true, .value = ONCE_GRACE_MS};
 	if (service->backup) { /* only reads the backup storage for its caller */
+		if (once->writes_current && service->n_mounts > 0)
+			once->filled = once_make_writable(service->mounts[0]);
 		own->mounts = &once->filled;
 		own->n_mounts = once->filled.target ? 1 : 0;
 		once->slot->has_no_data = own->n_mounts == 0;

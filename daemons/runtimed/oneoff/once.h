@@ -48,6 +48,10 @@ void once_set_storage(struct once *once, const struct wire_dict *env);
 /* Those settings, or NULL.  Accepts NULL. */
 const struct wire_backup_storage *once_find_storage(const struct once *once);
 
+/* Mount the data that a backup job saves, for writing.  The start fails if this node lacks it.
+ * Only right after once_begin(). */
+void once_mount_current(struct once *once);
+
 /* Give a copy volumes or directories that outlive it.  @places maps the sources of its data mounts
  * to engine names or paths, or to "" for a file.  Only right after once_begin(). */
 void once_replace_mounts(struct once *once, const struct jaco_pairs *places);

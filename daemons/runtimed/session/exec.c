@@ -10,6 +10,7 @@
 
 #include <string.h>
 
+#include "daemons/runtimed/backup/browse.h"
 #include "daemons/runtimed/volume/transfer.h"
 #include "daemons/runtimed/oneoff/once.h"
 #include "daemons/runtimed/operation/fill_local.h"
@@ -484,12 +485,16 @@ static void backup_run(struct exec_session *session)
 							   : 3},
 			    env = {.n = 0};
 
+	if (req->path)
+		command = browse_make_command(req, arena);
 	session->once = once_begin(session->job,
 				   &(struct engine_attach_spec){.command = &command, .env = &env},
 				   &ops, session);
 	if (req->volume)
 		once_mount_target(session->once, req->part, req->volume);
 	once_set_storage(session->once, &req->storage);
+	if (req->put)
+		once_mount_current(session->once);
 }
 
 static void backup_on_volume_ready(void *ctx, const char *container, const struct jaco_err *err)
@@ -517,7 +522,7 @@ static int backup_check(struct runtimed *rt, const struct wire_backup_open *req,
 		return jaco_err_set(err, JACO_VALIDATION_FAILED,
 				    "volume: %s is not the path of a directory below /",
 				    req->volume);
-	return runtimed_need_engine(rt, err);
+	return browse_check(rt, req, err) < 0 ? jaco_err_pass(err) : runtimed_need_engine(rt, err);
 }
 
 /* A deleted deployment has no job.  That of the cluster's state can list its backups, which were

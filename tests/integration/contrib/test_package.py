@@ -55,8 +55,9 @@ def test_the_programs_of_the_archive_start_on_glibc_2_34(archive):
     root = archive.parent
     shutil.copytree(done.stdout.strip() + "/glibc/x86_64-conda-linux-gnu/sysroot/lib64", root / "lib64")
     for program in [archive / "bin/jaco", *archive.glob("libexec/jaco/*")]:
-        is_helper = program.name in ("jaco-copy", "jaco-watchdog")
-        done = subprocess.run(["/usr/sbin/chroot", root, "/lib64/ld-linux-x86-64.so.2",
+        is_helper = program.name in ("jaco-copy", "jaco-files", "jaco-watchdog")
+        loader = [] if program.name == "jaco-files" else ["/lib64/ld-linux-x86-64.so.2"]
+        done = subprocess.run(["/usr/sbin/chroot", root, *loader,
                                "/%s" % program.relative_to(root), *([] if is_helper else ["--version"])],
                               env={"LD_BIND_NOW": "1"}, capture_output=True, text=True)
         if is_helper:

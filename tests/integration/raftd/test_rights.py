@@ -400,6 +400,19 @@ def test_rollback_with_data_needs_the_rights_to_its_revision_and_its_parts(lab):
     assert roll_back(lab.confined, "pr-back") and roll_back(lab.privileged, "pr-was")
 
 
+@tries("backup_open.path")
+def test_one_file_needs_the_rights_for_a_restore(lab):
+    params = dict(REQUESTS["backup_open"], path="a", put=True)
+    for rpc in lab.confined, lab.unprivileged, lab.reader:
+        assert not is_admitted(rpc, "backup.open", dict(params, deployment="pr-host", part="etc-app"))
+    lab.confined.call("deploy.apply", jaco=b"{deployment: pr-file, backup: {volumes: [data]}}", compose=COMPOSE)
+    params.update(deployment="pr-file")
+    assert lab.relay(lab.confined, "runtimed", "backup.open", params)["put"]
+    assert not is_admitted(lab.confined_reader, "backup.open", dict(params, put=False))
+    lab.confined.call("operation.submit", deployment="pr-file", kind="restore", part="data", confirmed=True)
+    fails("conflict", "restore of pr-file/data is in progress", lambda: lab.confined.call("backup.open", **params))
+
+
 @tries("apply.anonymous")
 def test_anonymous_volume_is_imported_only_from_an_own_volume(lab):
     params = dict(REQUESTS["apply"], anonymous={"old": "web:/old"})

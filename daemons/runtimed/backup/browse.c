@@ -1,0 +1,89 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "daemons/runtimed/backup/browse.h"
+
+#include <limits.h>
+#include <unistd.h>
+
+#include "daemons/runtimed/oneoff/once.h"
+#include "libjaco/base/log.h"
+#include "libjaco/base/path.h"
+#include "libjaco/base/str.h"
+#include "libjaco/io/fs.h"
+#include "libjaco/model/manifest/compose/compose.h"
+
+#define PROGRAM     "jaco-files"
+#define PROGRAM_MAX (64u << 20)
+#define PUT         "browse-put"
+
+static bool browse_is_plain(const char *path)
+{
+	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
+	const char *whole = jaco_arena_printf(&arena, "/%s", path);
+
+	return jaco_str_eq(path, ".") ||
+	       (*path && !strchr(path, '\n') &&
+		jaco_str_eq(whole, jaco_compose_clean_path(&arena, whole)));
+}
+
+int browse_check(struct runtimed *rt, const struct wire_backup_open *req, struct jaco_err *err)
+{
+	const struct jaco_backup *backup;
+
+	if ((req->files || req->put) && (!req->path || !req->snapshot))
+		return jaco_err_set(err, JACO_VALIDATION_FAILED, "name a path and a snapshot");
+	if (!req->path)
+		return 0;
+	if (req->volume || req->create || req->confirm || req->images || req->spans ||
+	    req->restores || (req->files && req->put))
+		return jaco_err_set(err, JACO_VALIDATION_FAILED,
+				    "path: the request asks for two things");
+	if (!browse_is_plain(req->path))
+		return jaco_err_set(err, JACO_VALIDATION_FAILED,
+				    "path: it must be relative, without . and ..");
+	backup = once_find_backup(rt, req->deployment, req->part);
+	if (req->put && (!backup || backup->kind != JACO_BACKUP_VOLUME))
+		return jaco_err_set(err, JACO_VALIDATION_FAILED, "%s/%s is not backed up as files",
+				    req->deployment, req->part);
+	return 0;
+}
+
+struct jaco_strings browse_make_command(const struct wire_backup_open *req,
+					struct jaco_arena *arena)
+{
+	struct jaco_strings command = {.n = 0};
+
+	jaco_strings_add(arena, &command,
+			 req->put        ? PUT
+			 : req->files    ? "browse-list"
+			 : req->snapshot ? "browse-read"
+					 : "browse-versions");
+	jaco_strings_add(arena, &command,
+			 jaco_arena_printf(arena, "%s/%s", req->deployment, req->part));
+	jaco_strings_add(arena, &command, req->path);
+	if (req->snapshot)
+		jaco_strings_add(arena, &command, req->snapshot);
+	if (req->put)
+		jaco_strings_add(arena, &command, req->replace ? "replace" : "put");
+	return command;
+}
+
+/* The program is installed beside runtimed. */
+void browse_install_program(const struct jaco_service *job, const char *dir)
+{
+	jaco_auto(jaco_buf) struct jaco_buf program = JACO_BUF_INIT;
+	char self[PATH_MAX] = "", from[PATH_MAX], to[PATH_MAX];
+	struct jaco_err err = JACO_ERR_INIT;
+
+	if (job->backup->is_drill ? job->backup->kind == JACO_BACKUP_STATE
+				  : job->command.n == 0 || !jaco_str_eq(job->command.items[0], PUT))
+		return;
+	if (readlink("/proc/self/exe", self, sizeof(self) - 1) < 0)
+		self[0] = '\0';
+	(void)jaco_str_format(from, sizeof(from), "%.*s" PROGRAM,
+			      (int)(jaco_path_name(self) - self), self);
+	(void)jaco_str_format(to, sizeof(to), "%s/" PROGRAM, dir);
+	if (jaco_fs_read(from, PROGRAM_MAX, &program, &err) < 0 ||
+	    jaco_fs_replace_cache(to, program.data, program.n, 0644, &err) < 0)
+		JACO_LOG_FAILURE(JACO_LOG_INFO, "cannot give a backup job " PROGRAM, &err,
+				 KV_STR(service, job->name));
+}

@@ -1,0 +1,110 @@
+# SPDX-License-Identifier: Apache-2.0
+# The part of script.sh that works on one file or directory of a backup.  PATH is relative to the volume, or ".", and
+# "latest" is the latest backup that has it.
+#
+#   browse-versions PATH                    print a line of JSON for each backup that has it, newest first
+#   browse-list PATH ID|latest              print it and its entries, as restic's JSON
+#   browse-read PATH ID|latest              print the file, or a tar archive of the directory
+#   browse-put PATH ID|latest put|replace   write it to the data in use at /data; prints restic's progress, and the
+#                                           result of files/put.h
+#
+# The last three begin with the line of `announce`.
+# shellcheck disable=SC2154
+
+# Run jaco-files, without the keys of the storage.  /jaco may not allow programs.
+run_jaco_files() {
+	cp /jaco/jaco-files /tmp/jaco-files
+	chmod 755 /tmp/jaco-files
+	env -i /tmp/jaco-files "$@"
+}
+
+# Set $file to PATH $1 in a snapshot, and $pattern to what matches only that.
+set_file() {
+	file=/data/$1
+	[ "$1" != . ] || file=/data
+	pattern=$(printf '%s\n' "$file" | sed 's/[][\\*?]/\\&/g')
+}
+
+# find_file all|first|sum OPTION...: print "ID MODE BYTES DATE TIME" of $pattern for all backups that have it, or for
+# the newest one.  Except for "first", BYTES includes all below a directory.  restic reads no other directories than
+# those and their parents.
+find_file() (
+	set -o pipefail
+	export TZ=UTC
+	wanted=$1
+	shift
+	rm -f /tmp/enough
+	{ restic find "$wait" --long "$@" "$pattern" 2>/tmp/errors || [ -e /tmp/enough ]; } | {
+		awk -v wanted="$wanted" '
+			function finish() {
+				if (mode) printf "%s %s %.0f %s\n", id, mode, bytes, time
+				mode = ""
+			}
+			/^Unable to load tree/ {print "a directory of the backup cannot be read" >"/tmp/errors"; exit 1}
+			/^Found matching entries in snapshot / {
+				if (mode && wanted != "all") exit 3
+				finish()
+				id = $6; bytes = 0
+				next
+			}
+			!id || NF < 7 {next}
+			!mode {mode = $1; time = $5 " " $6}
+			{bytes += $4}
+			wanted == "first" || (wanted == "sum" && mode !~ /^d/) {exit 3}
+			END {finish()}' && exit
+		[ $? != 3 ] || : >/tmp/enough
+		killall restic 2>/dev/null || true # it removes its lock, which it would not after SIGPIPE
+		wc -c >/dev/null
+		[ -e /tmp/enough ]
+	} && exit
+	cat /tmp/errors >&2
+	exit 1
+)
+
+# open_file PATH ID|latest first|sum: set $id, $mode and $bytes, and announce them.
+open_file() {
+	set_file "$1"
+	open_backup "$2"
+	if [ "$2" = latest ]; then
+		tagged '' find_file "$3" >/tmp/file
+	else
+		require_files
+		find_file "$3" --snapshot "$id" >/tmp/file
+	fi
+	if ! read -r id mode size _ </tmp/file; then
+		if [ "$2" = latest ]; then echo "no backup of $part has $1"; else echo "backup $2 of $part does not have $1"; fi >&2
+		exit 66 # BROWSE_NO_PATH in cli/backup/browse.c
+	fi
+	choose_backup "$id"
+	bytes=$size
+	case $mode in d*) kind=dir ;; *) kind='file' ;; esac
+	announce "$id" "$bytes" "$(ask time "$all_names" "$id")" "$kind"
+}
+
+browse_versions() {
+	set_file "$1"
+	list_backups
+	tagged '' find_file all >/tmp/file
+	awk '{printf "{\"backup\":\"%s\",\"bytes\":%s,\"mtime\":\"%sT%sZ\"}\n", $1, $3, $4, $5}' /tmp/file
+}
+
+browse_list() {
+	open_file "$1" "$2" first
+	restic ls "$wait" --json "$id" "$file"
+}
+
+browse_read() {
+	open_file "$1" "$2" sum
+	if [ "$1" = . ] && [ "$kind" = dir ]; then dump "$id:/data" /; else dump "$id:${file%/*}/" "/${file##*/}"; fi
+}
+
+# restic would follow the links in the volume, and write files in place.  So it restores to a directory of this
+# container.  A database needs its journal.
+browse_put() {
+	open_file "$1" "$2" sum
+	require_room $((2 * bytes))
+	export RESTIC_PROGRESS_FPS=2
+	restic restore "$wait" --json --sparse --exclude-xattr security.selinux --target /tmp/restored "$id" \
+		--include "$pattern" --include "$pattern-wal" --include "$pattern-journal"
+	run_jaco_files "$3" /tmp/restored/data /data "$1"
+}
