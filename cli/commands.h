@@ -14,6 +14,7 @@ CLI_RUN(backups_run);
 CLI_RUN(backups_drill);
 CLI_RUN(backups_prune);
 CLI_RUN(backups_list);
+CLI_RUN(browse_files);
 CLI_RUN(restore_run);
 
 /* cluster/ */

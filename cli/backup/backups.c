@@ -5,6 +5,7 @@
  * A node fetches the backups from the storage; this command only relays them. */
 #include "cli/backup/backups.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #include "cli/backup/storage.h"
@@ -193,6 +194,20 @@ void backups_keep_error(struct cli *cli, struct jaco_err *why, struct jaco_err *
 		out_say(cli, "%s", err->text);
 	*err = *why;
 	jaco_err_clear(why);
+}
+
+int backups_add_advice(struct jaco_err *err, const char *fmt, ...)
+{
+	char advice[sizeof(err->text)];
+	size_t used = strlen(err->text);
+	va_list args;
+
+	va_start(args, fmt);
+	(void)vsnprintf(advice, sizeof(advice), fmt, args);
+	va_end(args);
+	if (!jaco_str_format(err->text + used, sizeof(err->text) - used, ". %s", advice))
+		err->text[used] = '\0';
+	return jaco_err_pass(err);
 }
 
 /* Run all parts, even after one has failed. */

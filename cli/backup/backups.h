@@ -41,3 +41,7 @@ int backups_read_rows(struct cli *cli, const char *node, const struct backup_par
 
 /* Move @why to @err, for the exit status, and print the error that it replaces. */
 void backups_keep_error(struct cli *cli, struct jaco_err *why, struct jaco_err *err);
+
+/* Append a sentence to @err, unless it would be cut.  A hint is too short for commands with paths.
+ * Returns the negated code. */
+int backups_add_advice(struct jaco_err *err, const char *fmt, ...) JACO_PRINTF(2, 3);

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "cli/backup/backups.h"
+#include "cli/backup/browse.h"
 #include "cli/backup/spans.h"
 #include "cli/command/deployment_view.h"
 #include "cli/commands.h"
@@ -80,8 +81,11 @@ int backups_list(struct cli *cli, struct jaco_err *err)
 	struct backup_parts parts;
 	const char *hidden = NULL;
 	size_t n_denied = 0;
-	int rc = backups_find_parts(cli, cli_arg(cli, 0), &parts, err);
+	int rc;
 
+	if (cli_opt(cli, "path"))
+		return browse_list_versions(cli, err);
+	rc = backups_find_parts(cli, cli_arg(cli, 0), &parts, err);
 	if (rc < 0 && err->code != JACO_PATH_NOT_FOUND)
 		return rc;
 	list_add_deleted(cli, cli_arg(cli, 0), &parts);

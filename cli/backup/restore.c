@@ -3,13 +3,13 @@
  * restore.c - jaco backup restore: has the cluster restore a backup over the current data or next
  * to it, or writes the backup to a file. */
 #include <string.h>
-#include <unistd.h>
 
 #include "cli/backup/ages.h"
 #include "cli/backup/clone.h"
 #include "cli/backup/missing.h"
 #include "cli/backup/restore_aside.h"
 #include "cli/backup/restore_choose.h"
+#include "cli/backup/restore_path.h"
 #include "cli/backup/spans.h"
 #include "cli/backup/undo.h"
 #include "cli/command/ask.h"
@@ -21,31 +21,7 @@
 #include "cli/volume/operation.h"
 #include "libjaco/base/assert.h"
 #include "libjaco/base/str.h"
-#include "libjaco/io/sock.h"
 #include "libjaco/rules/operation.h"
-
-static int restore_copy_to_fd(struct channel *channel, int fd, struct jaco_err *err)
-{
-	char data[32768];
-	int64_t n;
-
-	while ((n = channel_read_some(channel, data, sizeof(data), err)) > 0)
-		if (jaco_fd_write(fd, data, (size_t)n, -1) < 0)
-			return jaco_err_errno(err, "cannot write the backup");
-	return (int)n;
-}
-
-static int restore_write_file(struct channel *channel, const char *path, struct jaco_err *err)
-{
-	int fd;
-
-	if (jaco_str_eq(path, "-"))
-		return restore_copy_to_fd(channel, STDOUT_FILENO, err);
-	fd = stream_create_output(path, err);
-	if (fd < 0)
-		return fd;
-	return stream_close_output(fd, path, restore_copy_to_fd(channel, fd, err), err);
-}
 
 /* raftd warns about a standby too, but only after --yes has answered all questions. */
 static const char *restore_mention_standby(struct cli *cli, const struct restore *restore)
@@ -150,6 +126,27 @@ static void restore_say_result(struct cli *cli, const struct restore *restore,
 	operation_say_loss(cli, done);
 }
 
+/* A restore needs room for a second copy.  The record of an operation has only a message. */
+static void restore_hint_room(struct cli *cli, const struct restore *restore, struct jaco_err *err)
+{
+	const char *command = jaco_arena_printf(
+		&cli->arena, "jaco backup restore %s/%s%s%s", restore->part->deployment,
+		restore->part->name, restore->id ? " --id " : "", restore->id ? restore->id : "");
+
+	if (!strstr(err->text, "disk space for the copy") && !strstr(err->text, "has no room") &&
+	    !strcasestr(err->text, "no space left"))
+		return;
+	if (restore->backup->kind == JACO_BACKUP_VOLUME)
+		(void)backups_add_advice(
+			err,
+			"To restore only what is lost, run `%s --path PATH`. To download the "
+			"backup, run `%s --output FILE`",
+			command, command);
+	else
+		(void)backups_add_advice(err, "To download the %sdump, run `%s --output FILE`",
+					 restore->id ? "" : "latest ", command);
+}
+
 static void restore_conclude(struct cli *cli, const struct restore *restores,
 			     const struct wire_operation *all, size_t n, struct jaco_err *err)
 {
@@ -161,8 +158,10 @@ static void restore_conclude(struct cli *cli, const struct restore *restores,
 		has_data |= all[i].switched != 0;
 		if (all[i].switched)
 			restore_say_result(cli, &restores[i], &all[i]);
-		if (operation_check(&all[i], &why) < 0)
-			backups_keep_error(cli, &why, err);
+		if (operation_check(&all[i], &why) >= 0)
+			continue;
+		restore_hint_room(cli, &restores[i], &why);
+		backups_keep_error(cli, &why, err);
 	}
 	if (n == 0 || !restores->is_fresh)
 		return;
@@ -252,7 +251,7 @@ static int restore_part_to_file(struct cli *cli, const struct backup_part *part,
 	int rc = channel_open_backup(&channel, cli, &open, err);
 
 	if (rc >= 0)
-		rc = restore_write_file(&channel, path, err);
+		rc = stream_download(&channel, path, 0, err);
 	channel_close(&channel);
 	return rc;
 }
@@ -399,6 +398,8 @@ int restore_run(struct cli *cli, struct jaco_err *err)
 	int64_t ms;
 	int rc = 0;
 
+	if (cli_opt(cli, "path"))
+		return restore_path_run(cli, err);
 	if (cli_opt(cli, "cancel"))
 		return operation_cancel(cli, JACO_OPERATION_RESTORE, ref, err);
 	if (!ref && !cli_opt(cli, "missing"))

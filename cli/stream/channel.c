@@ -53,6 +53,7 @@ static void channel_on_output(void *ctx, const void *event)
 		channel_save_stderr(channel, output->data.data, output->data.n);
 		return;
 	}
+	channel->status = output->status;
 	if (output->status > 0)
 		jaco_err_set(&channel->err, JACO_CONTAINER_EXITED, "%s",
 			     *channel->last_stderr ? channel->last_stderr : "the command failed");
@@ -111,10 +112,23 @@ static void channel_on_progress(struct jaco_timer *timer, void *ctx)
 	double seconds =
 		(double)jaco_time_diff_ms(jaco_loop_now(&channel->cli->loop), channel->since) /
 		1000;
+	double done = (double)(channel->n_reported ? channel->n_reported : channel->n_moved) / 1e6;
+	double total = (double)channel->total / 1e6;
 
-	fprintf(stderr, "\r%.1f MB, %.1f MB/s \033[K", (double)channel->n_moved / 1e6,
-		(double)channel->n_moved / 1e6 / seconds);
+	if (total > 0 && total >= done) /* an archive is larger than its files */
+		fprintf(stderr, "\r%.1f of %.1f MB, %.1f MB/s \033[K", done, total, done / seconds);
+	else
+		fprintf(stderr, "\r%.1f MB, %.1f MB/s \033[K", done, done / seconds);
 	jaco_timer_arm(timer, PROGRESS_MS);
+}
+
+void channel_show_progress(struct channel *channel, uint64_t total)
+{
+	channel->total = total;
+	if (channel->progress.is_armed || !isatty(STDERR_FILENO) || channel->cli->is_quiet)
+		return;
+	channel->since = jaco_loop_now(&channel->cli->loop);
+	jaco_timer_arm(&channel->progress, PROGRESS_MS);
 }
 
 const char *channel_amount(const struct channel *channel)
@@ -135,9 +149,7 @@ static void channel_init(struct channel *channel, struct cli *cli, const char *n
 	jaco_signal_start(&cli->loop, &channel->ended[0], SIGINT, channel_on_signal, channel);
 	jaco_signal_start(&cli->loop, &channel->ended[1], SIGTERM, channel_on_signal, channel);
 	jaco_timer_init(&cli->loop, &channel->progress, channel_on_progress, channel);
-	channel->since = jaco_loop_now(&cli->loop);
-	if (isatty(STDERR_FILENO) && !cli->is_quiet)
-		jaco_timer_arm(&channel->progress, PROGRESS_MS);
+	channel_show_progress(channel, 0);
 }
 
 /* Call @method with @req, and wait until the node has opened the session. */

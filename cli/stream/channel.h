@@ -16,6 +16,9 @@ struct channel {
 	uint32_t uid,
 		gid;      /* of the container's program, once a path is open for writing; 0: root */
 	uint64_t n_moved; /* bytes sent or received */
+	uint64_t n_reported; /* shown instead, if the peer only reports what it does; or 0 */
+	uint64_t total;      /* expected bytes; 0: unknown */
+	uint32_t status;     /* exit status of the command */
 
 	uint64_t number; /* sequence number of the next chunk */
 	unsigned n_in_flight;
@@ -59,6 +62,9 @@ int channel_write(struct channel *channel, const void *data, size_t n, struct ja
 
 /* Send EOF and wait until the peer confirms that it received everything. */
 int channel_finish(struct channel *channel, struct jaco_err *err);
+
+/* Show the progress on a terminal, also for a separate connection.  @total may be 0. */
+void channel_show_progress(struct channel *channel, uint64_t total);
 
 /* A prefix for the success message: "12.3 MB ", or "" for a very small transfer. */
 const char *channel_amount(const struct channel *channel);

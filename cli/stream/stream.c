@@ -6,6 +6,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "libjaco/base/str.h"
 #include "libjaco/io/sock.h"
 
 #define CHUNK_BYTES 32768
@@ -95,4 +96,29 @@ int stream_close_output(int take_fd, const char *path, int rc, struct jaco_err *
 	if (rc < 0)
 		(void)unlink(path);
 	return rc;
+}
+
+static int stream_copy_to_fd(struct channel *channel, int fd, uint64_t total, struct jaco_err *err)
+{
+	char data[CHUNK_BYTES];
+	int64_t n;
+
+	if (!isatty(fd))
+		channel_show_progress(channel, total);
+	while ((n = channel_read_some(channel, data, sizeof(data), err)) > 0)
+		if (jaco_fd_write(fd, data, (size_t)n, -1) < 0)
+			return jaco_err_errno(err, "cannot write the backup");
+	return (int)n;
+}
+
+int stream_download(struct channel *channel, const char *path, uint64_t total, struct jaco_err *err)
+{
+	int fd;
+
+	if (jaco_str_eq(path, "-"))
+		return stream_copy_to_fd(channel, STDOUT_FILENO, total, err);
+	fd = stream_create_output(path, err);
+	if (fd < 0)
+		return fd;
+	return stream_close_output(fd, path, stream_copy_to_fd(channel, fd, total, err), err);
 }

@@ -23,3 +23,8 @@ int stream_create_output(const char *path, struct jaco_err *err);
 /* Flush and close that file, and return the result @rc of writing it, or a new error.  After any
  * error it is deleted, since a part would look complete. */
 int stream_close_output(int take_fd, const char *path, int rc, struct jaco_err *err);
+
+/* Write the rest of @channel to that file, or for "-" to stdout, and show the progress.  @total is
+ * the expected size; 0: unknown. */
+int stream_download(struct channel *channel, const char *path, uint64_t total,
+		    struct jaco_err *err);

@@ -65,7 +65,7 @@ static const struct unit *cell_find_unit(const char *name)
 
 static void cell_add_number(struct jaco_buf *out, const char *name, long long value)
 {
-	const struct unit *unit = cell_find_unit(name);
+	const struct unit *unit = cell_find_unit(jaco_str_eq(name, "bytes") ? "_bytes" : name);
 	double amount = (double)value;
 	size_t i = 0;
 
@@ -175,11 +175,13 @@ static const char *grid_short_id(struct jaco_arena *arena, const char *cell)
 	return jaco_arena_strndup(arena, cell + strlen(prefix), IMAGE_ID_BYTES);
 }
 
-/* Most absent numbers mean 0.  These are absent until a member has been heard. */
+/* Most absent numbers mean 0.  These are absent until a member has been heard, or for what has no
+ * size. */
 static bool cell_is_unknown(const struct jaco_desc *desc, const struct jaco_field *field,
 			    const void *row)
 {
-	return (jaco_str_eq(field->name, "skew_ms") || jaco_str_eq(field->name, "lag")) &&
+	return (jaco_str_eq(field->name, "skew_ms") || jaco_str_eq(field->name, "lag") ||
+		jaco_str_eq(field->name, "bytes")) &&
 	       !jaco_field_is_set(desc, (size_t)(field - desc->fields), row);
 }
 

@@ -49,6 +49,7 @@ fuzz_deps = {
     'snapshots': [dep_runtimed],
     'restored': [dep_cli],
     'owner': [dep_cli],
+    'part_path': [dep_cli],
     'when': [dep_cli],
 }
 

@@ -132,6 +132,20 @@ def restore_previous(act):
     restore(act, "db", act.company.backups["db"][-2])
 
 
+@step(ALONE, applies=is_running)
+def restore_one_file(act):
+    """Customers do not see its directory, so the ledger stays right."""
+    text, inside = "logo-%d" % next(act.company.release_numbers), "jaco exec shop/files -- sh -c 'cd /srv/uploads; %s'"
+    unkilled(act, inside % ("mkdir -p .own; echo %s >.own/logo" % text))
+    unkilled(act, "jaco backup run shop/uploads")
+    unkilled(act, inside % "rm -r .own")
+    before = containers(act.company, "shop/files")
+    act.insist("jaco backup restore shop/uploads --path /srv/uploads/.own/logo")
+    act.expect("the file", lambda: text in unkilled(act, inside % "cat .own/logo"))
+    if not act.is_disturbed and containers(act.company, "shop/files") != before:
+        raise Violation(5, "the restore of one file replaced the running service")
+
+
 @step(applies=is_running)
 def restore_mistyped(act):
     before = act.expect("a database", lambda: containers(act.company, "shop/db"))

@@ -20,6 +20,7 @@ SHOWN = {
                                                      "waiting"},
     "condition_row": {"is_fault"}, "raft_beat": {"caught_up"}, "server_row": {"package", "daemons"},
     "image_place": {"size_bytes"}, "run_row": {"took", "exit"}, "port_row": {"only_on"},
+    "saved_row": {"modified"}, "saved_file": {"modified"},
     "volume_row": {"data_of"}, "protection_row": {"loss"}}
 # These only carry values from one table to the next.
 CARRIERS = ("libjaco/model/manifest/", "libjaco/wire/records.c", "libjaco/daemon/config.c")

@@ -278,6 +278,15 @@ def test_the_last_dump_is_restored(admin, example):
              lambda: admin.desk.run("jaco backup list shop/db 2>&1").count("to any time from") > 1, PATIENCE_S)
 
 
+@task("RESTORE ONE FILE")
+def test_a_deleted_upload_is_restored(admin, example):
+    admin.do("jaco exec shop/web -- cp /etc/shop.conf /srv/uploads/logo.png")
+    admin.do("jaco backup run shop/uploads")
+    admin.do("jaco exec shop/web -- rm /srv/uploads/logo.png")
+    admin.follow(example)
+    assert admin.do("jaco exec shop/web -- cat /srv/uploads/logo.png") == "currency EUR"
+
+
 @task("GIVE A LAPTOP OR A TEAMMATE ACCESS")
 def test_a_teammate_uses_a_token(admin, example):
     line = re.search(r"jaco (context import .*)", admin.follow(example)[0])[1]

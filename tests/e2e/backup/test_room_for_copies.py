@@ -69,6 +69,7 @@ def test_copy_goes_to_a_node_with_room_or_ends_before_the_disk_is_full(tmp_path)
         assert not by.condition("container_exited")
         refused = by.jaco("backup", "restore", "shop/db", "--yes")
         assert refused.returncode != 0 and "%s lacks " % home.name in refused.stderr, refused
+        assert "`jaco backup restore shop/db --output FILE`" in refused.stderr
 
         leave_free(home, 300)
         by.apply(lab.write_manifest(by, "shop", APP, OVERLAY % GROWING_LOAD))

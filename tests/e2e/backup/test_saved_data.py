@@ -1,10 +1,12 @@
 # SPDX-License-Identifier: Apache-2.0
 """Backups of databases and volumes, with the real restic.  Later tests use the backups of earlier ones."""
+import contextlib
 import json
 import os
 import pathlib
 import re
 import signal
+import sqlite3
 import subprocess
 import time
 
@@ -73,7 +75,7 @@ def test_a_drill_follows_the_first_backup_and_a_new_image(host):
     host.do("backup", "run", "shop")
     lab.wait_for("the first drills", lambda: drills("db") == drills("uploads") == ["succeeded"], 180)
     assert "check passed: first" in host.do("logs", "shop/drill-db")
-    assert "read 1 MB back" in host.do("logs", "shop/drill-uploads")
+    assert "read 1 of 1 MB back" in host.do("logs", "shop/drill-uploads")
     host.apply(lab.write_manifest(host, "shop", APP, OVERLAY))
     lab.wait_for("the drill of the new image", lambda: drills("db") == ["succeeded"] * 2, 180)
     assert drills("uploads") == ["succeeded"]
@@ -102,6 +104,56 @@ def test_volume_is_restored(host):
     assert "restored on n1" in said and "the previous data is kept" in said
     assert inside(host, "web", "cat /srv/a /srv/deep/b; ls /srv; stat -c '%a %u' /srv") \
         == "one\ntwo\na\ndeep\n700 33\n"
+
+
+def test_one_file_is_listed_downloaded_and_restored_in_place(host):
+    name = "new [1]*/é $HOME\\.txt"
+    write = "cd /srv; mkdir 'new [1]*'; printf one >'%s'; chown -R 33:34 new*; chmod 640 new*/*" % name
+    inside(host, "web", write)
+    host.do("backup", "run", "shop/uploads")
+    inside(host, "web", "rm -r /srv/new*")
+    host.do("backup", "run", "shop/uploads")
+    before = leftovers(host)
+    saved, = host.get("backup", "list", "shop/uploads", "--path", "/srv/" + name)
+    assert saved["bytes"] == 3 and saved["id"] == list_stored(host, "shop/uploads")[1]
+    row, = host.get("backup", "files", "shop/uploads", "new [1]*")
+    assert (row["path"], row["mode"], row["owner"], row["backup"]) == (name, "-rw-r-----", "33:34", saved["id"])
+    assert re.search(r"293.0KiB .* big", host.do("backup", "files", "shop/uploads", "deep"))
+
+    restore = "backup", "restore", "shop/uploads", "--path"
+    assert host.do(*restore, name, "--output", "-") == "one"
+    host.do(*restore, "deep", "--output", host.dir + "/deep.tar")
+    assert lab.sh("tar", "-tf", host.dir + "/deep.tar").split() == ["deep/b", "deep/big"]
+    assert "restored 1 file on n1" in host.do(*restore, name)
+    assert inside(host, "web", "cd /srv; stat -c '%a %u:%g' new* new*/*; cat new*/*") == "755 33:34\n640 33:34\none"
+
+    inside(host, "web", "rm -r /srv/new* /srv/deep/big; echo changed >/srv/deep/b")
+    terminal = Terminal(host, *restore, "/srv/deep")
+    terminal.expect(r"deep/b differs .*\[y/N\]")
+    assert inside(host, "web", "cat /srv/deep/b; wc -c </srv/deep/big") == "changed\n300000\n"
+    terminal.type("y\n")
+    assert terminal.exit_status() == 0 and inside(host, "web", "cat /srv/deep/b") == "two\n"
+    assert leftovers(host) == before and "replace_path" in host.do("audit", "-o", "json")
+
+    for status, why, *argv in ((66, "no backup of shop/uploads has d*", *restore, "d*"), (65, '".."', *restore, "../a"),
+                               (65, "is a dump", "backup", "files", "shop/db")):
+        refused = host.jaco(*argv)
+        assert refused.returncode == status and why in refused.stderr, refused
+
+
+def test_a_drill_finds_a_damaged_sqlite_database(host, tmp_path):
+    with contextlib.closing(sqlite3.connect(tmp_path / "notes")) as db:
+        db.executescript("create table notes as select zeroblob(50000)")
+    host.do("cp", str(tmp_path / "notes"), "shop/web:/srv/[my] $notes")
+    host.do("backup", "run", "shop/uploads")
+    assert "checked 1 SQLite database" in host.do("backup", "drill", "shop/uploads")
+    inside(host, "web", "dd if=/dev/zero of='/srv/[my] $notes' bs=4096 seek=5 count=1 conv=notrunc")
+    host.do("backup", "run", "shop/uploads")
+    failed = host.jaco("backup", "drill", "shop/uploads")
+    assert failed.returncode != 0 and "[my] $notes is damaged" in failed.stdout + failed.stderr, failed
+    inside(host, "web", "rm /srv/*notes")
+    host.do("backup", "run", "shop/uploads")
+    assert "SQLite" not in host.do("backup", "drill", "shop/uploads")
 
 
 def test_latest_and_older_dumps_can_be_restored(host):
@@ -169,6 +221,9 @@ def test_volumes_with_a_device_are_restored_there_and_as_another_application(hos
     overlay = OVERLAY.replace("shop", "bound").replace("retries: 0", "drill: off")
     host.apply(lab.write_manifest(host, "bound", compose, overlay))
     host.do("backup", "run", "bound")
+    (disk / "uploads/dump").unlink()
+    host.do("backup", "restore", "bound/uploads", "--path", "dump")
+    assert (disk / "uploads/dump").read_text() == "old\n"
     for path in disk.glob("*/dump"):
         path.write_text("new\n")
     for name, options in ("bound", ["--yes"]), ("bound-old", ["--as", "bound-old"]):
@@ -217,8 +272,13 @@ def test_host_directory_is_exchanged_for_its_backup_and_kept(host):
     with open(host.dir + "/pid", encoding="ascii") as file:
         engine = file.read().strip()
     subprocess.run(["nsenter", "-m", "-t", engine, "mount", "-t", "tmpfs", "-o", "size=100k", "none", path], check=True)
+    r = host.jaco("backup", "restore", part, "--path", "/srv/b")
+    assert r.returncode != 0 and "No space left" in r.stderr, r
+    host.do(*r.stderr.split("run: jaco ")[1].replace("FILE", host.dir + "/b").split())
+    assert os.path.getsize(host.dir + "/b") == 200000
     r = host.jaco("backup", "restore", part)
     assert r.returncode != 0 and path + " is incomplete: " in r.stderr and "No space left" in r.stderr, r
+    assert "`jaco backup restore %s --path PATH`" % part in r.stderr
     subprocess.run(["nsenter", "-m", "-t", engine, "umount", path], check=True)
     host.do("delete", "files", "--yes", "--wait")
 

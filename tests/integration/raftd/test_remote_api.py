@@ -49,7 +49,7 @@ COMMANDS = {
     "cert list": [], "cert renew": ["x.example.com"], "cert import": None, "cert remove": ["x.example.com"],
     "exec": None, "run": None, "port-forward": None, "cp": None, "dial-stdio": None, "volume list": [],
     "backup setup": None, "backup drill": None, "backup key": None, "backup run": None, "backup list": None,
-    "backup restore": None, "backup prune": None,
+    "backup restore": None, "backup prune": None, "backup files": None,
     "loss dismiss": ["shop"], "loss export": ["shop/web"], "loss open": ["shop/web", "--as", "lost"],
     # those of backups are in test_saved_data.py, and these
     "volume export": None, "volume import": None, "volume move": None, "volume remove": None, "import": None,     # test_exec.py and others of e2e
