@@ -3,6 +3,7 @@
 import { confirm, operations } from "./actions.js";
 import { addBackup, addStandby } from "./amend.js";
 import { ACTIONS, actions, button, field, h, table, whenRead } from "./dom.js";
+import { browse } from "./files.js";
 import { masked } from "./mask.js";
 import { STATE, fetched, findDeployment, mayChange, mayCreate, model, seesCluster, servicesOf } from "./model.js";
 import { explain, read, readLines, run } from "./run.js";
@@ -177,7 +178,8 @@ function cells(row, name, sizes) {
     !standby && writer && model.nodes.length > 1 ? [state("no standby", "idle"), need("Add a standby", addStandby)] : standbyCell(standby),
     actions(mayChange() && [PROMOTABLE.includes(standby?.state) && act("Promote", promote, row.deployment + "/" + standby.service),
       row.isUnused && !row.isKept && !operations(row.deployment).length && button("Delete", () => removeVolume(row.volumes[0], size), { class: "risky", "aria-label": "Delete " + ref + " on " + row.volumes[0].node }),
-      row.backup && [act("Back up", backUp), row.backup.has_drill && act("Drill", drill), row.deployment !== STATE && act("Restore", restore)]])];
+      row.backup && [act("Back up", backUp), row.backup.has_drill && act("Drill", drill), row.kind === "files" && act("Browse", () => browse(ref, describe)),
+        row.deployment !== STATE && act("Restore", restore)]])];
 }
 
 // @name: the deployment; without it, all.

@@ -136,6 +136,10 @@ def test_volume_is_listed_with_its_size_backed_up_and_restored(cluster, page, ad
     click(page, "Back up shop/files")
     assert "shop/files: backup complete" in finish(page, "Back up")
     wait_for("its age", lambda: re.search(r"n2\s+3 MB\s+\d+ \w+ ago", page.text()))
+    run("echo changed >/data/note")
+    for label in "Browse shop/files", "Restore note", "Restore", "Continue":
+        click(page, label)
+    assert "restored 1 file on n2" in finish(page) and run("cat /data/note") == "saved\n"
     run("echo damaged >/data/note")
     click(page, "Restore shop/files")
     assert "restored on n2" in finish(page, "Restore")
