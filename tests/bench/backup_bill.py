@@ -31,17 +31,17 @@ MINIO, PORT, RELAY_PORT, DELAY_S = "/var/tmp/jaco-minio", 9000, 9001, 0.1
 VOLUMES, CHANGING, INDEXES = "abcde", "abc", 1500
 KEEP = ["--keep-daily", "7", "--keep-weekly", "4", "--keep-monthly", "6", "--keep-last", "3"]
 KEYS = {"AWS_ACCESS_KEY_ID": "benchmark", "AWS_SECRET_ACCESS_KEY": "benchmark", "RESTIC_PASSWORD": "benchmark"}
-REQUEST = re.compile(rb"(GET|HEAD|PUT|POST|DELETE) /\S* HTTP/1\.1\r\n")
+REQUEST = re.compile(rb"(GET|HEAD|PUT|POST|DELETE) /\w+/?(\?|[a-z]*)\S* HTTP/1\.1\r\n")
 
 
 def relay(address, log):
-    """Writes a line for each piece of data: whether it begins a request, and its size."""
+    """Writes a line for each piece of data: its size, and the kind of the request that it begins."""
     def copy(source, target):
         with contextlib.suppress(OSError):
             while data := source.recv(1 << 16):
-                is_request = bool(REQUEST.match(data))
-                os.write(out, b"%d %d\n" % (is_request, len(data)))
-                time.sleep(DELAY_S * is_request)
+                request = REQUEST.match(data)
+                os.write(out, b"%d %s\n" % (len(data), b"/".join(request.groups()) if request else b""))
+                time.sleep(DELAY_S if request else 0)
                 target.sendall(data)
             target.shutdown(socket.SHUT_WR)
     out = os.open(log, os.O_WRONLY | os.O_APPEND | os.O_CREAT)
@@ -89,10 +89,12 @@ class Bench:
         threading.Thread(target=watch, daemon=True).start()
         yield
         done.set()
-        rows = [list(map(int, line.split())) for line in self.log.read_bytes()[start:].splitlines()]
-        cost = self.costs[who][what] = (sum(row[0] for row in rows), sum(row[1] for row in rows), max(peaks))
-        print("%s, %s: %d requests, %.1f MB, peak %d MB, %d s" % (
-            who, what, cost[0], cost[1] / 1e6, cost[2] / 1e6, time.monotonic() - began), flush=True)
+        rows = [line.split() for line in self.log.read_text()[start:].splitlines()]
+        kinds = collections.Counter(row[1].replace("GET/?", "LIST") for row in rows if row[1:])
+        cost = self.costs[who][what] = (kinds.total(), sum(int(row[0]) for row in rows), max(peaks))
+        print("%s, %s: %d requests, %.1f MB, peak %d MB, %d s\n  %s" % (
+            who, what, cost[0], cost[1] / 1e6, cost[2] / 1e6, time.monotonic() - began,
+            ", ".join("%s %d" % pair for pair in kinds.most_common())), flush=True)
 
     def add_history(self, key):
         """As late in the day, before the prune."""
@@ -132,7 +134,7 @@ class Bench:
 
     def play_hour(self, what):
         def has_ended():
-            time.sleep(1)
+            time.sleep(2)
             now = self.list_runs()
             return all(new != old and all(run["state"] != "running" for run in new) for new, old in zip(now, before)) and now
         self.hours += 1
@@ -140,6 +142,7 @@ class Bench:
         before = self.list_runs()
         with self.measure("JACO", what):
             self.clock.shift(self.hours * 3700)
+            self.host.do("node", "label", "n1", "hour=%d" % self.hours)     # so that schedd plans at once
             runs = lab.wait_for("the hourly runs", has_ended, 1200)
         assert all(run["state"] == "succeeded" for job in runs for run in job), runs
         with self.measure("restic", what):

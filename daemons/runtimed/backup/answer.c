@@ -44,16 +44,6 @@ static void answer_old(const struct asked *asked, struct jaco_buf *out)
 			snapshots_is_prune_due(&asked->all, asked->now_ms));
 }
 
-static void answer_this_hour(const struct asked *asked, struct jaco_buf *out)
-{
-	size_t n = 0;
-
-	for (size_t i = 0; i < asked->all.n; i++)
-		n += asked->all.v[i].kind == SNAPSHOT_BACKUP &&
-		     asked->all.v[i].time_ms / HOUR_MS == asked->now_ms / HOUR_MS;
-	jaco_buf_printf(out, "%zu\n", n);
-}
-
 /* Ages count from the latest backup, which therefore stays whatever the clock says. */
 static void answer_hourly_old(const struct asked *asked, struct jaco_buf *out)
 {
@@ -129,7 +119,6 @@ static const struct {
 	{"log-last", 0, answer_log_last},   {"log-spans", 0, answer_log_spans},
 	{"log-plan", 2, answer_log_plan},   {"log-old", 1, answer_log_old},
 	{"time", 0, answer_time},           {"hourly-old", 0, answer_hourly_old},
-	{"this-hour", 0, answer_this_hour},
 };
 
 static bool answer_read_numbers(char **rest, size_t n, struct asked *asked)

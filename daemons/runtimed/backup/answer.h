@@ -5,7 +5,6 @@
  *   find PART ID|latest     "ID BYTES files|dump"; nothing if there is no such backup
  *   time PART ID|latest     when that backup was made, in milliseconds
  *   old PART                "SHRINK PRUNE": snapshots_find_shrink(), and 1 if a prune is due
- *   this-hour PART          the number of backups since the full hour
  *   hourly-old PART         the ids of the expired hourly backups, and of old marks of prunes
  *   rejected                the ids in the output of `restic forget --dry-run`
  *   log-last PART           "WHOLE BYTES FIELDS...": 1 if the last group can be restored, the size

@@ -75,20 +75,24 @@ expire_backups() {
 	tagged '' expire --host jaco --group-by $group_by "$@" --keep-last "$recent"
 }
 
-# remove_old OPTION...: after judge_size.  The state is saved after each change, so most of its runs leave this out.
-# Its first run of an hour does what other jobs have left, and waits for those that begin with it if a prune is due.
+# remove_old OPTION...: after judge_size.  The state's job waits longer for a prune: it is the last resort.
 remove_old() {
 	seconds=15 prune=
-	[ "$is_prune_due" = 0 ] || [ "$shrink" != 0 ] || prune=prune
-	if [ "$part" != jaco-backup/state ]; then
-		[ "$shrink" != 0 ] || expire_backups "$@"
-	elif [ "$(ask this-hour "$part")" -le 1 ]; then
-		[ -z "$prune" ] || seconds=120
-		[ "$shrink" != 0 ] || { [ -z "$prune" ] && [ $(($(date +%s) / 3600 % 6)) != 0 ]; } || expire_backups "$@"
-	elif [ "$prune" ]; then
+	if [ "$shrink" = 0 ]; then
 		expire_backups "$@"
-	elif [ ! -s /tmp/expired ]; then
-		return 0
+		[ "$is_prune_due" = 0 ] || prune=prune
+		[ "$part$prune" != jaco-backup/stateprune ] || seconds=120
 	fi
 	remove_expired $seconds $prune || [ $? = 11 ]
+}
+
+# The state is saved every hour and after each change.  Most of these runs only remove what other jobs have left.
+tidy_state() {
+	if [ "$(find /cache/parts/state -mmin -360 2>/dev/null)" ]; then
+		remove_expired 15 || [ $? = 11 ]
+		return
+	fi
+	judge_size
+	remove_old "$@"
+	[ "$shrink" != 0 ] || touch /cache/parts/state 2>/dev/null || true
 }

@@ -438,9 +438,13 @@ save() {
 	fi
 	[ "${HOURLY:-}" ] || [ ! -p /jaco/images ] || save_images
 	shrink=0
-	{ [ "${HOURLY:-}" ] && has_kept_size; } || judge_size
-	remember_files
-	[ "${HOURLY:-}" ] || remove_old "$@"
+	if [ "$part" = jaco-backup/state ]; then
+		tidy_state "$@"
+	else
+		{ [ "${HOURLY:-}" ] && has_kept_size; } || judge_size
+		remember_files
+		[ "${HOURLY:-}" ] || remove_old "$@"
+	fi
 	exit_if_shrunk
 }
 

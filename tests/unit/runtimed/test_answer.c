@@ -95,7 +95,6 @@ static const struct {
 	/* hourly backups go after two days, also if no more are made */
 	{"f1=db,1,9 92=db,2,9 93=db,4,9 f4=db,51,9", "hourly-old db", 51, "92"},
 	{"f1=db,1,9 92=db,2,9", "hourly-old db", 99, ""},
-	{"d1=db,2,9 d2=db,3,9 e1=jaco.pruned,3,1 d3=db,3,9", "this-hour db", 3, "2"},
 	/* a prune is due once a day */
 	{"d1=db,1,9 d2=db,24,9", "old db", 24, "0 0"},
 	{"d1=db,1,9 d2=db,25,9", "old db", 25, "0 1"},
