@@ -175,7 +175,7 @@ def test_uploads_return_with_a_pulled_image_and_stay_with_a_built_one(gen, image
     for number in 1, 2:
         gen.save({**release(number, image=image, ONLY_LOGS=1), **database}, PROTECT)
         said = gen.run("apply")     # no time passes: the simulator has no model of the log
-    assert ("backed up first: files, pages\n" in said) == ("files" in parts)      # the database has its log
+    assert ("backed up first: db, files, pages\n" in said) == ("files" in parts)
     plan = json.loads(gen.run("rpc", "deploy.rollback_data", '{"deployment": "gen", "to": 1}'))
     assert sorted(part["name"] for part in plan["parts"]) == parts
 

@@ -6,6 +6,7 @@
 #include "libjaco/model/imageref.h"
 #include "libjaco/model/manifest/data/pieces.h"
 #include "libjaco/model/recipe/recipe.h"
+#include "libjaco/rules/archive.h"
 
 static const struct jaco_backup *update_get_part(const struct jaco_service *job)
 {
@@ -94,6 +95,15 @@ static bool update_may_back_up(const struct apply *apply)
 	       feature_gate_is_open(apply->facts, JACO_FEATURE_UPDATES);
 }
 
+/* A log restores nothing until its base backup is complete, as just after a restore. */
+static bool update_has_log(const struct apply *apply, const struct jaco_backup *backup)
+{
+	const struct wire_obs_archive *seen =
+		jaco_archive_find(apply->facts->view, apply->old.name, backup->part);
+
+	return backup->log_ms && seen && seen->saved && !seen->gap && !seen->problem;
+}
+
 /* A part that is new in this release has nothing to return to. */
 void update_decide(struct apply *apply)
 {
@@ -118,7 +128,7 @@ void update_decide(struct apply *apply)
 		if (!before)
 			continue;
 		wire_strs_add(&apply->next.converts, all.v[i], apply->arena);
-		if (wire_strs_has(&pulled, all.v[i]) && !before->log_ms)
+		if (wire_strs_has(&pulled, all.v[i]) && !update_has_log(apply, before))
 			wire_strs_add(&apply->backups, all.v[i], apply->arena);
 	}
 }

@@ -16,8 +16,8 @@ static const char *const census_prefixes[] = {
 	"/replica/",       "/rollout/",  "/route/",    "/serial/",        "/standby/",
 	"/subnet/",        "/tcproute/", "/upgraded/", JACO_DATA_PREFIXES};
 
-static const char *const census_topics[] = {"engine",   "ingress",  "liveness", "places",
-					    "requests", "standbys", "volumes"};
+static const char *const census_topics[] = {"archives", "engine",   "ingress",  "liveness",
+					    "places",   "requests", "standbys", "volumes"};
 
 /* --- stored records --- */
 

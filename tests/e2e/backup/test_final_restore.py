@@ -93,6 +93,7 @@ def test_offered_time_has_a_file_for_each_row_also_after_new_backups(shop):
 def test_update_is_taken_back_with_its_rows_and_files_and_brought_back(shop):
     def read():
         return shop.tokens(), set(shop.by.do("exec", "shop/web", "--", "ls", "/data").split())
+    shop.wait_saved(1)
     shop.write(2)
     shop.by.do("backup", "run", "shop/uploads")
     before = read()

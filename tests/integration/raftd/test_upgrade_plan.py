@@ -104,3 +104,11 @@ def test_plan_names_the_last_backup_of_a_database_that_upgrades_in_place(node):
                                       "succeeded": int(time.time() - 3.5 * 3600) * 1000})
     assert "its last backup is 3h old" in effect("mariadb:11.4")
     assert "undo" not in effect("mariadb:10.11.9")
+
+
+@pytest.mark.parametrize("log, backups", [({"saved": 1}, None), ({}, ["db"]), ({"saved": 1, "gap": True}, ["db"])])
+def test_update_needs_no_dump_only_while_the_log_is_saved(node, log, backups):
+    shop = Shop(node, "log%d" % len(log), "postgres:15.1", "protect: true")
+    node.rpc("runtimed").call("obs.put", key="/obs/node/n1/archives", value=msgpack.packb(
+        {"archives": [{"deployment": shop.name, "service": "db", **log}]}))
+    assert shop.apply("postgres:15.2").get("backups") == backups
