@@ -69,7 +69,8 @@ drill_databases() {
 	read -r chosen bytes </tmp/sizes
 	[ -s /tmp/databases ] || return 0
 	require_room "$chosen"
-	restic restore "$wait" --quiet --exclude-xattr '*' --include-file /tmp/databases --target /tmp/drilled "$1"
+	restic restore "$wait" --quiet --exclude-xattr '*' --include-file /tmp/databases \
+		--target /tmp/drilled "$1" >/dev/null
 	root=/tmp/drilled/data
 	[ -d $root ] || root=/tmp/drilled # the part is a single file
 	chmod -R u+rwX /tmp/drilled
