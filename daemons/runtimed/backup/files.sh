@@ -159,7 +159,9 @@ save_copy() (
 save_in_place() {
 	began=$(($(date +%s) - 2))
 	sync -f /data || true
+	earlier=1 # than a copy that replaces it in an update
 	save_volume /data
+	earlier=0
 	list_changed $began
 }
 

@@ -133,7 +133,7 @@ restic() {
 back_up() (
 	set -o pipefail
 	export RESTIC_PROGRESS_FPS=0.1
-	[ -z "${UPDATE:-}" ] || set -- --time "$(date -d "@$UPDATE" '+%Y-%m-%d %H:%M:%S')" "$@"
+	[ -z "${UPDATE:-}" ] || set -- --time "$(date -d "@$((UPDATE - ${earlier:-0}))" '+%Y-%m-%d %H:%M:%S')" "$@"
 	restic backup "$wait" --quiet --host "$host" --group-by tags "$@" | while read -r line; do
 		case $line in \[[0-9]*:[0-9][0-9]\]*) echo "$part: $line" ;; esac
 	done
@@ -205,8 +205,9 @@ snapshots() {
 	tagged '' restic snapshots --no-lock --json "$@"
 }
 
+# The snapshot of an update is dated back.
 newest() {
-	snapshots --latest 1 >/tmp/list
+	snapshots --latest 1 ${UPDATE:+--host "$host"} >/tmp/list
 	ask find "$all_names" latest | cut -d ' ' -f 1
 }
 

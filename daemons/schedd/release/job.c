@@ -341,6 +341,10 @@ static void job_update_run(struct jobs *jobs, size_t i)
 	} else if (turns_yield_to_restore(pass->world, pass->service)) {
 		job_end_run(jobs, i, JACO_RUN_STOPPED, -1, "a restore has begun: it runs again");
 		job_repeat_run(jobs, i, 0);
+	} else if (hourly_is_update_due(pass->world, pass->service, &jobs->cron.hourly)) {
+		/* it would go on reading while the release converts the data */
+		job_end_run(jobs, i, JACO_RUN_STOPPED, -1, "an update has begun: it runs again");
+		job_repeat_run(jobs, i, 0);
 	} else if (is_hourly && hourly_is_too_late(pass->plan, pass->world, &jobs->cron.hourly)) {
 		job_end_run(jobs, i, JACO_RUN_STOPPED, -1, "it took longer than a minute");
 	} else if (is_hourly &&
