@@ -145,8 +145,10 @@ const char *grant_take(struct slot *slot, bool is_removal)
 	struct grant *grant = rt->grant;
 	int64_t now = runtimed_now(rt);
 
-	if (!grant_is_open(rt) || (is_removal && grant_has_restore(rt)))
+	if (is_removal && grant_has_restore(rt))
 		return "no";
+	if (!grant_is_open(rt))
+		return "never";
 	grant_sweep(rt);
 	if (grant->slot && (grant->slot != slot || grant->is_revoked))
 		return "no";

@@ -9,8 +9,7 @@
  * BACKUP_GRANT changes, and lock.sh ends restic when that has not happened for 30 seconds.  Another
  * node takes the right when it has seen no write for a minute.  No clocks are compared.
  *
- * Each function returns "wait" until the cluster has stored its change.  While a member has an
- * older version, nobody gets the right. */
+ * Each function returns "wait" until the cluster has stored its change.  */
 #pragma once
 
 #include "daemons/runtimed/slot/slot.h"
@@ -21,7 +20,8 @@
  * one: its original may still run. */
 void grant_name_cluster(const struct runtimed *rt, char out[static GRANT_NAME_BYTES]);
 
-/* "yes", "no" or "wait".  The right for a removal ends as soon as a restore reads the storage. */
+/* "yes", "no", "wait", or "never" while a member has an older version.  The right for a removal
+ * ends as soon as a restore reads the storage. */
 const char *grant_take(struct slot *slot, bool is_removal);
 
 void grant_release(struct slot *slot);

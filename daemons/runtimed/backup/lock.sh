@@ -28,17 +28,22 @@ guard_grant() {
 	kill "$(cat /tmp/granted/pid)" && sleep 5 && kill -KILL "$(cat /tmp/granted/pid)"
 }
 
-# take_grant [removal].  Two scripts may run in the container of a log.
+# take_grant [removal].  Two scripts may run in the container of a log.  While the cluster grants nothing, nobody
+# removes a lock either.  Snapshots are then removed without the right, and $guard is empty.
 take_grant() {
 	mkdir /tmp/granted 2>/dev/null || return
-	if [ "$(settle /dev/null grant "$@")" = yes ]; then
+	guard=
+	case $(settle /dev/null grant "$@")${1:-} in
+	yes*)
 		guard_grant >/dev/null 2>&1 </dev/null &
 		guard=$!
-		return
-	fi
-	guard=
-	release_grant
-	return 1
+		;;
+	neverremoval) ;;
+	*)
+		release_grant
+		return 1
+		;;
+	esac
 }
 
 release_grant() {
