@@ -52,7 +52,7 @@ remove_now() {
 
 # Set $shrink, in percent, and $is_prune_due.  /tmp/list then has the snapshots of the part.
 judge_size() {
-	tagged .confirmed tagged .restored snapshots --tag jaco.pruned >/tmp/list
+	tagged .confirmed tagged .restored tagged .repaired snapshots --tag jaco.pruned >/tmp/list
 	ask old "$all_names" >/tmp/found
 	read -r shrink is_prune_due </tmp/found
 }

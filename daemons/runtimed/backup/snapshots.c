@@ -71,7 +71,8 @@ static enum snapshot_kind snapshots_read_kind(const char *tag, const char *part)
 					       [SNAPSHOT_BASE] = ":base",
 					       [SNAPSHOT_LOG] = ":log",
 					       [SNAPSHOT_CONFIRMED] = ".confirmed",
-					       [SNAPSHOT_RESTORED] = ".restored"};
+					       [SNAPSHOT_RESTORED] = ".restored",
+					       [SNAPSHOT_REPAIRED] = ".repaired"};
 
 	while (*part) {
 		size_t n = strcspn(part, ",");
@@ -243,7 +244,7 @@ unsigned snapshots_find_shrink(const struct snapshots *all)
 
 		if (one->kind == SNAPSHOT_BACKUP)
 			snapshots_add_size(&sizes, one);
-		sizes.is_restored |= one->kind == SNAPSHOT_RESTORED;
+		sizes.is_restored |= one->kind == SNAPSHOT_RESTORED || one->kind == SNAPSHOT_REPAIRED;
 		if (one->kind == SNAPSHOT_CONFIRMED)
 			sizes = (struct sizes){.is_files = sizes.is_files,
 					       .refilled_ms = sizes.refilled_ms};

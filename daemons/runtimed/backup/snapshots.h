@@ -13,13 +13,15 @@
 #define SNAPSHOTS_ID_DIGITS    16
 #define SNAPSHOTS_SHORT_DIGITS 8
 
-/* By the tag: PART, PART:base, PART:log, PART.confirmed, PART.restored or jaco.pruned. */
+/* By the tag: PART, PART:base, PART:log, PART.confirmed, PART.restored, PART.repaired or
+ * jaco.pruned. */
 enum snapshot_kind {
 	SNAPSHOT_BACKUP,
 	SNAPSHOT_BASE,
 	SNAPSHOT_LOG,
 	SNAPSHOT_CONFIRMED,
 	SNAPSHOT_RESTORED,
+	SNAPSHOT_REPAIRED, /* single files were restored */
 	SNAPSHOT_PRUNED,
 	SNAPSHOT_KIND_END
 };

@@ -90,6 +90,7 @@ static const struct {
 	{"f1=db,1,5000000 92=db,2,0 93=db,3,5000000 94=db,4,0 f5=db,5,0", "old db", 6, "0 0"},
 	{"f1=db,1,5000000 92=db,2,0 c1=db.restored,2,1 93=db,3,5000000 94=db,4,0", "old db", 6,
 	 "100 0"},
+	{"f1=db,1,100 f2=db,2,0 c1=db.repaired,2,1 f3=db,3,100 f4=db,4,0", "old db", 6, "100 0"},
 	{"f1=db,1,100 f2=db,2,0 f3=db,3,100 e1=jaco.pruned,90,1 f4=db,99,0", "old db", 99, "100 0"},
 	{"e1=jaco.pruned,1,1 e2=jaco.pruned,25,1 d1=db,26,9", "hourly-old db", 26, "e1"},
 	/* hourly backups go after two days, also if no more are made */
