@@ -5,11 +5,14 @@
 #include <unistd.h>
 
 #include "daemons/runtimed/oneoff/once.h"
+#include "daemons/runtimed/slot/slot.h"
 #include "libjaco/base/log.h"
 #include "libjaco/base/path.h"
 #include "libjaco/base/str.h"
+#include "libjaco/daemon/keys.h"
 #include "libjaco/io/fs.h"
 #include "libjaco/model/manifest/compose/compose.h"
+#include "libjaco/model/recipe/recipe.h"
 
 #define PROGRAM     "jaco-files"
 #define PROGRAM_MAX (64u << 20)
@@ -25,9 +28,32 @@ static bool browse_is_plain(const char *path)
 		jaco_str_eq(whole, jaco_compose_clean_path(&arena, whole)));
 }
 
+/* The database server that writes the files of @backup; or NULL. */
+static const char *browse_find_server(struct runtimed *rt, const char *deployment,
+				      const struct jaco_backup *backup)
+{
+	const struct spec *spec =
+		spec_get(&rt->specs, rt->view, deployment,
+			 jaco_keys_find_deployment(rt->view, deployment)->revision);
+
+	for (size_t i = 0; spec && spec->manifest && i < spec->manifest->n_services; i++) {
+		const struct jaco_service *service = &spec->manifest->services[i];
+		const struct jaco_recipe *recipe = service->job ? NULL : jaco_recipe_find(service);
+
+		for (size_t k = 0; recipe && !recipe->is_sqlite && k < service->n_mounts; k++)
+			if (jaco_mounts_role(service, &service->mounts[k]) == JACO_MOUNTS_DATA &&
+			    !jaco_mounts_is_outside_dump(service, &service->mounts[k]) &&
+			    jaco_str_eq(service->mounts[k].source,
+					backup->path ? backup->path : backup->part))
+				return service->name;
+	}
+	return NULL;
+}
+
 int browse_check(struct runtimed *rt, const struct wire_backup_open *req, struct jaco_err *err)
 {
 	const struct jaco_backup *backup;
+	const char *server;
 
 	if ((req->files || req->put) && (!req->path || !req->snapshot))
 		return jaco_err_set(err, JACO_VALIDATION_FAILED, "name a path and a snapshot");
@@ -44,6 +70,13 @@ int browse_check(struct runtimed *rt, const struct wire_backup_open *req, struct
 	if (req->put && (!backup || backup->kind != JACO_BACKUP_VOLUME))
 		return jaco_err_set(err, JACO_VALIDATION_FAILED, "%s/%s is not backed up as files",
 				    req->deployment, req->part);
+	server = req->put ? browse_find_server(rt, req->deployment, backup) : NULL;
+	if (server)
+		return jaco_err_set(
+			err, JACO_CONFLICT,
+			"single files would damage the database of %s/%s. Download them "
+			"with --output FILE, or restore all of it without --path",
+			req->deployment, server);
 	return 0;
 }
 

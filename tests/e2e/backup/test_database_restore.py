@@ -123,6 +123,8 @@ def test_backups_of_files_are_restored_after_the_change_to_dumps(host, tmp_path,
     sql("create table t select 1 n; select 1")
     host.do("backup", "run", name)
     sql("update t set n = 2; select 1")
+    if name == "volume":
+        assert "damage the database" in host.jaco("backup", "restore", "volume/data", "--path", "blog", "--yes").stderr
     apply()
     saved = lab_backup.backups(host, name + "/db")[0]["id"]
     if name == "directory":
