@@ -353,7 +353,6 @@ struct setup {
 	struct wire_strs nodes; /* that are reachable */
 	bool had_storage, has_tester;
 	bool has_old_node; /* it can test only the stored settings */
-	bool is_created;   /* the repository exists */
 	struct jaco_signal interrupt;
 };
 
@@ -441,7 +440,6 @@ static int storage_probe_nodes(struct setup *setup, const char *deployment, stru
 		open.create = i == 0;
 		if (storage_probe_node(setup->cli, &open, err) < 0)
 			return jaco_err_pass(err);
-		setup->is_created = true;
 	}
 	return 0;
 }
@@ -538,17 +536,13 @@ static int storage_replace(struct setup *setup, const char *path, const char *pe
 			   struct jaco_err *err)
 {
 	jaco_auto(jaco_buf) struct jaco_buf text = JACO_BUF_SECRET(0);
-	bool is_resumed = jaco_fs_exists(pending);
 
 	storage_render_recovery(&setup->storage.env, &text);
 	if (storage_check_recovery(path, &text, err) < 0 || storage_survey(setup, err) < 0 ||
 	    storage_write_recovery(pending, &text, err) < 0)
 		return jaco_err_pass(err);
-	if ((setup->has_old_node ? storage_test_stored : storage_test)(setup, err) < 0) {
-		if (!is_resumed && !setup->is_created)
-			(void)unlink(pending);
-		return jaco_err_wrap(err, "backups are not set up");
-	}
+	if ((setup->has_old_node ? storage_test_stored : storage_test)(setup, err) < 0)
+		return jaco_err_wrap(err, "backups are not set up"); /* the repository may exist */
 	if (storage_write_recovery(path, &text, err) < 0)
 		return jaco_err_pass(err);
 	return setup->has_old_node ? 0 : storage_store(setup, err);
