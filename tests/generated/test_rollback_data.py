@@ -229,3 +229,14 @@ def test_release_continues_without_its_backup(gen, status, takes, why):
     said = gen.apply(release(2), PROTECT)
     assert "without a new backup of gen/files: " + why in said and "Its latest backup is" in said
     assert gen.releases("web") == [2]
+
+
+def test_backup_that_would_overlap_an_update_is_ended_and_repeated(gen):
+    install(gen)
+    gen.cluster.ask("backups", 0, 3600)
+    gen.run("rpc", "job.run", '{"deployment": "gen", "service": "backup-files"}')
+    gen.cluster.settle(30, None)
+    gen.cluster.ask("backups", 0, 2)
+    gen.apply(release(2), PROTECT)
+    runs = gen.get("job", "history", "gen/backup-files")
+    assert [run["state"] for run in runs] == ["succeeded", "succeeded", "stopped", "succeeded"]
