@@ -139,10 +139,12 @@ static int backups_run_part(struct cli *cli, const struct backup_part *part, boo
 				    ref);
 	rc = job_run(cli, job, err);
 	if (rc == JACO_BACKUP_SHRANK && !is_drill)
-		return jaco_err_set(err, JACO_CONFLICT,
-				    "%s: backup complete, but the data is less than half as large "
-				    "as before. Check it, then run: jaco backup prune %s",
-				    ref, ref);
+		return jaco_err_set(
+			err, JACO_CONFLICT,
+			"%s: backup complete, but the data is less than half as large "
+			"as before. For the earlier backups, run: jaco backup list %s. If "
+			"that is intended, run: jaco backup prune %s",
+			ref, ref, ref);
 	if (rc == JACO_BACKUP_NO_ROOM && is_drill)
 		return jaco_err_set(
 			err, JACO_CONFLICT,
@@ -270,14 +272,14 @@ static void backups_fill_row(struct cli *cli, const struct backup_part *part, co
 {
 	const char *id = json_string_value(json_object_get(item, "short_id"));
 	const char *time = json_string_value(json_object_get(item, "time"));
+	const char *host = json_string_value(json_object_get(item, "hostname"));
 	int64_t ms = 0;
 
 	(void)jaco_rfc3339_parse(time ? time : "", &ms);
 	*row = (struct wire_saved_row){
 		.part = jaco_arena_printf(&cli->arena, "%s/%s", part->deployment, part->name),
 		.id = jaco_arena_strdup(&cli->arena, id ? id : "-"),
-		.hourly = jaco_str_eq(json_string_value(json_object_get(item, "hostname")),
-				      JACO_BACKUP_HOURLY_HOST),
+		.hourly = jaco_str_eq(host, JACO_BACKUP_HOURLY_HOST),
 		.time = (uint64_t)ms};
 	JACO_SET(row, saved_row, bytes,
 		 (uint64_t)json_integer_value(json_object_get(json_object_get(item, "summary"),

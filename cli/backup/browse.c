@@ -249,9 +249,14 @@ static void browse_add_version(struct cli *cli, const struct backup_rows *all, c
 
 int browse_list_versions(struct cli *cli, struct jaco_err *err)
 {
-	static const struct out_column columns[] = {{"PART", "part"},         {"ID", "id"},
-						    {"AGE", "time"},          {"SIZE", "bytes"},
-						    {"MODIFIED", "modified"}, {NULL, NULL}};
+	static const struct out_column columns[] = {
+		{"PART", "part"},
+		{"ID", "id"},
+		{"AGE", "time"},
+		{"SIZE", "bytes"},
+		{"MODIFIED", "modified"},
+		{"TAKEN", "time", .is_extra = true, .is_date = true},
+		{NULL, NULL}};
 	struct backup_rows all = {.n = 0}, rows = {.n = 0};
 	struct browse browse;
 	json_t *line;

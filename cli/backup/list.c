@@ -14,7 +14,12 @@
 #include "libjaco/rules/copies.h"
 
 static const struct out_column backup_columns[] = {
-	{"PART", "part"}, {"ID", "id"}, {"AGE", "time"}, {"SIZE", "bytes"}, {NULL, NULL}};
+	{"PART", "part"},
+	{"ID", "id"},
+	{"AGE", "time"},
+	{"SIZE", "bytes"},
+	{"TAKEN", "time", .is_extra = true, .is_date = true},
+	{NULL, NULL}};
 
 /* Add the parts of deleted deployments that @ref names. */
 static void list_add_deleted(struct cli *cli, const char *ref, struct backup_parts *parts)

@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "cli/command/when.h"
 #include "cli/terminal/text.h"
 #include "libjaco/base/str.h"
 #include "libjaco/status/report/report.h"
@@ -139,6 +140,14 @@ static void cell_add_range_end(struct jaco_buf *out, const struct jaco_field *fi
 		jaco_buf_printf(out, "-%u", last);
 }
 
+static void cell_add_date(struct jaco_buf *out, const struct jaco_field *field, const void *row)
+{
+	char text[WHEN_BYTES];
+
+	when_render(text, *(const uint64_t *)(const void *)((const char *)row + field->offset));
+	jaco_buf_add_str(out, text);
+}
+
 static const char *cell_color(const char *cell)
 {
 	static const struct {
@@ -200,7 +209,9 @@ static void grid_fill(struct grid *grid, struct jaco_arena *arena, const struct 
 			const struct jaco_field *field = table_find_field(desc, columns[c].field);
 			const char *row = (const char *)rows + r * desc->size, *text;
 
-			if (field && !cell_is_unknown(desc, field, row))
+			if (field && columns[c].is_date)
+				cell_add_date(&cell, field, row);
+			else if (field && !cell_is_unknown(desc, field, row))
 				table_add_cell(&cell, field, row);
 			if (columns[c].last)
 				cell_add_range_end(&cell, table_find_field(desc, columns[c].last),

@@ -13,6 +13,7 @@ struct out_column {
 	const char *field;
 	const char *last; /* field that ends the range starting at @field, unless it is 0 */
 	bool is_extra;    /* shown only if it has values and fits */
+	bool is_date;     /* a time is shown in full */
 };
 
 /* Append a table to @out, regardless of cli->format.  If it is wider than cli->width, empty columns

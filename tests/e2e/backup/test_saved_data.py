@@ -116,6 +116,7 @@ def test_one_file_is_listed_downloaded_and_restored_in_place(host):
     before = leftovers(host)
     saved, = host.get("backup", "list", "shop/uploads", "--path", "/srv/" + name)
     assert saved["bytes"] == 3 and saved["id"] == list_stored(host, "shop/uploads")[1]
+    assert re.search(saved["id"] + r" .* \d{4}-\d\d-\d\d \d\d:\d\d", host.do("backup", "list", "shop/uploads"))
     row, = host.get("backup", "files", "shop/uploads", "new [1]*")
     assert (row["path"], row["mode"], row["owner"], row["backup"]) == (name, "-rw-r-----", "33:34", saved["id"])
     assert re.search(r"293.0KiB .* big", host.do("backup", "files", "shop/uploads", "deep"))
