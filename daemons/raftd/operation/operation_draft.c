@@ -482,6 +482,24 @@ int operation_draft_guests(const struct api_facts *facts, const struct jaco_call
 	return 0;
 }
 
+/* Backup jobs switch too, but users do not think of them as services. */
+static void draft_warn_of_guests(const struct operation_draft *draft)
+{
+	const struct wire_strs *guests = &draft->out->guests;
+	const char *first = NULL;
+	size_t n = 0;
+
+	for (size_t i = 0; i < guests->n; i++)
+		if (!strstr(guests->v[i], "/" JACO_BACKUP_JOB) &&
+		    !strstr(guests->v[i], "/" JACO_DRILL_JOB) && n++ == 0)
+			first = guests->v[i];
+	if (guests->n > 0)
+		draft_warn(draft, jaco_arena_printf(draft->call->arena,
+						    "%s%s this data too, and will switch with it.",
+						    first ? first : guests->v[0],
+						    n > 1 ? " and other services use" : " uses"));
+}
+
 int operation_draft(struct raftd *raftd, const struct api_facts *facts, struct jaco_call *call,
 		    const struct wire_operation_submit *req,
 		    const struct wire_deployment *deployment, uint64_t id,
@@ -521,11 +539,6 @@ int operation_draft(struct raftd *raftd, const struct api_facts *facts, struct j
 	out->patience_ms = JACO_MIN(out->patience_ms, (uint64_t)PATIENCE_MAX_MS);
 	if (kind->ask)
 		kind->ask(&draft);
-	if (out->guests.n > 0)
-		draft_warn(&draft, jaco_arena_printf(call->arena,
-						     "%s%s this data too, and will switch with it.",
-						     out->guests.v[0],
-						     out->guests.n > 1 ? " and other services use"
-								       : " uses"));
+	draft_warn_of_guests(&draft);
 	return 0;
 }
