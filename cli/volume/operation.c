@@ -358,8 +358,10 @@ void operation_say_previous(struct cli *cli, const struct wire_operation *operat
 				"volume remove %s --node %s",
 				kept, kept, operation->from_node);
 		else if (operation->volumes.n == 1)
-			out_say(cli, "the previous data is kept in %s on %s", kept,
-				operation->node);
+			out_say(cli,
+				"the previous data is kept in %s on %s until you delete that "
+				"directory",
+				kept, operation->node);
 		else
 			out_say(cli, "if %s was replaced, its previous data is kept in %s on %s",
 				one->from, kept, operation->node);
