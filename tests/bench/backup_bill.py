@@ -6,7 +6,8 @@
 
 MinIO, from conda-forge, answers each request after 100 ms.  Three of five volumes change every hour.  The repository
 also has the records of 30 days with a busy PostgreSQL; they are generated, and name the trees of real backups.
-One hour and one night are measured, and a day is 23 hours and a night.  point_in_time.py counts the requests of the log.
+One hour and one night are measured, and a day is 23 hours and a night.
+point_in_time.py counts the requests of the log.
 """
 import collections
 import contextlib
@@ -60,16 +61,19 @@ class Bench:
         self.costs = collections.defaultdict(dict)
 
     def address(self, bucket, is_near=False):
-        return "s3:http://%s/%s" % ("127.0.0.1:%d" % PORT if is_near else "%s:%d" % (self.host.address, RELAY_PORT), bucket)
+        server = ("127.0.0.1", PORT) if is_near else (self.host.address, RELAY_PORT)
+        return "s3:http://%s:%d/%s" % (*server, bucket)
 
     def restic(self, bucket, *argv, is_near=False):
-        return lab.sh(*self.host.enter("env", *map("=".join, KEYS.items()), "GOGC=400", "GOMAXPROCS=1", lab_backup.RESTIC,
-                                       "-r", self.address(bucket, is_near), "--cache-dir", self.host.dir + "/cache", *argv))
+        return lab.sh(*self.host.enter(
+            "env", *map("=".join, KEYS.items()), "GOGC=400", "GOMAXPROCS=1", lab_backup.RESTIC,
+            "-r", self.address(bucket, is_near), "--cache-dir", self.host.dir + "/cache", *argv))
 
     def copy(self, source, target):
         options = "provider=Minio,env_auth,endpoint='http://127.0.0.1:%d'" % PORT
-        lab.sh(*self.host.enter("env", "-u", "AWS_CA_BUNDLE", *map("=".join, KEYS.items()), "rclone", "copy", "--transfers=16", *(
-            path if path[0] == "/" else ":s3,%s:%s" % (options, path) for path in (source, target))))
+        lab.sh(*self.host.enter(
+            "env", "-u", "AWS_CA_BUNDLE", *map("=".join, KEYS.items()), "rclone", "copy", "--transfers=16",
+            *(path if path[0] == "/" else ":s3,%s:%s" % (options, path) for path in (source, target))))
 
     def memory(self):
         total = 0
@@ -103,8 +107,8 @@ class Bench:
 
         def add_snapshot(tag, hours, host="jaco"):
             model = models.get(tag, models["jaco-backup/state"])
-            add("snapshots", {"time": (now - datetime.timedelta(hours=hours)).isoformat(), "hostname": host, "tags": [tag],
-                              **{name: model[name] for name in ("tree", "paths", "summary")}})
+            add("snapshots", {"time": (now - datetime.timedelta(hours=hours)).isoformat(), "hostname": host,
+                              "tags": [tag], **{name: model[name] for name in ("tree", "paths", "summary")}})
         directory, now = pathlib.Path(self.host.dir, "history"), datetime.datetime.now(datetime.timezone.utc)
         models = {one["tags"][0]: one for one in json.loads(self.restic("jaco", "snapshots", "--json", is_near=True))}
         for kind in "index", "snapshots":
@@ -136,7 +140,8 @@ class Bench:
         def has_ended():
             time.sleep(2)
             now = self.list_runs()
-            return all(new != old and all(run["state"] != "running" for run in new) for new, old in zip(now, before)) and now
+            return all(new != old and all(run["state"] != "running" for run in new)
+                       for new, old in zip(now, before)) and now
         self.hours += 1
         self.change()
         before = self.list_runs()
@@ -150,13 +155,15 @@ class Bench:
 
     def back_up_plainly(self, volumes, host):
         for name in volumes:
-            self.restic("plain", "backup", "--host", host, "--tag", "shop/" + name, "%s/plain/%s" % (self.host.dir, name))
+            self.restic("plain", "backup", "--host", host, "--tag", "shop/" + name,
+                        "%s/plain/%s" % (self.host.dir, name))
         self.restic("plain", "backup", "--host", "jaco", "--tag", "jaco-backup/state", "--stdin-from-command", "--",
                     lab.JACO, "--root", self.host.root, "get", "deployments", "-o", "json")
 
     def play_night(self):
         self.change()
-        self.restic("jaco", "forget", "--tag", "jaco.pruned", "--unsafe-allow-remove-all", is_near=True)  # a prune is due
+        # so that a prune is due
+        self.restic("jaco", "forget", "--tag", "jaco.pruned", "--unsafe-allow-remove-all", is_near=True)
         with self.measure("JACO", "night"):
             subprocess.run(self.host.enter(lab.JACO, "--root", self.host.root, "backup", "run"), check=True,
                            stdout=subprocess.DEVNULL)
@@ -164,7 +171,8 @@ class Bench:
             self.back_up_plainly(VOLUMES, "jaco")
             for name in VOLUMES:
                 self.restic("plain", "forget", "--host", "jaco", "--tag", "shop/" + name, "--group-by", "tags", *KEEP)
-            self.restic("plain", "forget", "--host", "jaco-hourly", "--group-by", "tags", "--keep-within", "2d", "--prune")
+            self.restic("plain", "forget", "--host", "jaco-hourly", "--group-by", "tags", "--keep-within", "2d",
+                        "--prune")
 
     def deploy(self):
         host, storage = self.host, self.host.dir + "/empty"
@@ -173,7 +181,8 @@ class Bench:
         pathlib.Path(host.dir, "keys").write_text("".join("%s=%s\n" % pair for pair in KEYS.items()))
         host.stop()
         host.start("env", *map("=".join, self.clock.env.items()))
-        host.do("backup", "setup", self.address("jaco"), "--env-file", host.dir + "/keys", "--recovery", host.dir + "/r")
+        host.do("backup", "setup", self.address("jaco"), "--env-file", host.dir + "/keys",
+                "--recovery", host.dir + "/r")
         compose = {"services": {"web": {"image": "jaco/test:1", "volumes": ["%s:/srv/%s" % (v, v) for v in VOLUMES]}},
                    "volumes": dict.fromkeys(VOLUMES)}
         host.apply(lab.write_manifest(host, "shop", json.dumps(compose), (
@@ -182,14 +191,15 @@ class Bench:
         script = "for v in %s; do mkdir -p $0/$v; head -c 1000000 /dev/urandom >$0/$v/old; done" % " ".join(VOLUMES)
         host.do("exec", "shop/web", "--", "sh", "-c", script, "/srv")
         lab.sh("sh", "-c", script, host.dir + "/plain")
-        subprocess.run(host.enter(lab.JACO, "--root", host.root, "backup", "run"), check=True, stdout=subprocess.DEVNULL)
+        subprocess.run(host.enter(lab.JACO, "--root", host.root, "backup", "run"), check=True,
+                       stdout=subprocess.DEVNULL)
         time.sleep(20)  # the state is saved once more
         self.add_history(key)
         self.copy("jaco", "plain")
 
     def report(self):
-        days = {who: [23 * cost["hour"][i] + cost["night"][i] for i in (0, 1)] + [max(cost["hour"][2], cost["night"][2])]
-                for who, cost in self.costs.items()}
+        days = {who: [23 * cost["hour"][i] + cost["night"][i] for i in (0, 1)]
+                + [max(cost["hour"][2], cost["night"][2])] for who, cost in self.costs.items()}
         for who, (requests, size, peak) in days.items():
             print("%s, day: %d requests, %.0f MB, peak %d MB" % (who, requests, size / 1e6, peak / 1e6))
         print("ratio: requests %.2f (goal 1.2), bytes %.2f, peak memory %.2f" % tuple(
