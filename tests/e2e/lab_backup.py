@@ -89,7 +89,7 @@ def lower_key_cost(storage, recovery):
 
 
 def create_repository(storage, password):
-    """An empty one with a cheap key: `jaco backup setup` alone starts restic about ten times.  Returns the master key."""
+    """An empty one with a cheap key: `jaco backup setup` starts restic about ten times.  Returns the master key."""
     for name in "data", "index", "keys", "locks", "snapshots":
         os.makedirs("%s/%s" % (storage, name))
     key = os.urandom(64)

@@ -17,7 +17,8 @@ SHRANK, INTERRUPTED, SKIPPED, UNCHANGED = 80, 83, 84, 85
 
 class Site(Application):
     def deploy(self, mount="files:/data", backup="", more="", options=()):
-        self.save({"web": app(*[mount] if isinstance(mount, str) else mount)}, "protect: true\nservices: [{name: web, standby: false, %s}]" % more)
+        self.save({"web": app(*[mount] if isinstance(mount, str) else mount)},
+                  "protect: true\nservices: [{name: web, standby: false, %s}]" % more)
         path = pathlib.Path(self.cluster.directory, "jaco.yaml")
         path.write_text(path.read_text().replace("backup: off", "backup: {drill: off, %s}" % backup))
         return self.jaco("apply", "--wait", *options)

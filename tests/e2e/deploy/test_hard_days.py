@@ -191,7 +191,8 @@ volumes: {data: {}}
 
 def test_a_database_that_exits_in_its_init_script_causes_a_warning(host):
     """Like the images of databases, it runs its scripts only on empty data."""
-    compose = web(more="""    entrypoint: [sh, -c, "! mkdir /data/base || sh /docker-entrypoint-initdb.d/a && sleep 999"]
+    compose = web(
+        more="""    entrypoint: [sh, -c, "! mkdir /data/base || sh /docker-entrypoint-initdb.d/a && sleep 999"]
     stop_grace_period: 1s
     volumes: ["data:/data"]
     configs: [{source: init, target: /docker-entrypoint-initdb.d/a}]

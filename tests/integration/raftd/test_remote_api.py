@@ -51,8 +51,8 @@ COMMANDS = {
     "backup setup": None, "backup drill": None, "backup key": None, "backup run": None, "backup list": None,
     "backup restore": None, "backup prune": None, "backup files": None,
     "loss dismiss": ["shop"], "loss export": ["shop/web"], "loss open": ["shop/web", "--as", "lost"],
-    # those of backups are in test_saved_data.py, and these
-    "volume export": None, "volume import": None, "volume move": None, "volume remove": None, "import": None,     # test_exec.py and others of e2e
+    # those of backups are in test_saved_data.py, and these in test_exec.py and others of e2e
+    "volume export": None, "volume import": None, "volume move": None, "volume remove": None, "import": None,
     "top": ["-o", "json"], "explain": [], "dashboard": None,
     "dashboard publish": ["no domain"], "dashboard unpublish": [],
     "promote": ["shop/web"], "rebalance": ["--plan"], "job list": [], "job history": ["shop/nobody"],

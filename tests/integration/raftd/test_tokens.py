@@ -383,7 +383,8 @@ def test_scoped_token_sees_only_its_own_requests_and_unknown_names(three):
     for daemon, topic, record in (
             ("proxyd", "requests", {"routes": [dict(one, **used) for one in owners],
                                     "replicas": [dict(one, **used, replica="r", generation=1) for one in owners]}),
-            ("dnsd", "dns", {"generation": 1, "unknown": [dict(one, address="10.0.0.2", name="db") for one in owners]})):
+            ("dnsd", "dns", {"generation": 1,
+                             "unknown": [dict(one, address="10.0.0.2", name="db") for one in owners]})):
         key = "/obs/node/%s/%s" % (node.name, topic)
         node.rpc(daemon).call("obs.put", key=key, value=msgpack.packb(record))
         value = far.call("kv.get", key=key)["entry"]["value"]
