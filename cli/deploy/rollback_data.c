@@ -10,6 +10,7 @@
 #include "cli/follow/wait.h"
 #include "cli/terminal/out.h"
 #include "cli/volume/operation.h"
+#include "libjaco/base/str.h"
 #include "libjaco/base/time.h"
 #include "libjaco/rules/left.h"
 #include "libjaco/status/report/standby.h"
