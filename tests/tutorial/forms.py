@@ -49,6 +49,15 @@ services:
   - {name: web, rollout: {monitor: 1s}}
   - {name: db, rollout: {monitor: 1s}}
 """
+# The page offers a filter in a directory of more than 200 files.
+PHOTOS = {"jaco.yaml": "deployment: photos\nbackup: {drill: off, volumes: [files]}\n", "compose.yaml": """services:
+  web:
+    image: restic/restic:0.18.1
+    entrypoint: [sh, -c, "mkdir -p /srv/may; for n in $$(seq 201); do echo $$n >/srv/may/$$n.jpg; done; sleep 9999"]
+    stop_signal: SIGKILL
+    volumes: ["files:/srv"]
+volumes: {files: {}}
+"""}
 # Chromium does not read the system's list of authorities, so a policy adds them.  The mount is private.
 TRUST = ('mount -t tmpfs none /etc/chromium && mkdir -p /etc/chromium/policies/managed && '
          'printf %s "$0" >/etc/chromium/policies/managed/trust.json && exec "$@"')
@@ -336,6 +345,23 @@ def delete(visit):
     wait_for("the end of its data", lambda: NAME not in [row.get("deployment") for row in visit.get("get", "volumes")])
 
 
+def restore_one_file(visit):
+    def inside(*words):
+        return visit.jaco("exec", "photos/web", "--", *words).strip()
+    visit.world.servers[0].run("mkdir /tmp/photos && cd /tmp/photos && " + " && ".join(
+        "printf %%s %s >%s" % (shlex.quote(text), name) for name, text in PHOTOS.items()) + " && jaco apply --no-wait")
+    wait_for("the files", lambda: inside("cat", "/srv/may/201.jpg") == "201")
+    visit.jaco("backup", "run", "photos")
+    inside("rm", "/srv/may/199.jpg")
+    visit.go("photos/volumes")
+    for label in "Browse photos/files", "may/":
+        click(visit.page, label)
+    fill(visit.page, "Name contains", "199")
+    click(visit.page, "Restore 199.jpg")
+    visit.submit("Restore")
+    assert inside("cat", "/srv/may/199.jpg") == "199"
+
+
 def issue_and_revoke(visit):
     def status_of_sign_in():
         return sh(*visit.world.laptop.enter("curl", "-so/dev/null", "-w%{http_code}", "-HJaco-Token;", "--data-binary",
@@ -372,7 +398,7 @@ def sign_out_offline(visit):
 
 STEPS = [issue_and_revoke, create, use_shell, back_up_and_restore, delete_old_volume, run_job, set_secret,
          set_and_unset_variable, add_domain_and_variable, edit_and_roll_back, scale_and_restart, search, renew, promote,
-         drain, stop_and_start, add_standby, delete, sign_out_offline]
+         drain, stop_and_start, add_standby, delete, restore_one_file, sign_out_offline]
 
 
 def find_unreached(coverage):
