@@ -192,6 +192,6 @@ def test_hourly_run_saves_one_moment_skips_unchanged_files_and_never_stops_a_dat
     os.rename(keys + ".away", keys)
     shutil.rmtree(host.root + "/cache/runtimed/restic")
     assert run_hourly() == "succeeded" and count_backups() == before + 1
-    inside(host, "known", "rm m n")
+    inside(host, "known", "rm -f m n large")
     assert run_hourly() == "succeeded" and count_backups() == before + 2
     assert host.condition("backup_shrank", "known")
