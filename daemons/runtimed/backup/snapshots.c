@@ -244,7 +244,8 @@ unsigned snapshots_find_shrink(const struct snapshots *all)
 
 		if (one->kind == SNAPSHOT_BACKUP)
 			snapshots_add_size(&sizes, one);
-		sizes.is_restored |= one->kind == SNAPSHOT_RESTORED || one->kind == SNAPSHOT_REPAIRED;
+		sizes.is_restored |=
+			one->kind == SNAPSHOT_RESTORED || one->kind == SNAPSHOT_REPAIRED;
 		if (one->kind == SNAPSHOT_CONFIRMED)
 			sizes = (struct sizes){.is_files = sizes.is_files,
 					       .refilled_ms = sizes.refilled_ms};
