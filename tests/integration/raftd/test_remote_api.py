@@ -372,6 +372,8 @@ def test_backup_key_keeps_an_existing_file(three, person):
     node.rpc().call("backup.setup", env={"RESTIC_REPOSITORY": "/storage", "RESTIC_PASSWORD": "x"})
     key = ["--socket", node.path(), "backup", "key"]
     person.ok(*key, "keys")
+    person.ok(*key, "keys")     # it has the same keys
+    node.rpc().call("backup.setup", env={"RESTIC_REPOSITORY": "/storage", "RESTIC_PASSWORD": "y"})
     person.fails("validation_failed", 65, "keys already exists", *key, "keys")
     person.fails("validation_failed", 65, "cannot create", *key, "missing/keys")
     node.rpc().call("backup.setup")
