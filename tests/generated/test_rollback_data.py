@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """An update is backed up first, and `jaco rollback --with-data` returns code and data to that moment."""
 import json
+import pathlib
 import re
 import shlex
 
@@ -12,7 +13,9 @@ from test_hourly import site  # noqa: F401 - the fixture
 PROTECT = ("protect: true\nbackup: {drill: off, schedule: '0 0 29 2 *'}\n"
            "routes: [{domain: web.localhost, service: web, port: 80}]\n")
 PATHS = "/data", "/pages"
-BACK = "rollback", "gen", "--with-data", "--yes", "--wait"
+PAGE = (pathlib.Path(__file__).parents[2] / "man/jaco-deploy.7").read_text()
+EXAMPLE = re.search(r"UNDO AN UPDATE THAT HAS CONVERTED DATA\n.*\n. jaco (.*)", PAGE)[1]
+BACK = *EXAMPLE.replace("shop", "gen").split(), "--yes", "--wait"
 
 
 @pytest.fixture

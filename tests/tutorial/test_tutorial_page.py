@@ -12,6 +12,7 @@ from tutorial_page import TASK_PAGES, compare, edit, read_tutorial
 NO_TASKS = {"NAME", "DESCRIPTION", "SEE ALSO", "WHAT IS AN ALARM", "USERS CANNOT REACH THE APPLICATION",
             "A DEPLOYMENT DOES NOT WORK", "DATA IS MISSING", "THE CLUSTER DOES NOT WORK"}
 READ_BY = {"INSTALL BY HAND": "tutorial/test_readme.py",
+           "UNDO AN UPDATE THAT HAS CONVERTED DATA": "generated/test_rollback_data.py",
            "DEPLOY FROM CI (GITHUB ACTIONS, FORGEJO)": "e2e/deploy/test_previews.py"}
 AS_IN_TUTORIAL = {"DEPLOY WITH GIT PUSH", "UPGRADE JACO"}
 ONLY_VALIDATED = {"UPGRADE POSTGRESQL TO A NEW MAJOR VERSION"}      # this world has one version of PostgreSQL
