@@ -304,6 +304,7 @@ static int set_group(const char *path, const char *group, struct jaco_err *err)
 int jaco_sock_listen_unix(const char *path, mode_t mode, const char *group, struct jaco_err *err)
 {
 	jaco_auto(jaco_fd) int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+	char draft[sizeof(((struct sockaddr_un *)NULL)->sun_path)];
 	struct jaco_addr addr;
 	mode_t old;
 	int rc;
@@ -312,18 +313,25 @@ int jaco_sock_listen_unix(const char *path, mode_t mode, const char *group, stru
 		return jaco_err_errno(err, "socket");
 	if (jaco_addr_unix(&addr, path, err) < 0)
 		return -(int)err->code;
-	if (unlink(path) < 0 && errno != ENOENT)
-		return jaco_err_errno(err, "unlink %s", path);
+	/* It gets its name last, or a caller could be denied before it has its group and mode. */
+	(void)jaco_str_format(draft, sizeof(draft), "%.*s~", (int)strlen(path) - 1, path);
+	if (jaco_addr_unix(&addr, draft, err) < 0)
+		return jaco_err_pass(err);
+	if (unlink(draft) < 0 && errno != ENOENT)
+		return jaco_err_errno(err, "unlink %s", draft);
 	old = umask(0177);
 	rc = bind(fd, &addr.sa, addr.n);
 	umask(old);
 	if (rc < 0)
 		return jaco_err_errno(err, "bind %s", path);
-	if (group && set_group(path, group, err) < 0)
-		return -(int)err->code;
-	if (chmod(path, mode) < 0 || listen(fd, BACKLOG) < 0)
-		return jaco_err_errno(err, "listen %s", path);
-	return jaco_fd_take(&fd);
+	rc = group ? set_group(draft, group, err) : 0;
+	if (rc >= 0 &&
+	    (chmod(draft, mode) < 0 || listen(fd, BACKLOG) < 0 || rename(draft, path) < 0))
+		rc = jaco_err_errno(err, "listen %s", path);
+	if (rc >= 0)
+		return jaco_fd_take(&fd);
+	(void)unlink(draft);
+	return rc;
 }
 
 static int bound(const struct jaco_addr *addr, int type, unsigned flags, struct jaco_err *err)
