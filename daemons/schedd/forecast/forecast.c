@@ -19,6 +19,7 @@
 /* The real passes wait meanwhile.  A failure needs few, but a drain some for each replica. */
 #define PASSES_MIN  40
 #define RECORDS_MAX 200000 /* that all further passes read */
+#define STALLED_MAX 100    /* passes until the next replica has left: a plan may change for ever */
 
 struct forecast {
 	const struct forecast_input *in;
@@ -124,16 +125,18 @@ static void forecast_run(struct forecast *f)
 	int64_t progress_ms = future->now_ms;
 	int64_t patience_ms = PATIENCE_MS + 4 * JACO_MAX(f->in->reschedule_after_ms, 0);
 	size_t n_passes = PASSES_MIN + RECORDS_MAX / future->view.n;
-	size_t n_unsettled = f->n_keys;
+	size_t n_unsettled = f->n_keys, n_stalled = 0;
 
-	while (n_unsettled > 0 && n_passes-- > 0) {
+	while (n_unsettled > 0 && n_passes-- > 0 && n_stalled++ < STALLED_MAX) {
 		uint64_t revision = future->view.revision;
 		int64_t next_ms = forecast_pass(f), waited_ms = future->now_ms - progress_ms;
 		size_t n = forecast_count_unsettled(f);
 
-		if (n < n_unsettled)
+		if (n < n_unsettled) {
 			progress_ms = future->now_ms;
-		n_unsettled = n;
+			n_unsettled = n;
+			n_stalled = 0;
+		}
 		if (future->view.revision != revision)
 			continue;
 		if (next_ms - progress_ms > patience_ms)
