@@ -72,7 +72,7 @@ static bool revision_is_halted(const struct api_facts *facts, const struct wire_
 }
 
 /* Has @replica kept crashing since the current release brought it?  A release that has served
- * for a while, or may have converted data, is still the best one to return to. */
+ * for a while, or has given data another place, is still the best one to return to. */
 static bool revision_is_crashing(const struct api_facts *facts, const struct wire_deployment *old,
 				 const struct wire_replica *replica)
 {
@@ -88,8 +88,7 @@ static bool revision_is_crashing(const struct api_facts *facts, const struct wir
 	if (rollout->state == JACO_ROLLOUT_ROLLED_BACK)
 		return true;
 	return seen && jaco_records_is_crashing(seen) && !old->converts &&
-	       facts->now_ms < rollout->trial_began + STEADY_MS &&
-	       !jaco_migrated_find(facts->view, old, old->previous).is_found;
+	       facts->now_ms < rollout->trial_began + STEADY_MS;
 }
 
 /* The port of a route that is closed at @replica, which the current revision added; or 0.  A new
