@@ -31,6 +31,7 @@ enum jaco_view_need jaco_trim_observed(struct wire_obs_replica *replica)
 		*gen = (struct wire_obs_gen){.generation = gen->generation,
 					     .state = gen->state,
 					     .healthy = gen->healthy,
+					     .paused = gen->paused,
 					     .addresses = gen->addresses,
 					     .revision = gen->revision,
 					     .started = gen->started};

@@ -152,9 +152,12 @@ static bool backends_is_unsettled(const struct wire_replica *replica)
 	return replica->phase && !jaco_str_eq(replica->phase, "settled") && !replica->done;
 }
 
-/* Is the container running, whether healthy or not? */
+/* Is the container running, whether healthy or not?  The kernel accepts connections for a paused
+ * one, whose clients would then wait without an end. */
 static bool backends_is_running(const struct wire_obs_gen *gen)
 {
+	if (gen->paused)
+		return false;
 	return gen->state == JACO_REPLICA_RUNNING || gen->state == JACO_REPLICA_UPDATING ||
 	       gen->state == JACO_REPLICA_DEGRADED ||
 	       (gen->state == JACO_REPLICA_STARTING && gen->started > 0);

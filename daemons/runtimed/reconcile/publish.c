@@ -103,6 +103,7 @@ static void fill_gen(const struct slot *slot, struct addresses *a, struct wire_o
 		.crashes = budget_count_crashes(slot),
 		.oom_kills = slot->oom.kills,
 		.oom_killed = (uint64_t)slot->oom.wall_ms,
+		.paused = is_up && slot->c.state == ENGINE_PAUSED,
 		.fence_ms = (uint64_t)slot->fence.ms,
 		.gone = cgroup_proves_stopped(slot),
 		.unhealthy = r->state == JACO_REPLICA_STARTING && is_up &&
