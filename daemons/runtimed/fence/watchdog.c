@@ -191,8 +191,8 @@ static bool watchdog_covers(const struct slot *slot)
 /* A container that is to stop keeps its grace period, as long as schedd waits for our report. */
 static int64_t watchdog_renewal_ms(const struct slot *slot)
 {
-	bool is_awaited =
-		slot->intent != PLAN_RUN && slot->rt->is_engine_up && !slot->rt->is_evicted;
+	bool is_awaited = slot->intent != PLAN_RUN && slot->rt->is_engine_up &&
+			  !slot->rt->is_evicted && !slot->fence.is_paused;
 
 	return is_awaited ? slot->fence.answered_ms : slot->fence.confirmed_ms;
 }
@@ -214,10 +214,10 @@ void watchdog_check(struct slot *slot, int64_t now_ms)
 {
 	struct runtimed *rt = slot->rt;
 	bool is_start_due = slot->fence.is_start_due;
-	/* To the watchdog, such a container has stopped, and resuming it is a start. */
-	bool is_paused = slot->fence.is_paused && slot->c.state == ENGINE_PAUSED;
 
 	slot->fence.is_start_due = false;
+	if (slot->fence.is_paused)
+		watchdog_start(rt, now_ms); /* only it can continue what it has stopped */
 	if (!watchdog_covers(slot)) {
 		if (rt->view->is_current)
 			watchdog_remove_permit(slot);
@@ -225,9 +225,9 @@ void watchdog_check(struct slot *slot, int64_t now_ms)
 	}
 	if (slot->busy == PLAN_CREATE && !slot->is_held)
 		watchdog_start(rt, now_ms); /* so that the start need not wait for it */
-	if (slot->has_container && engine_container_is_up(&slot->c) && !is_paused)
+	if (slot->has_container && engine_container_is_up(&slot->c))
 		watchdog_set_starting(slot, false);
-	if (is_start_due || (slot_may_run(slot) && !is_paused) ||
+	if (is_start_due || slot_may_run(slot) ||
 	    (slot->has_container && watchdog_has_file(slot, PERMIT_STARTING)))
 		watchdog_renew(slot, now_ms);
 	else if (rt->is_engine_up && !slot->is_listed)

@@ -372,7 +372,7 @@ bool steps_begin(struct slot *slot, enum plan_step step)
 
 	if ((step == PLAN_CREATE || step == PLAN_START) && disk_is_info_pending(rt))
 		return false;
-	if ((step == PLAN_START || step == PLAN_RESUME) && !watchdog_allows_start(slot))
+	if (step == PLAN_START && !watchdog_allows_start(slot))
 		return false;
 	if (!slot_step_begins(slot, step))
 		return false;

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "daemons/runtimed/watchdog/enforce.h"
 
+#include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
 #include <poll.h>
@@ -35,6 +36,7 @@ struct enforce_pass {
 	struct jaco_arena arena;
 	struct jaco_strmap replies; /* struct wire_got, by key */
 	int64_t sent_ms;            /* of @replies */
+	struct jaco_strmap stopped; /* the marks of the containers that must stay stopped */
 	struct jaco_buf requests;   /* for the next query */
 	uint32_t n_permits, shortest_ms;
 	bool is_urgent; /* the engine may start a container whose permit has expired */
@@ -50,6 +52,7 @@ static void enforce_query_cleanup(struct enforce_query *query)
 static void enforce_pass_cleanup(struct enforce_pass *pass)
 {
 	jaco_strmap_fini(&pass->replies);
+	jaco_strmap_fini(&pass->stopped);
 	jaco_arena_fini(&pass->arena);
 	jaco_buf_fini(&pass->requests);
 }
@@ -123,23 +126,50 @@ static void enforce_add_request(struct enforce_pass *pass, const struct permit *
 /* --- permits --- */
 
 /* False if no process was left.  One may fork meanwhile, so only the next call can tell.  The file
- * @mark in @dir comes first, since runtimed looks for it when the container has exited. */
-static bool enforce_kill(const char *container, int dir, const char *mark)
+ * @mark in @dir, if any, comes first, since runtimed looks for it when the container has exited. */
+static bool enforce_signal(const char *container, int signal_number, int dir, const char *mark)
 {
 	DIR *processes = opendir("/proc");
-	bool has_killed = false;
+	bool has_found = false;
 
 	if (!processes)
 		return true;
 	for (pid_t pid; (pid = process_next(processes));) {
 		if (process_is_in(pid, container)) {
-			(void)mknodat(dir, mark, S_IFREG | 0600, 0);
-			(void)kill(pid, SIGKILL);
-			has_killed = true;
+			if (mark)
+				(void)mknodat(dir, mark, S_IFREG | 0600, 0);
+			(void)kill(pid, signal_number);
+			has_found = true;
 		}
 	}
 	(void)closedir(processes);
-	return has_killed;
+	return has_found;
+}
+
+/* Docker ends a pause to deliver the stop signal, when it is stopped itself.  With SIGSTOP pending,
+ * the program then runs no further.  False: the container is not paused. */
+static bool enforce_pause(struct enforce_pass *pass, int dir, const char *name,
+			  const char *container)
+{
+	const char *paused = jaco_arena_printf(&pass->arena, "%s" PERMIT_PAUSED, name);
+	const char *stopped = jaco_arena_printf(&pass->arena, "%s" PERMIT_STOPPED, name);
+
+	if (faccessat(dir, paused, F_OK, 0) < 0)
+		return false;
+	if (linkat(dir, name, dir, stopped, 0) < 0 && errno != EEXIST)
+		return true; /* nothing would continue it */
+	jaco_strmap_put(&pass->stopped, stopped, pass);
+	return enforce_signal(container, SIGSTOP, dir, NULL);
+}
+
+static void enforce_continue(int dir, const char *stopped)
+{
+	jaco_auto(names_fd) int fd = openat(dir, stopped, O_RDONLY | O_NOFOLLOW | O_CLOEXEC);
+	struct permit permit;
+
+	if (fd >= 0 && permit_is_valid(&permit, read(fd, &permit, sizeof(permit))))
+		(void)enforce_signal(permit.container, SIGCONT, dir, NULL);
+	(void)unlinkat(dir, stopped, 0);
 }
 
 /* An engine that hangs can complete a start at any later time, so that permit stays. */
@@ -151,7 +181,7 @@ static void enforce_expired(struct enforce_pass *pass, int dir, const char *name
 	bool is_starting = faccessat(dir, starting, F_OK, 0) == 0;
 
 	pass->is_urgent |= is_starting;
-	if (!enforce_kill(container, dir, killed) && !is_starting)
+	if (!enforce_signal(container, SIGKILL, dir, killed) && !is_starting)
 		(void)unlinkat(dir, name, 0);
 }
 
@@ -175,10 +205,12 @@ static void enforce_one(struct enforce_pass *pass, int dir, const char *name)
 	case PERMIT_FRESH:
 		break;
 	case PERMIT_OVERDUE:
+		(void)enforce_pause(pass, dir, name, permit.container);
 		enforce_add_request(pass, &permit);
 		break;
 	case PERMIT_EXPIRED:
-		enforce_expired(pass, dir, name, permit.container);
+		if (!enforce_pause(pass, dir, name, permit.container))
+			enforce_expired(pass, dir, name, permit.container);
 		break;
 	}
 }
@@ -198,6 +230,10 @@ static int enforce_all(struct enforce_pass *pass, const char *run_dir, struct ja
 	for (size_t i = 0; i < names.n; i++)
 		if (jaco_str_ends(names.items[i], PERMIT_SUFFIX))
 			enforce_one(pass, dir, names.items[i]);
+	for (size_t i = 0; i < names.n; i++)
+		if (jaco_str_ends(names.items[i], PERMIT_STOPPED) &&
+		    !jaco_strmap_find(&pass->stopped, names.items[i]))
+			enforce_continue(dir, names.items[i]);
 	return 0;
 }
 

@@ -14,9 +14,10 @@
 #define PERMIT_DIR    "runtimed/permits" /* below the runtime directory */
 #define PERMIT_SUFFIX ".permit"
 
-/* Empty files, named like the permit and then so. */
+/* Marks, named like the permit and then so. */
 #define PERMIT_STARTING ".starting" /* by runtimed: the engine has not answered a start */
 #define PERMIT_PAUSED   ".paused"   /* by runtimed: it has paused the container */
+#define PERMIT_STOPPED  ".stopped"  /* by the watchdog, a link to the permit: it has sent SIGSTOP */
 #define PERMIT_KILLED   ".killed"   /* by the watchdog: it has killed the container */
 
 struct permit {
