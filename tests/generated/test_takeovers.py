@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """A takeover keeps its limit, and a short disturbance costs no restart."""
+import math
 import pathlib
 from dataclasses import replace
 
@@ -159,3 +160,16 @@ def test_drain_does_not_count_on_a_standby_whose_node_is_full_or_cordoned(life, 
     life.wait(2)
     assert "cannot move" in life.jaco("node", "drain", row["primary"], "--no-wait")[1]
     life.cluster.fill_disk(row["node"], False)
+
+
+def test_writer_whose_standby_has_no_copy_is_not_paused(life):
+    for node in NODES:
+        life.cluster.stall_copies(node, True)
+    life.apply(Project((FILES,)))
+    life.wait(60)
+    node, = life.ledger.nodes_of("db")
+    isolate(life, node, 200)
+    assert [(host, paused) for host, _, paused in life.availability.runs["db"]] == [(node, math.inf)]
+    for node in NODES:
+        life.cluster.stall_copies(node, False)
+    life.recover()

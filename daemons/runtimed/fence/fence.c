@@ -11,12 +11,14 @@ static void fence_on_reply(void *ctx, const void *out, const struct jaco_err *er
 	struct slot *slot = ctx;
 
 	slot->fence.call = NULL; /* an error just means no confirmation */
-	if (!err)
-		slot->fence.answered_ms = slot->fence.sent_ms;
 	slot->fence.has_failed =
 		!permit_is_confirmed(out, slot->generation, slot->rt->daemon->host);
+	if (!err) {
+		slot->fence.answered_ms = slot->fence.sent_ms;
+		slot->fence.is_denied = slot->fence.has_failed;
+	}
 	if (!slot->fence.has_failed)
-		slot->fence.confirmed_ms = slot->fence.sent_ms;
+		slot->fence.confirmed_ms = JACO_MAX(slot->fence.confirmed_ms, slot->fence.sent_ms);
 	slot_poke(slot);
 }
 
@@ -75,6 +77,16 @@ int64_t fence_check(struct slot *slot, int64_t now_ms)
 		fence_query(slot, now_ms, deadline_ms);
 	next_ms = fence->sent_ms + (fence->call ? deadline_ms : pause_ms);
 	return fence_expiry_ms(slot) > now_ms ? JACO_MIN(next_ms, fence_expiry_ms(slot)) : next_ms;
+}
+
+/* Not at every visit, since each confirmation writes a permit. */
+void fence_waive(struct slot *slot, int64_t now_ms)
+{
+	struct slot_fence *fence = &slot->fence;
+
+	if (fence->ms && slot->intent == PLAN_RUN && !fence->is_denied &&
+	    (!fence->confirmed_ms || now_ms - fence->confirmed_ms >= fence->ms / 10))
+		fence->confirmed_ms = now_ms;
 }
 
 bool fence_is_expired(const struct slot *slot, int64_t now_ms)

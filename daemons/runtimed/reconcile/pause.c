@@ -11,19 +11,13 @@
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/keys.h"
 #include "libjaco/rules/group.h"
+#include "libjaco/rules/standby.h"
 #include "libjaco/rules/takeover.h"
 
 #define UNASKED_MS 9000 /* without a request of the standby; a pass begins every 7 to 8 s */
-
-void pause_check(struct slot *slot)
-{
-	if (slot->is_listed)
-		return;
-	if (slot->fence.is_paused && !slot_may_run(slot))
-		watchdog_clear_pause(slot);
-	else if (!slot->fence.is_paused && slot->has_container && slot->c.state == ENGINE_PAUSED)
-		watchdog_recall_pause(slot);
-}
+#define LATE_MS    3000 /* without a confirmation, until raftd is probed */
+#define PROBE_MS   1000
+#define MARGIN_MS  1000 /* for the engine to pause a container */
 
 static bool pause_is_covered(const struct slot *slot, const struct wire_standby *record)
 {
@@ -31,6 +25,16 @@ static bool pause_is_covered(const struct slot *slot, const struct wire_standby 
 		       ? jaco_str_eq(record->service, slot->service->standby_of)
 		       : writers_includes(slot, record->deployment, record->volumes.v,
 					  record->volumes.n);
+}
+
+/* Could a takeover by @standby lose the next writes of @slot? */
+static bool pause_may_lose(const struct slot *slot, const struct standby *standby)
+{
+	const struct wire_standby *record = standby->record;
+
+	return record->complete && !record->synchronous && (!record->retired || record->outgrown) &&
+	       pause_is_covered(slot, record) &&
+	       jaco_str_eq(record->from_node, slot->rt->daemon->host);
 }
 
 /* If a takeover would lose the next writes of @slot: its standby that has asked last; else NULL. */
@@ -45,7 +49,7 @@ static const struct standby *pause_find_standby(const struct slot *slot)
 		if ((record->retired && !record->outgrown) || !pause_is_covered(slot, record) ||
 		    !jaco_str_eq(record->from_node, slot->rt->daemon->host))
 			continue;
-		may_lose |= record->complete && !record->synchronous;
+		may_lose |= pause_may_lose(slot, standby);
 		if (!last || standby->asked_ms > last->asked_ms)
 			last = standby;
 	}
@@ -60,6 +64,110 @@ static bool pause_is_guest(const struct slot *slot)
 	return record && jaco_group_find_protector(slot->rt->view, &record, slot->service_name);
 }
 
+/* Is it certain that no other node has its data?  A standby that the view lacks has none, since
+ * this node fills it; but the view is known to be complete only after an answer. */
+static bool pause_has_only_copy(const struct slot *slot)
+{
+	char prefix[JACO_KEY_MAX];
+
+	if (!slot->fence.answered_ms || !slot->service->standby_of ||
+	    !slot->service->failover_stay || pause_is_guest(slot))
+		return false;
+	(void)jaco_str_format(prefix, sizeof(prefix), "/standby/%s/", slot->deployment);
+	JACO_VIEW_FOREACH_RECORD(slot->rt->view, prefix, wire_standby, record) {
+		const struct standby *standby =
+			standby_find(slot->rt, slot->deployment, record->id);
+
+		if (pause_is_covered(slot, record) &&
+		    (!standby || !standby->is_unfilled || record->complete ||
+		     !jaco_str_eq(record->from_node, slot->rt->daemon->host)))
+			return false;
+	}
+	return true;
+}
+
+void pause_check(struct slot *slot, int64_t now_ms)
+{
+	bool is_late = slot->fence.has_failed || now_ms - slot->fence.answered_ms >= LATE_MS;
+
+	if (slot->fence.ms && is_late && slot->service && !slot->service->job &&
+	    pause_has_only_copy(slot))
+		fence_waive(slot, now_ms);
+	if (slot->is_listed)
+		return;
+	if (slot->fence.is_paused && !slot_may_run(slot))
+		watchdog_clear_pause(slot);
+	else if (!slot->fence.is_paused && slot->has_container && slot->c.state == ENGINE_PAUSED)
+		watchdog_recall_pause(slot);
+}
+
+static void pause_on_probed(void *ctx, const void *out, const struct jaco_err *err)
+{
+	struct slot *slot = ctx;
+
+	slot->fence.probe = NULL;
+	if (err && (err->code == JACO_TIMEOUT || err->code == JACO_UNAVAILABLE))
+		slot->fence.silent_ms = runtimed_now(slot->rt);
+	else
+		slot->fence.alive_ms = runtimed_now(slot->rt);
+	slot_poke(slot);
+}
+
+int64_t pause_probe(struct slot *slot, int64_t now_ms)
+{
+	const struct wire_get req = {.key = "/cluster/meta"};
+	struct slot_fence *fence = &slot->fence;
+	int64_t due_ms = JACO_MAX(fence->answered_ms + LATE_MS, fence->probed_ms + PROBE_MS);
+
+	if (!fence->ms || !slot->service || fence->probe || fence->is_paused ||
+	    !slot_may_run(slot) || !pause_find_standby(slot))
+		return INT64_MAX;
+	if (now_ms < due_ms)
+		return due_ms;
+	fence->probed_ms = now_ms;
+	fence->probe = jaco_client_call(&slot->rt->daemon->raftd, &wire_raftd_kv_get, &req,
+					PROBE_MS, pause_on_probed, slot);
+	return INT64_MAX;
+}
+
+/* When a takeover would begin to lose more than max_loss.  @heard_ms: the last answer. */
+static int64_t pause_limit_ms(const struct slot *slot, int64_t heard_ms)
+{
+	int64_t offset_ms = runtimed_now(slot->rt) - jaco_time_wall_ms(), limit_ms = INT64_MAX;
+	const struct standby *standby;
+
+	TAILQ_FOREACH(standby, &slot->rt->standbys.list, entry) {
+		struct jaco_standby_seen seen;
+		int64_t copied_ms;
+
+		if (!pause_may_lose(slot, standby))
+			continue;
+		seen = jaco_standby_see(slot->rt->view, standby->record);
+		copied_ms = (int64_t)JACO_MIN(seen.copy.copied, (uint64_t)INT64_MAX / 8) -
+			    seen.skew_ms + offset_ms;
+		if (seen.copy.streaming || copied_ms > heard_ms)
+			copied_ms = heard_ms;
+		limit_ms = JACO_MIN(limit_ms, copied_ms + seen.max_loss_ms - MARGIN_MS);
+	}
+	return limit_ms;
+}
+
+/* A raftd that has just woken up gets the same time to find the others. */
+static int64_t pause_early_ms(const struct slot *slot, const struct standby *standby,
+			      int64_t heard_ms)
+{
+	const struct slot_fence *fence = &slot->fence;
+	int64_t due_ms =
+		JACO_MAX(heard_ms + JACO_TAKEOVER_PAUSE_MS, standby->asked_ms + UNASKED_MS);
+	int64_t cut_off_ms = fence->alive_ms > JACO_MAX(heard_ms, fence->silent_ms)
+				     ? fence->silent_ms + JACO_TAKEOVER_PAUSE_MS
+				     : INT64_MAX;
+
+	if (due_ms > runtimed_now(slot->rt) || cut_off_ms <= due_ms)
+		return due_ms;
+	return JACO_MAX(due_ms, JACO_MIN(cut_off_ms, pause_limit_ms(slot, heard_ms)));
+}
+
 int64_t pause_due_ms(const struct slot *slot)
 {
 	const struct standby *standby;
@@ -71,14 +179,12 @@ int64_t pause_due_ms(const struct slot *slot)
 		return INT64_MAX;
 	if (slot->intent != PLAN_RUN) /* its record no longer confirms it */
 		return standby && slot->service->shares && slot->fence.answered_ms
-			       ? JACO_MAX(slot->fence.answered_ms + JACO_TAKEOVER_PAUSE_MS,
-					  standby->asked_ms + UNASKED_MS)
+			       ? pause_early_ms(slot, standby, slot->fence.answered_ms)
 			       : INT64_MAX;
 	if (!standby)
 		return fence_expiry_ms(slot);
 	return JACO_MIN(fence_expiry_ms(slot),
-			JACO_MAX(slot->fence.confirmed_ms + JACO_TAKEOVER_PAUSE_MS,
-				 standby->asked_ms + UNASKED_MS));
+			pause_early_ms(slot, standby, slot->fence.confirmed_ms));
 }
 
 static void pause_on_paused(void *ctx, const struct jaco_err *err)
@@ -130,7 +236,6 @@ static void pause_on_resumed(void *ctx, const struct jaco_err *err)
 
 void pause_end(struct slot *slot)
 {
-	watchdog_set_starting(slot, true);
 	slot->call =
 		engine_container_pause(slot->rt->engine, slot->c.id, false, pause_on_resumed, slot);
 }

@@ -600,7 +600,7 @@ static bool advance(struct slot *slot, const struct gate_state *gate, int64_t no
 	if (pg_helper_spares(slot))
 		return false;
 	watchdog_notice_kill(slot);
-	pause_check(slot);
+	pause_check(slot, now);
 	if (is_judged(slot))
 		slot_on_desired_known(slot);
 	note_drain(slot, now);
@@ -656,6 +656,7 @@ static void reconcile_visit(struct slot *slot, const struct gate_state *gate, in
 	if (advance(slot, gate, now, &wake))
 		return; /* @slot has ended */
 	wake = JACO_MIN(wake, fence_check(slot, now));
+	wake = JACO_MIN(wake, pause_probe(slot, now));
 	due = pause_due_ms(slot);
 	if (due > now)
 		wake = JACO_MIN(wake, due);

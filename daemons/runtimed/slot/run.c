@@ -71,7 +71,8 @@ static void slot_cancel_all(struct slot *slot)
 	engine_cancel(slot->output_call);
 	jaco_client_cancel(slot->rpc);
 	jaco_client_cancel(slot->fence.call);
-	slot->fence.call = NULL;
+	jaco_client_cancel(slot->fence.probe);
+	slot->fence.call = slot->fence.probe = NULL;
 	slot->call = slot->inspect = slot->output_call = NULL;
 	slot->rpc = NULL;
 }

@@ -37,11 +37,14 @@ struct slot_fence {
 	int64_t confirmed_ms; /* monotonic: when the last confirmed read was sent; 0: none yet */
 	int64_t answered_ms;  /* the same for the last answered one, whatever its record said */
 	bool has_failed;      /* the last read that ended did not confirm it */
+	bool is_denied;       /* the last answer did not confirm it */
+	int64_t probed_ms; /* monotonic: when this node's raftd was last asked for a sign of life */
+	int64_t alive_ms, silent_ms; /* monotonic: when it last gave one, and failed to */
 	int64_t permit_ms;    /* the time in its permit; 0: not written yet; -1: removed */
 	bool is_start_due;    /* in this visit, its start waits for the watchdog */
 	bool is_paused;       /* by this node, or that has been requested: reconcile/pause.h */
 	bool was_killed;      /* the watchdog ended its last run */
-	struct jaco_pending *call;
+	struct jaco_pending *call, *probe;
 };
 
 /* hooks.h */

@@ -308,10 +308,12 @@ static void serve_on_output(void *ctx, const void *data, size_t n)
 	while (length >= 0 && (length = record_parse(serve->input.data + used,
 						     serve->input.n - used, &record, &err)) > 0) {
 		used += (size_t)length;
-		if (record.type == RECORD_NOTE)
+		if (record.type == RECORD_NOTE) {
 			serve_on_note(serve, &record);
-		else if (record.type == RECORD_END && record.a == RECORD_END_LAST)
+		} else if (record.type == RECORD_END && record.a == RECORD_END_LAST) {
+			serve->standby->is_unfilled = false;
 			serve_end_pass(serve);
+		}
 	}
 	jaco_buf_consume(&serve->input, used);
 	if (length < 0)

@@ -26,6 +26,7 @@ struct standby {
 	void *state; /* the driver's; NULL at first */
 	bool has_helper; /* pg_helper.h has begun or adopted a container */
 	int64_t asked_ms; /* on from_node, monotonic: the last request of the other node */
+	bool is_unfilled; /* on from_node: the other node certainly has no copy that it could use */
 
 	/* The driver updates these at any time, and then calls standby_changed(). */
 	struct wire_obs_standby report; /* except deployment, id, problem, cleaned and exchanged */

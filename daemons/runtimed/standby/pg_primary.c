@@ -472,6 +472,7 @@ int runtimed_on_standby_source(struct runtimed *rt, struct jaco_call *call,
 				    req->id);
 	primary = standby->state;
 	standby->asked_ms = now;
+	standby->is_unfilled = false; /* it copies without us */
 	source.address = primary->address[0] ? primary->address : NULL;
 	if (primary->watch.has_last && now - primary->sampled_ms < FRESH_MS) {
 		source.system = primary->watch.last.system;

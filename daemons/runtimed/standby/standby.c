@@ -512,6 +512,14 @@ static void standby_copy_record(struct tracked *one, const struct jaco_view_entr
 	one->revision = entry->revision;
 }
 
+/* An earlier process may have filled an older one. */
+static bool standby_is_new(const struct runtimed *rt, const struct wire_standby *record)
+{
+	int64_t opened_ms = jaco_time_wall_ms() - (runtimed_now(rt) - rt->opened_ms);
+
+	return !record->reuses && record->round == 1 && record->started > (uint64_t)opened_ms;
+}
+
 static void standby_track(struct runtimed *rt, const struct jaco_view_entry *entry)
 {
 	const struct wire_standby *record = entry->msg;
@@ -528,6 +536,7 @@ static void standby_track(struct runtimed *rt, const struct jaco_view_entry *ent
 		one = jaco_alloc(sizeof(*one));
 		one->standby.rt = rt;
 		one->standby.asked_ms = runtimed_now(rt);
+		one->standby.is_unfilled = standby_is_new(rt, record);
 		one->driver = drivers[record->kind];
 		TAILQ_INSERT_TAIL(&rt->standbys.list, &one->standby, entry);
 		rt->standbys.is_dirty = true;

@@ -397,8 +397,10 @@ static bool standby_copy(struct standby *standby, json_t *state)
 			    node_of(standby->rt)->is_full ? SIM_FULL : "");
 	if (!disk_can_copy(source->name, node_of(standby->rt)))
 		return false;
-	if (primary)
+	if (primary) {
 		primary->asked_ms = runtimed_now(primary->rt);
+		primary->is_unfilled = false;
+	}
 	if (!standby->report.foreign || json_equal(known, original))
 		standby_changed(standby);
 	standby->report.foreign = known && !json_equal(known, original);

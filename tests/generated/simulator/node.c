@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "daemons/runtimed/fence/watchdog.h"
+#include "daemons/runtimed/reconcile/pause.h"
 #include "daemons/runtimed/image/disk.h"
 #include "daemons/runtimed/image/durable.h"
 #include "daemons/runtimed/prepare/net.h"
@@ -147,6 +148,13 @@ void port_watch_check(struct slot *slot)
 
 void watchdog_check(struct slot *slot, int64_t now_ms)
 {
+}
+
+/* A node without a network also loses the only raftd here, but its own would answer. */
+int64_t pause_probe(struct slot *slot, int64_t now_ms)
+{
+	slot->fence.alive_ms = now_ms;
+	return INT64_MAX;
 }
 
 bool watchdog_allows_start(struct slot *slot)
