@@ -33,6 +33,19 @@ int node_uncordon(struct cli *cli, struct jaco_err *err)
 	return change(cli, &wire_raftd_node_uncordon, "uncordoned", err);
 }
 
+int node_resume(struct cli *cli, struct jaco_err *err)
+{
+	struct wire_node_resume req = {.node = cli_arg(cli, 0)};
+
+	if (cli_call_print(cli, &wire_runtimed_node_resume, &req, NULL, err) < 0)
+		return jaco_err_pass(err);
+	out_say(cli,
+		"%s runs its services without a majority, until it has one again.\nIf a standby "
+		"takes over meanwhile, it lacks these writes; `jaco status` then reports the loss.",
+		req.node);
+	return 0;
+}
+
 int node_rotate_key(struct cli *cli, struct jaco_err *err)
 {
 	return change(cli, &wire_raftd_node_rotate_key, "is replacing its mesh key", err);

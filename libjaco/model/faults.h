@@ -17,6 +17,12 @@
 	"run `jaco node issue-join-token` on another node, and the jaco node join command that "   \
 	"it prints on " host
 
+/* For a {node} whose services wait for a majority. */
+#define JACO_REMEDY_RESUME                                                                         \
+	"start the other nodes, or restore the connection to them; if you know that they are "     \
+	"off, `jaco node resume {node}` lets the services of {node} continue, but if they run, a " \
+	"takeover loses those writes"
+
 /* A list of values: key, value, key, value ...  It lasts until the end of the block. */
 #define JACO_VALUES(...)      ((const char *const[]){__VA_ARGS__, NULL})
 #define JACO_FAULTS_NUMBER(n) jaco_faults_number((char[24]){0}, (n))

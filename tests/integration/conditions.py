@@ -19,9 +19,15 @@ def commands(row):
 
 def advised(row, start):
     """The words of the first command of its remedy that begins with @start."""
-    found = [command["words"] for command in row.get("commands", ()) if " ".join(command["words"]).startswith(start)]
+    found = find_advised(row, start)
     assert found, "no `%s` in %s" % (start, row)
-    return found[0]
+    return found
+
+
+def find_advised(row, start):
+    """Like advised(), but None while there is no such condition or command."""
+    return next((command["words"] for command in (row or {}).get("commands", ())
+                 if " ".join(command["words"]).startswith(start)), None)
 
 
 def is_shown(row, text, *parts):

@@ -6,14 +6,14 @@ import re
 ONLY_READS = re.compile(r"journalctl|ss |df |nft list|timedatectl|docker (network ls|ps)|"
                         r"jaco (logs|top|mesh|daemons|get |(cluster )?status|job history|backup list|volume list)")
 ON_A_SERVER = re.compile(r"(?!jaco |git )|jaco (doctor|node join|cluster recover|hooks)")
-GIVES_UP = re.compile(r"`jaco (cluster recover|node remove \S+ --force)`")     # unless the server joins again
+GIVES_UP = re.compile(r"`jaco (cluster recover|node resume \S+|node remove \S+ --force)`")     # unless it joins again
 
 Advice = collections.namedtuple("Advice", "command server")
 
 
 def first_command(text):
     """The first suggested command that does more than show a log, and the server to run it on (None: the laptop).
-    Advice for a server that is gone for good is not followed: the faults that status sees have ended."""
+    Advice for a server that is off or gone for good is not followed: the faults that status sees have ended."""
     for line in text.splitlines():
         if line.lower().startswith("note"):
             continue

@@ -140,6 +140,27 @@ def lose_majority(act):
         each(lambda server: server.run("systemctl unmask docker.service docker.socket; systemctl start docker"), late)
 
 
+@step(ALONE, applies=is_running, weight=0.5, has_choice=True)
+def resume_alone(act):
+    """The other servers are off for a while, and the owner of the last one knows that."""
+    company = act.company
+    survivor = act.server()
+    others = [server for server in company.servers if server is not survivor]
+    advice = "jaco node resume " + survivor.name
+
+    def is_advised():
+        return advice in survivor.run("jaco status || true")
+    has_primary = any(row["primary"] == survivor.name for row in survivor.ask("status")[1].get("standbys", ()))
+    act.hit(survivor)
+    with act.outage(*others):
+        each(Server.power_cut, others)
+        if has_primary:
+            act.expect("the advice to resume", is_advised)
+            act.insist("jaco node resume " + survivor.name, lambda: not is_advised(), on=survivor)
+            act.expect("the end of the pause", lambda: not survivor.containers("status=paused"))
+        each(Server.power_on, others)
+
+
 @step(ALONE, applies=is_running, weight=0.5)
 def lose_all_servers(act):
     """One command from the laptop, with the recovery file."""

@@ -216,6 +216,18 @@ static int relayed_audit_image(struct raftd *raftd, struct jaco_call *call, cons
 			     err);
 }
 
+/* Nothing can be written without a majority, so the node reports its author later. */
+static int relayed_audit_resume(struct raftd *raftd, struct jaco_call *call, const void *request,
+				struct jaco_err *err)
+{
+	struct wire_node_resume req = *(const struct wire_node_resume *)request;
+
+	req.author = call->identity;
+	if (relayed_replace_request(call, &wire_node_resume_desc, &req, err) < 0)
+		return jaco_err_pass(err);
+	return relay_pass(raftd->relay, call, err);
+}
+
 static int relayed_audit_exec(struct raftd *raftd, struct jaco_call *call, const void *request,
 			      struct jaco_err *err)
 {
@@ -234,6 +246,7 @@ static relayed_audit_fn *relayed_find_audit(const struct jaco_method *method)
 	} audits[] = {{&wire_runtimed_backup_open, relayed_audit_backup},
 		      {&wire_runtimed_exec_open, relayed_audit_exec},
 		      {&wire_runtimed_image_put, relayed_audit_image},
+		      {&wire_runtimed_node_resume, relayed_audit_resume},
 		      {&wire_runtimed_volume_former, relayed_audit_former},
 		      {&wire_runtimed_volume_open, relayed_audit_volume},
 		      {&wire_runtimed_volume_remove, relayed_audit_volume_removal},

@@ -2,6 +2,7 @@
 #include "daemons/runtimed/reconcile/pause.h"
 
 #include "daemons/runtimed/fence/fence.h"
+#include "daemons/runtimed/fence/resume.h"
 #include "daemons/runtimed/fence/watchdog.h"
 #include "daemons/runtimed/reconcile/outcome.h"
 #include "daemons/runtimed/slot/probe.h"
@@ -91,7 +92,7 @@ void pause_check(struct slot *slot, int64_t now_ms)
 	bool is_late = slot->fence.has_failed || now_ms - slot->fence.answered_ms >= LATE_MS;
 
 	if (slot->fence.ms && is_late && slot->service && !slot->service->job &&
-	    pause_has_only_copy(slot))
+	    (resume_is_in_force(slot->rt) || pause_has_only_copy(slot)))
 		fence_waive(slot, now_ms);
 	if (slot->is_listed)
 		return;

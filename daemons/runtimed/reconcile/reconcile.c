@@ -17,6 +17,7 @@
 #include "daemons/runtimed/decide/world.h"
 #include "daemons/runtimed/fence/data.h"
 #include "daemons/runtimed/fence/fence.h"
+#include "daemons/runtimed/fence/resume.h"
 #include "daemons/runtimed/fence/stale.h"
 #include "daemons/runtimed/fence/watchdog.h"
 #include "daemons/runtimed/image/content.h"
@@ -752,6 +753,7 @@ void reconcile(struct runtimed *rt)
 	operation_sweep(rt);
 	loss_sweep(rt);
 	move_send_sweep(rt);
+	resume_sweep(rt);
 	standby_sweep(rt);
 	logs_follow_slots(rt);
 	archive_sweep(rt);

@@ -11,6 +11,7 @@
 #include "daemons/runtimed/session/feed.h"
 
 #include "daemons/runtimed/backup/archive.h"
+#include "daemons/runtimed/fence/resume.h"
 #include "daemons/runtimed/fence/stale.h"
 #include "daemons/runtimed/helper/copier.h"
 #include "daemons/runtimed/image/disk.h"
@@ -172,6 +173,7 @@ int runtimed_open(struct runtimed *rt, struct jaco_daemon *daemon, struct jaco_e
 	rt->has_ipamd = true;
 	memory_open(rt);
 	stale_open(rt);
+	resume_open(rt);
 	standby_open(rt);
 	prune_open(rt);
 	durable_open(rt);
@@ -195,6 +197,7 @@ void runtimed_cleanup(struct runtimed *rt)
 	durable_close(rt);
 	end_sessions(rt, &why);
 	standby_close(rt);
+	resume_close(rt);
 	transfer_fini(rt);
 	seed_sweep(rt, true);
 	unpack_fini(rt);

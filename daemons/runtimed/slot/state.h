@@ -137,6 +137,7 @@ struct runtimed {
 	TAILQ_HEAD(, seed) seeds;
 	TAILQ_HEAD(, move_send) move_sends;
 	struct stale stale;
+	struct resume *resume; /* NULL: this node obeys its fences */
 	struct standbys standbys;
 	struct archives *archives; /* NULL: no database here has had point_in_time */
 	struct watchdog watchdog;

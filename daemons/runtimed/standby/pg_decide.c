@@ -163,7 +163,7 @@ enum pg_command pg_watch_next(struct pg_watch *watch, const struct pg_record *re
 {
 	bool is_current = pg_watch_note(watch, sample, now_ms);
 	bool is_waiting = sample->round == record->round;
-	bool may_wait = sample->may_wait && !record->is_absent;
+	bool may_wait = sample->may_wait && !record->is_absent && !record->is_given_up;
 
 	if (watch->in_sync != record->round)
 		watch->in_sync = 0;
@@ -177,7 +177,7 @@ enum pg_command pg_watch_next(struct pg_watch *watch, const struct pg_record *re
 		watch->stalled = record->round;
 		watch->in_sync = 0;
 	}
-	if (sample->round && sample->round < record->round)
+	if (sample->round && (sample->round < record->round || record->is_given_up))
 		return PG_RELEASE;
 	if (pg_is_slot_too_large(sample))
 		return PG_DROP;

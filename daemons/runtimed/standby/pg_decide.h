@@ -40,6 +40,7 @@ struct pg_record {
 	uint32_t round;
 	bool complete, synchronous;
 	bool is_absent; /* the standby's node goes down as planned: commits must not wait for it */
+	bool is_given_up; /* by a person: commits stop waiting without a new round */
 };
 
 /* Starts zeroed.  Nothing here has to survive a restart: the server stores the round. */

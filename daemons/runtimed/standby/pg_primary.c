@@ -4,6 +4,7 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "daemons/runtimed/fence/resume.h"
 #include "daemons/runtimed/fence/stale.h"
 #include "daemons/runtimed/helper/copier.h"
 #include "daemons/runtimed/operation/operation.h"
@@ -245,7 +246,8 @@ static void pg_primary_on_sample(void *ctx, bool is_stderr, const char *line)
 	const struct wire_node *node =
 		jaco_keys_find_node(primary->standby->rt->view, record->node);
 	struct pg_record known = {record->round, record->complete, record->synchronous,
-				  node && node->absent};
+				  node && node->absent,
+				  resume_releases(primary->standby->rt, record)};
 	struct pg_sample sample = {.flushed = 0};
 
 	if (is_stderr || !primary->is_sampling || !pg_sample_parse(line, &sample))

@@ -5,6 +5,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "daemons/runtimed/fence/resume.h"
 #include "daemons/runtimed/fence/stale.h"
 #include "daemons/runtimed/image/prefetch.h"
 #include "daemons/runtimed/operation/directories.h"
@@ -650,7 +651,8 @@ void standby_sweep(struct runtimed *rt)
 			continue;
 		}
 		one->is_wanted = false;
-		standby_step(one);
+		if (!resume_keeps(rt, standby->record))
+			standby_step(one);
 	}
 	if (!all->is_swept)
 		standby_sweep_files(rt);

@@ -202,12 +202,26 @@ struct jaco_conditions_item *jaco_conditions_item_report(struct jaco_conditions 
 	return conditions_build(list, id, host, name, said, 0);
 }
 
+static bool conditions_has_fenced_replica(const struct jaco_view *view, const char *host)
+{
+	JACO_VIEW_FOREACH_RECORD(view, "/obs/replica/", wire_obs_replica, seen)
+		if (jaco_str_eq(seen->host, host) &&
+		    JACO_FIND(seen->generations.v, seen->generations.n, .code,
+			      jaco_code_name(JACO_QUORUM_LOST)))
+			return true;
+	return false;
+}
+
 /* A recovery beside members that still run would split the cluster. */
 static void conditions_add_no_majority(struct jaco_conditions *list, struct jaco_reported said)
 {
 	struct jaco_conditions_item *one =
 		conditions_build(list, JACO_CONDITIONS_NO_MAJORITY, NULL, NULL, said, 0);
+	const char *host = list->facts && list->facts->cluster ? list->facts->cluster->host : NULL;
 
+	if (host && conditions_has_fenced_replica(list->view, host))
+		one->remedy = jaco_conditions_item_remedy(list, JACO_REMEDY_RESUME,
+							  JACO_VALUES("node", host));
 	JACO_VIEW_FOREACH_RECORD(list->view, "/node/", wire_node, node)
 		if (jaco_liveness_is_blocked(list->view, node->host, jaco_time_wall_ms()))
 			one->remedy = jaco_conditions_item_unblock(list, node);

@@ -1,11 +1,14 @@
 # SPDX-License-Identifier: Apache-2.0
 """With the default timeouts, a server that is down is replaced sooner than one whose daemons are silent."""
+import glob
 import os
 import signal
+import time
 
 import msgpack
 import pytest
 
+from conditions import find_advised
 from lab import JACO, begin, sh, wait_for, write_manifest
 from lab_cluster import Cluster
 from lab_load import Load
@@ -128,7 +131,7 @@ def test_a_writer_that_is_cut_off_pauses_and_continues_when_its_fence_is_cancell
 
 
 def test_a_pause_outlasts_the_watchdog_and_runtimed_and_only_a_takeover_ends_the_writer(cluster):
-    deploy_files(cluster, "kept", "failover: stay")
+    deploy_files(cluster, "kept", "failover: stay, max_loss: 10m")
     wait_for("a copy", lambda: cluster.n1.get("status", "files")["standbys"][0]["state"] == "current")
     before = inspect(cluster.n3, "kept")
     network, = inspect(cluster.n3, "files")["NetworkSettings"]["Networks"].values()
@@ -142,3 +145,32 @@ def test_a_pause_outlasts_the_watchdog_and_runtimed_and_only_a_takeover_ends_the
     wait_for("the end of the old writer", lambda: not cluster.n3.containers(jaco__replica_id="files-web-0"))
     assert late.wait(60) != 0
     assert_continues(cluster, "kept", before)
+
+
+def test_a_hung_raftd_pauses_no_writer_while_its_copy_is_within_max_loss(cluster):
+    before = inspect(cluster.n3, "kept")
+    pid, end = cluster.n3.pause("raftd"), time.monotonic() + 12
+    try:
+        wait_for("twice the time until a pause", lambda: time.monotonic() > end)
+        assert not inspect(cluster.n3, "kept")["State"]["Paused"]
+    finally:
+        os.kill(pid, signal.SIGCONT)
+    assert_continues(cluster, "kept", before)
+
+
+def test_a_paused_site_answers_503_and_never_runs_when_docker_stops_until_its_owner_resumes_it(cluster):
+    home = cluster.n3
+    network, = inspect(home, "kept")["NetworkSettings"]["Networks"].values()
+    cluster.wire.cut("n3")
+    wait_for("the watchdog's signal", lambda: glob.glob(home.root + "/run/runtimed/permits/kept-*.stopped"))
+    late = begin(*home.enter("curl", "-sfm", "100", "http://%s:8080/" % network["IPAddress"]))
+    wait_for("an answer", lambda: home.http("kept.test", timeout=40)[0] == 503)
+    home.stop_engine()
+    assert late.poll() != 0
+    late.kill()
+    home.start_engine()
+    home.do(*wait_for("the advice", lambda: find_advised(home.condition("quorum_lost"), "jaco node resume"))[1:])
+    wait_for("the site", lambda: home.http("kept.test", timeout=2)[0] == 200)
+    cluster.wire.mend()
+    wait_for("the audit record", lambda: "resume" in cluster.n1.do("audit", "--type", "operation"))
+    assert "no service there is waiting" in wait_for("its end", lambda: home.jaco("node", "resume", "n3").stderr)

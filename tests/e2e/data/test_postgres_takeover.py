@@ -9,6 +9,7 @@ import subprocess
 
 import pytest
 
+from conditions import find_advised
 from lab import sh, wait_for
 from test_standby_postgres import PSQL, running_shop
 
@@ -89,3 +90,22 @@ def test_old_primary_in_a_partition_acknowledges_nothing_that_is_lost(shop):
     assert standby.name + " becomes its standby" in shop.by.do("promote", "shop/db")
     shop.assert_nothing_lost(primary)
     assert shop.sql(primary, "select count(*) from rows where server = 'late'") == "0"
+
+
+def test_resumed_primary_commits_alone_and_a_takeover_meanwhile_is_a_loss_that_can_be_opened(shop):
+    primary, standby = shop.wait_synchronous()
+    shop.by = standby
+    shop.cluster.wire.cut(primary.name)
+    try:
+        advice = wait_for("the advice", lambda: find_advised(primary.condition("quorum_lost"), "jaco node resume"))
+        primary.do(*advice[1:])
+        wait_for("the database", lambda: shop.container(primary))
+        shop.sql(primary, "insert into rows(server) values ('alone')")
+        shop.wait_commits(standby)
+    finally:
+        shop.cluster.wire.mend()
+    command = wait_for("the alarm", lambda: find_advised(standby.condition("writes_lost", "shop"), "jaco loss open"))
+    standby.do(*command[1:])
+    query = *PSQL, "-h", "127.0.0.1", "-c", "select count(*) from rows where server = 'alone'"
+    assert wait_for("the old copy", lambda: standby.do("exec", command[-1] + "/db", "--", *query)) == "1\n"
+    shop.wait_synchronous(standby)

@@ -77,6 +77,18 @@ JT_CASE(primary_stops_waiting_before_the_node_of_its_standby_goes_down)
 	JT_EQ(world_reply(&world), PG_WAIT);
 }
 
+JT_CASE(commits_stop_waiting_without_a_new_round_if_a_person_gives_up_the_standby)
+{
+	struct world world = world_new();
+
+	world.sample.round = 3;
+	world.record.synchronous = world.record.is_given_up = true;
+	JT_EQ(world_reply(&world), PG_RELEASE);
+	JT_EQ(world.watch.stalled, 3);
+	world.sample.round = 0;
+	JT_EQ(world_reply(&world), PG_NOTHING);
+}
+
 JT_CASE(in_sync_needs_all_commits_up_to_the_end_of_the_checkpoint)
 {
 	struct world world = world_new();
