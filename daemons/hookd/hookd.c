@@ -137,6 +137,7 @@ static void hookd_merge_sent(struct hook *hook, const struct wire_obs_hooks *hoo
 		struct decide_alert sent = {.sent_ms = (int64_t)one->time,
 					    .is_over = one->over,
 					    .is_once = one->once,
+					    .is_unnamed = one->unnamed,
 					    .times = one->times};
 
 		if (one->hooks.n && !wire_strs_has(&one->hooks, hook->id))
@@ -146,6 +147,9 @@ static void hookd_merge_sent(struct hook *hook, const struct wire_obs_hooks *hoo
 		(void)jaco_str_format(sent.text, sizeof(sent.text), "%s", one->text);
 		sent.summary_bytes = one->summary_bytes ? one->summary_bytes
 							: jaco_legacy_summary_bytes(one->text);
+		(void)jaco_str_format(sent.begun, sizeof(sent.begun), "%.*s",
+				      (int)JACO_MIN(sent.summary_bytes, sizeof(sent.text)),
+				      sent.text);
 		decide_mark_sent(&hook->decide, &sent, now);
 	}
 }
@@ -160,7 +164,7 @@ static struct wire_told_hook *hookd_get_sent_entry(struct wire_obs_hooks *hooks,
 	for (size_t i = 0; i < hooks->told.n; i++) {
 		one = &hooks->told.v[i];
 		if (one->over == alert->is_over && one->times == alert->times &&
-		    jaco_str_eq(one->about, alert->about))
+		    one->unnamed == alert->is_unnamed && jaco_str_eq(one->about, alert->about))
 			return one;
 	}
 	if (hooks->told.n == DECIDE_ALERTS_MAX)
@@ -168,8 +172,9 @@ static struct wire_told_hook *hookd_get_sent_entry(struct wire_obs_hooks *hooks,
 	one = &hooks->told.v[hooks->told.n++];
 	*one = (struct wire_told_hook){.about = alert->about,
 				       .event = alert->event,
-				       .text = alert->text,
-				       .summary_bytes = (uint32_t)alert->summary_bytes,
+				       .text = alert->begun,
+				       .summary_bytes = (uint32_t)strlen(alert->begun),
+				       .unnamed = alert->is_unnamed,
 				       .times = alert->times,
 				       .over = alert->is_over,
 				       .once = alert->is_once};
@@ -307,7 +312,7 @@ static void hookd_check(struct hookd *hookd)
 	}
 	list = survey_list(&hookd->survey, &daemon->view, &hookd->doubts.cluster, jaco_time_now(),
 			   &arena);
-	facts = facts_list(&list, raftd_down, &n);
+	facts = facts_list(&list, raftd_down, daemon->config.hooks_settle, &n);
 	for (size_t i = 0; i < hookd->n_hooks; i++)
 		hookd_check_hook(&hookd->hooks[i], facts, n, now, &next);
 	hookd_publish(hookd);

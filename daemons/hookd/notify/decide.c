@@ -88,8 +88,8 @@ static bool decide_shares(const struct decide_alert *a, const struct decide_aler
 
 static bool decide_may_cause(const struct decide_alert *root, const struct decide_alert *one)
 {
-	return root != one && root->kin.depth <= one->kin.depth &&
-	       decide_shares(root, one, DECIDE_GROUPS);
+	return root != one && !root->is_once && !(root->is_unnamed && !root->is_over) &&
+	       root->kin.depth <= one->kin.depth && decide_shares(root, one, DECIDE_GROUPS);
 }
 
 /* A fault that spreads to another subject is news unless the notification has named it.  A process
@@ -141,6 +141,16 @@ static void decide_set_kin(struct decide_alert *alert, const struct decide_kin *
 			alert->kin.groups[i] = kin->groups[i];
 }
 
+/* A node that stays lost when another node or the majority has returned is an outage of its own. */
+static void decide_restart_outages(struct decide *decide, const struct decide_alert *ended)
+{
+	if (!ended->is_outage || ended->is_active || !ended->sent_ms || ended->is_over)
+		return;
+	for (struct decide_alert *one = decide->v; one < decide->v + decide->n; one++)
+		if (one->is_outage && decide_is_unreported(one) && one->first_ms <= ended->sent_ms)
+			one->first_ms = JACO_MAX(ended->last_ms, ended->sent_ms + 1);
+}
+
 void decide_update(struct decide *decide, const struct decide_fact *facts, size_t n, int64_t now_ms)
 {
 	for (size_t i = 0; i < decide->n;) {
@@ -173,9 +183,14 @@ void decide_update(struct decide *decide, const struct decide_fact *facts, size_
 		alert->since_ms = facts[i].since_ms ? facts[i].since_ms : alert->first_ms;
 		decide_set_kin(alert, &facts[i].kin, alert->first_ms == now_ms);
 		alert->is_once = facts[i].is_once;
+		alert->is_outage = facts[i].is_outage;
+		alert->is_unfolding = facts[i].is_unfolding;
+		alert->is_final = facts[i].is_final;
 		alert->is_active = true;
 		alert->last_ms = now_ms;
 	}
+	for (size_t i = 0; i < decide->n; i++)
+		decide_restart_outages(decide, &decide->v[i]);
 	for (size_t i = 0; i < decide->n; i++)
 		decide_mark_covered(decide, &decide->v[i]);
 }
@@ -190,7 +205,9 @@ void decide_mark_sent(struct decide *decide, const struct decide_alert *sent, in
 		decide_set_text(alert, sent->event, sent->text, sent->summary_bytes);
 		alert->last_ms = now_ms; /* start the delay for its end now */
 	}
+	(void)jaco_str_copy(alert->begun, sizeof(alert->begun), sent->begun);
 	alert->sent_ms = sent->sent_ms;
+	alert->is_unnamed = sent->is_unnamed;
 	alert->is_over = sent->is_over;
 	alert->is_once |= sent->is_once;
 	alert->has_returned = false;
@@ -203,7 +220,8 @@ static int64_t decide_due_ms(const struct decide *decide, const struct decide_al
 			     int64_t now_ms)
 {
 	int64_t quiet_ms = decide->settle_ms * OVER_FACTOR << JACO_MIN(one->times, DOUBLINGS);
-	int64_t settled_ms = one->first_ms + decide->settle_ms;
+	int64_t settled_ms =
+		one->first_ms + decide->settle_ms * (one->is_unfolding ? DECIDE_HOLD : 1);
 
 	if (one->is_queued || one->is_covered)
 		return INT64_MAX;
@@ -232,6 +250,14 @@ struct decide_alert *decide_next(struct decide *decide, int64_t now_ms, int64_t 
 		}
 		if (decide_awaits_root(decide, one))
 			continue;
+		if (!one->is_active && one->is_unnamed) {
+			one->is_over = true;
+			one->sent_ms = JACO_MAX(now_ms, one->sent_ms + 1);
+			continue;
+		}
+		if (one->is_active)
+			(void)jaco_str_format(one->begun, sizeof(one->begun), "%.*s",
+					      (int)one->summary_bytes, one->text);
 		one->is_queued = true;
 		decide_mark_covered(decide, one);
 		return one;

@@ -8,7 +8,9 @@
  * recurrence lengthens the delays, so flapping causes few calls.
  *
  * Alerts that share a group and begin together are one fault.  The one nearest to the root cause is
- * reported, and covers the others until its end has been reported. */
+ * reported, and covers the others until its end has been reported.  It waits while the fault is
+ * still unfolding, so that its notification can tell the outcome.  Only an alert whose beginning
+ * had a notification of its own gets one for its end. */
 #pragma once
 
 #include <stdbool.h>
@@ -19,7 +21,8 @@
 
 #define DECIDE_ALERTS_MAX 500
 #define DECIDE_ABOUT_MAX  256
-#define DECIDE_GROUPS     3
+#define DECIDE_GROUPS     4
+#define DECIDE_HOLD       5 /* times settle_ms: the longest wait for a fault that is unfolding */
 
 /* As struct jaco_kinship. */
 struct decide_kin {
@@ -37,6 +40,9 @@ struct decide_fact {
 	int64_t since_ms;  /* wall clock; 0: unknown */
 	bool is_once;
 	bool is_excused; /* it only keeps a reported alert from ending */
+	bool is_outage;  /* a lost node or majority */
+	bool is_unfolding; /* its outcome will soon be known */
+	bool is_final;     /* once a notification has covered it, it needs none of its own */
 	struct decide_kin kin;
 };
 
@@ -45,11 +51,14 @@ struct decide_alert {
 	char event[16];
 	char text[JACO_TEXT_MAX + 1];
 	size_t summary_bytes; /* of the text before "; remedy" */
+	char begun[JACO_TEXT_MAX + 1]; /* that part of the text when its beginning was reported */
 	int64_t since_ms;
 	int64_t first_ms, last_ms; /* first and last seen by this process */
 	int64_t sent_ms;           /* 0: never */
 	unsigned times;            /* recurrences */
 	bool is_active, is_once;
+	bool is_outage, is_unfolding, is_final;
+	bool is_unnamed;  /* it was reported without a notification of its own */
 	bool is_over;     /* the last notification reported its end */
 	bool has_returned; /* after that notification, it was clear for settle_ms */
 	bool is_queued;   /* a notification is queued or in progress */

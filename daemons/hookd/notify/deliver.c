@@ -17,6 +17,8 @@
 #include "libjaco/io/proc.h"
 #include "libjaco/wire/print.h"
 
+#define FAULTS_BYTES 100000 /* Linux allows 128 KiB for one variable */
+
 struct delivery {
 	struct jaco_life life;
 	struct jaco_timer timer; /* command timeout; fires at once if the start failed */
@@ -129,13 +131,28 @@ static void delivery_on_timer(struct jaco_timer *timer, void *ctx)
 	delivery_finish(delivery, &delivery->failure);
 }
 
+/* The first faults, as a JSON array that fits into the environment. */
+static const char *delivery_format_faults(const struct wire_hook_call *call,
+					  struct jaco_arena *arena)
+{
+	jaco_auto(jaco_buf) struct jaco_buf text = JACO_BUF_INIT;
+
+	for (size_t i = 0; i < call->faults.n && text.n < FAULTS_BYTES; i++) {
+		json_auto_t *one = jaco_json_from_msg(&wire_hook_fault_desc, &call->faults.v[i]);
+
+		jaco_buf_add_str(&text, i ? "," : "");
+		jaco_json_print_compact(&text, one);
+	}
+	return jaco_arena_printf(arena, "JACO_FAULTS=[%s]", jaco_buf_str(&text));
+}
+
 static void delivery_run(struct delivery *delivery, struct jaco_loop *loop, const char *path,
 			 const struct wire_hook_call *call)
 {
 	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
 	char since[JACO_RFC3339_BYTES] = "";
 	const char *argv[] = {path, call->text, NULL};
-	const char *env[9];
+	const char *env[10];
 	struct jaco_proc_options options = {
 		.argv = argv, .env = env, .out_fd = -1, .own_group = true, .die_with_parent = true};
 	size_t n = 0;
@@ -150,6 +167,7 @@ static void delivery_run(struct delivery *delivery, struct jaco_loop *loop, cons
 	env[n++] = jaco_arena_printf(&arena, "JACO_SINCE=%s", since);
 	env[n++] = jaco_arena_printf(&arena, "JACO_CLUSTER=%s", call->cluster ? call->cluster : "");
 	env[n++] = jaco_arena_printf(&arena, "JACO_NODE=%s", call->node);
+	env[n++] = delivery_format_faults(call, &arena);
 	env[n] = NULL;
 	if (jaco_proc_start(loop, &delivery->proc, &options, delivery_on_exit, delivery,
 			    &delivery->failure) < 0)

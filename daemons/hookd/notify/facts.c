@@ -6,7 +6,9 @@
 
 #include <string.h>
 
+#include "daemons/hookd/notify/outage.h"
 #include "libjaco/base/str.h"
+#include "libjaco/base/time.h"
 #include "libjaco/daemon/keys.h"
 #include "libjaco/rules/provenance.h"
 #include "libjaco/status/conditions/conditions.h"
@@ -24,6 +26,15 @@ static void facts_add(struct facts *facts, struct decide_fact fact)
 {
 	facts->v = jaco_arena_append(facts->arena, facts->v, facts->n, sizeof(*facts->v));
 	facts->v[facts->n++] = fact;
+}
+
+static struct decide_kin facts_convert_kin(struct jaco_kinship kinship)
+{
+	struct decide_kin kin = {.depth = kinship.depth, .is_grave = kinship.is_grave};
+
+	_Static_assert(DECIDE_GROUPS == JACO_KINSHIP_GROUPS, "the same groups");
+	memcpy(kin.groups, kinship.groups, sizeof(kin.groups));
+	return kin;
 }
 
 /* The newest rollout to the current revision or to the one that it rolls back; NULL if none. */
@@ -109,14 +120,17 @@ static void facts_add_switch(struct facts *facts, const struct wire_operation *o
 	    operation->kind == JACO_OPERATION_UPGRADE ||
 	    (operation->abandons && operation->rewound))
 		return;
-	facts_add(facts, (struct decide_fact){
-				 .about = jaco_arena_printf(facts->arena, "switch of %s %llu",
-							    operation->deployment,
-							    (unsigned long long)operation->id),
-				 .event = "rollout",
-				 .text = jaco_report_operation_outcome(operation, facts->arena),
-				 .since_ms = (int64_t)operation->since,
-				 .is_once = true});
+	facts_add(facts,
+		  (struct decide_fact){
+			  .about = jaco_arena_printf(facts->arena, "switch of %s %llu",
+						     operation->deployment,
+						     (unsigned long long)operation->id),
+			  .event = "rollout",
+			  .text = jaco_report_operation_outcome(operation, facts->arena),
+			  .since_ms = (int64_t)operation->since,
+			  .kin = facts_convert_kin(jaco_kinship_of_switch(facts->view, operation)),
+			  .is_final = true,
+			  .is_once = true});
 }
 
 static const char *facts_event_type(const struct facts *facts,
@@ -154,19 +168,18 @@ static void facts_add_raftd_down(struct facts *facts, const char *host)
 			  .summary_bytes = strlen(summary)});
 }
 
-static struct decide_kin facts_get_kin(const struct jaco_conditions *list,
-				       const struct jaco_conditions_item *one)
+/* The scan of all services is needed only until the notification is sent. */
+static bool facts_is_unfolding(const struct jaco_conditions *list,
+			       const struct jaco_conditions_item *one, int64_t settle_ms)
 {
-	struct jaco_kinship kinship = jaco_kinship_of(list, one);
-	struct decide_kin kin = {.depth = kinship.depth, .is_grave = kinship.is_grave};
+	int64_t until_ms = (int64_t)one->since + DECIDE_HOLD * settle_ms;
 
-	_Static_assert(DECIDE_GROUPS == JACO_KINSHIP_GROUPS, "the same groups");
-	memcpy(kin.groups, kinship.groups, sizeof(kin.groups));
-	return kin;
+	return one->id == JACO_CONDITIONS_NODE_UNREACHABLE && jaco_time_wall_ms() < until_ms &&
+	       outage_describe(list->view, "", true, until_ms, list->arena).is_unfolding;
 }
 
 struct decide_fact *facts_list(const struct jaco_conditions *list, const char *raftd_down,
-			       size_t *out_n)
+			       int64_t settle_ms, size_t *out_n)
 {
 	struct jaco_arena *arena = list->arena;
 	struct facts facts = {.view = list->view, .arena = arena};
@@ -187,7 +200,11 @@ struct decide_fact *facts_list(const struct jaco_conditions *list, const char *r
 				  .event = facts_event_type(&facts, one),
 				  .text = jaco_conditions_item_text(one, arena),
 				  .summary_bytes = strlen(jaco_conditions_item_what(one, arena)),
-				  .kin = facts_get_kin(list, one),
+				  .kin = facts_convert_kin(jaco_kinship_of(list, one)),
+				  .is_outage = one->id == JACO_CONDITIONS_NODE_UNREACHABLE ||
+					       one->id == JACO_CONDITIONS_NO_MAJORITY,
+				  .is_unfolding = facts_is_unfolding(list, one, settle_ms),
+				  .is_final = one->id == JACO_CONDITIONS_WRITES_LOST,
 				  .is_excused = one->is_excused,
 				  .since_ms = (int64_t)one->since});
 	}

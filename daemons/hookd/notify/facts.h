@@ -9,4 +9,4 @@
 /* The result is in the arena of @list, which has the conditions of the whole cluster.
  * @raftd_down: this node's name if its raftd is down, which makes the view stale; else NULL. */
 struct decide_fact *facts_list(const struct jaco_conditions *list, const char *raftd_down,
-			       size_t *out_n);
+			       int64_t settle_ms, size_t *out_n);

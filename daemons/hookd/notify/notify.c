@@ -5,17 +5,17 @@
 #include <string.h>
 
 #include "daemons/hookd/hookd.h"
+#include "daemons/hookd/notify/outage.h"
 #include "libjaco/base/digest.h"
 #include "libjaco/base/log.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"
-#include "libjaco/daemon/keys.h"
 #include "libjaco/status/report/report.h"
 
 #define QUEUE_MAX     10 /* queued per hook; further alerts are combined into one */
-#define NAMED_MAX     2  /* other alerts of the same fault in one notification */
-#define MORE_BYTES    80 /* of its text are kept for the count of the rest */
+#define BRIEF_BYTES   300 /* a longer text names no second alert of the same fault */
+#define MORE_BYTES    80  /* of a text are kept for the count of the rest */
 #define GIVE_UP_MS    (24 * 60 * 60 * 1000)
 #define PAUSE_PART    6  /* first retry delay is hooks.settle / 6: 5 s */
 #define PAUSE_TIMES   60 /* longest retry delay, as a multiple of the first: 5 min */
@@ -31,11 +31,14 @@ static void notify_dequeue(struct hook *hook, struct notification *item)
 	jaco_free(item);
 }
 
-static void notify_mark_sent(struct hook *hook, struct decide_alert *alert, bool is_over)
+static void notify_mark_sent(struct hook *hook, struct decide_alert *alert, bool is_over,
+			     bool is_unnamed)
 {
 	int64_t now = jaco_time_wall_ms();
 	struct decide_alert sent = *alert;
 
+	/* the end of an earlier notification is still owed */
+	sent.is_unnamed = is_unnamed && (!alert->sent_ms || alert->is_over || alert->is_unnamed);
 	sent.times += alert->sent_ms && !is_over;
 	sent.is_over = is_over;
 	sent.sent_ms = JACO_MAX(now, alert->sent_ms + 1);
@@ -44,16 +47,21 @@ static void notify_mark_sent(struct hook *hook, struct decide_alert *alert, bool
 }
 
 /* Mark the notification's alerts as sent, and check whether more notifications are due. */
-static void notify_complete(struct hook *hook, const struct notification *item)
+static void notify_complete(struct hook *hook, const struct notification *item, bool has_arrived)
 {
 	struct decide *decide = &hook->decide;
 	struct decide_alert *alert = decide_find(decide, item->call.about);
 
 	if (alert)
-		notify_mark_sent(hook, alert, jaco_str_eq(item->call.state, "over"));
+		notify_mark_sent(hook, alert, jaco_str_eq(item->call.state, "over"), !has_arrived);
 	for (size_t i = 0; !alert && i < decide->n; i++) /* a combined notification */
 		if (decide->v[i].is_combined)
-			notify_mark_sent(hook, &decide->v[i], !decide->v[i].is_active);
+			notify_mark_sent(hook, &decide->v[i], !decide->v[i].is_active, true);
+	for (size_t i = 1; i < item->call.faults.n; i++) {
+		alert = decide_find(decide, item->call.faults.v[i].about);
+		if (alert && alert->is_final && !alert->sent_ms)
+			notify_mark_sent(hook, alert, false, true);
+	}
 	jaco_timer_arm(&hook->hookd->wake, 0);
 }
 
@@ -128,7 +136,7 @@ static void notify_on_delivered(void *ctx, const struct jaco_err *err)
 		hook->failing_ms = 0;
 		hook->pause_ms = JACO_MAX(hook->decide.settle_ms / PAUSE_PART, 1);
 	}
-	notify_complete(hook, item);
+	notify_complete(hook, item, !err);
 	notify_dequeue(hook, item);
 	notify_send_next(hook);
 }
@@ -142,47 +150,65 @@ bool notify_is_failing(const struct hook *hook)
 
 /* --- queueing --- */
 
-static void notify_describe(struct notification *item, const struct decide_alert *alert,
-			    const struct jaco_view *view)
+static void notify_add_fault(struct notification *item, const struct decide_alert *alert)
 {
-	const char *node =
-		jaco_str_eq(alert->event, "node") ? alert->about + strlen("node ") : NULL;
-	size_t n = alert->summary_bytes;
-	bool is_over = !alert->is_active && !alert->is_once;
+	struct jaco_arena *arena = &item->arena;
+	const char *text = jaco_arena_strdup(arena, alert->text);
 
-	item->call.event = jaco_arena_strdup(&item->arena, alert->event);
-	item->call.about = jaco_arena_strdup(&item->arena, alert->about);
-	item->call.since = (uint64_t)alert->since_ms;
-	item->call.state = is_over ? "over" : alert->is_once ? "done" : "begun";
-	if (!is_over)
-		item->call.text = jaco_arena_strdup(&item->arena, alert->text);
-	else if (node)
-		item->call.text = jaco_arena_printf(
-			&item->arena,
-			jaco_keys_find_node(view, node) ? "%s is back" : "%s was removed", node);
-	else
-		item->call.text =
-			jaco_arena_printf(&item->arena, "over: %.*s", (int)n, alert->text);
-	if (!is_over && alert->text[n])
-		item->call.remedy = jaco_arena_strdup(&item->arena, alert->text + n + 2);
+	*JACO_ARENA_APPEND(arena, item->call.faults.v,
+			   item->call.faults.n) = (struct wire_hook_fault){
+		.event = jaco_arena_strdup(arena, alert->event),
+		.about = jaco_arena_strdup(arena, alert->about),
+		.text = text,
+		.remedy = text[alert->summary_bytes] ? text + alert->summary_bytes + 2 : NULL,
+		.since = (uint64_t)alert->since_ms};
 }
 
-/* Name the other alerts that the notification of @root stands for, as far as they fit. */
-static void notify_add_covered(struct notification *item, const struct decide *decide,
-			       const struct decide_alert *root)
+/* An end repeats the words of its beginning, since the cause may have changed meanwhile. */
+static const char *notify_describe_end(const struct decide_alert *alert,
+				       const struct jaco_daemon *daemon, struct jaco_arena *arena)
+{
+	if (jaco_str_eq(alert->event, "node"))
+		return outage_describe_end(&daemon->view, alert->about + strlen("node "), arena);
+	if (alert->is_outage)
+		return "the cluster has a majority again";
+	return jaco_arena_printf(arena, "over: %s", alert->begun);
+}
+
+/* False if it has not affected any service. */
+static bool notify_describe_outage(struct notification *item, const struct decide_alert *alert,
+				   const struct jaco_daemon *daemon)
+{
+	bool has_majority = jaco_str_eq(alert->event, "node");
+	struct jaco_arena *arena = &item->arena;
+	const char *summary =
+		outage_describe(&daemon->view, daemon->host, has_majority, 0, arena).summary;
+
+	if (!summary)
+		return false;
+	item->call.remedy =
+		has_majority && item->call.remedy
+			? jaco_arena_printf(arena, "%s; `jaco status` has details",
+					    item->call.remedy)
+			: jaco_arena_printf(arena,
+					    "start the missing nodes or fix the network; `jaco "
+					    "status` on %s has other options",
+					    daemon->host);
+	item->call.text = jaco_arena_printf(arena, "%s; %s", summary, item->call.remedy);
+	return true;
+}
+
+/* Name the other alerts that the notification of @root stands for, as far as it stays brief. */
+static void notify_name_covered(struct notification *item, const struct decide_alert *root)
 {
 	const char *text = item->call.text;
 	size_t n_named = 0, n_more = 0;
 
-	for (size_t i = 0; i < decide->n && root->is_active; i++) {
-		const struct decide_alert *one = &decide->v[i];
-		/* the same fault elsewhere has the same remedy */
-		size_t n =
-			one->kin.depth == root->kin.depth ? one->summary_bytes : strlen(one->text);
+	for (size_t i = 1; i < item->call.faults.n; i++) {
+		const struct wire_hook_fault *one = &item->call.faults.v[i];
+		size_t n = one->remedy ? (size_t)(one->remedy - 2 - one->text) : strlen(one->text);
 
-		if (!decide_covers(decide, root, one))
-			continue;
-		if (n_named == NAMED_MAX || strlen(text) + n + MORE_BYTES > JACO_TEXT_MAX) {
+		if (strlen(text) + n > (n_named ? BRIEF_BYTES : JACO_TEXT_MAX - MORE_BYTES)) {
 			n_more++;
 			continue;
 		}
@@ -195,6 +221,30 @@ static void notify_add_covered(struct notification *item, const struct decide *d
 	item->call.text = text;
 	if (item->call.remedy)
 		item->call.remedy = text + root->summary_bytes + 2;
+}
+
+static void notify_describe(struct notification *item, const struct hook *hook,
+			    const struct decide_alert *alert)
+{
+	const struct jaco_daemon *daemon = hook->hookd->daemon;
+	const struct decide *decide = &hook->decide;
+
+	item->call.event = jaco_arena_strdup(&item->arena, alert->event);
+	item->call.about = jaco_arena_strdup(&item->arena, alert->about);
+	item->call.since = (uint64_t)alert->since_ms;
+	item->call.state = alert->is_once ? "done" : alert->is_active ? "begun" : "over";
+	if (!alert->is_active && !alert->is_once) {
+		item->call.text = notify_describe_end(alert, daemon, &item->arena);
+		return;
+	}
+	notify_add_fault(item, alert);
+	for (size_t i = 0; i < decide->n; i++)
+		if (decide_covers(decide, alert, &decide->v[i]))
+			notify_add_fault(item, &decide->v[i]);
+	item->call.text = item->call.faults.v[0].text;
+	item->call.remedy = item->call.faults.v[0].remedy;
+	if (!alert->is_outage || !notify_describe_outage(item, alert, daemon))
+		notify_name_covered(item, alert);
 }
 
 static void notify_describe_combined(const struct hook *hook, struct notification *item)
@@ -237,12 +287,10 @@ static void notify_enqueue(struct hook *hook, const struct decide_alert *alert)
 	}
 	item = jaco_alloc(sizeof(*item));
 	*item = (struct notification){.arena = JACO_ARENA_INIT, .begun_ms = jaco_time_wall_ms()};
-	if (alert) {
-		notify_describe(item, alert, &daemon->view);
-		notify_add_covered(item, &hook->decide, alert);
-	} else {
+	if (alert)
+		notify_describe(item, hook, alert);
+	else
 		notify_describe_combined(hook, item);
-	}
 	item->sent_ms = alert ? alert->sent_ms : 0;
 	item->call.node = daemon->host;
 	if (meta)

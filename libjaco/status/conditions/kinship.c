@@ -3,8 +3,11 @@
 
 #include "libjaco/base/hash.h"
 #include "libjaco/base/str.h"
+#include "libjaco/daemon/keys.h"
 
-enum depth { MAJORITY, NODE_STOPS, NODE, DATA, PROGRAM, TRAFFIC, PROTECTION, ALONE };
+#define OUTAGE 1 /* the group of all lost nodes, and of what follows from them */
+
+enum depth { MAJORITY, NODE_LOST, NODE_STOPS, NODE, DATA, PROGRAM, TRAFFIC, PROTECTION, ALONE };
 
 /* A condition of a node needs no row.  Any other one without a row has no kin. */
 static const struct kinship_row {
@@ -13,7 +16,7 @@ static const struct kinship_row {
 	const char *kind; /* joins those of different subjects */
 } rows[] = {
 	{JACO_CONDITIONS_NO_MAJORITY, MAJORITY, "network"},
-	{JACO_CONDITIONS_NODE_UNREACHABLE, NODE_STOPS, "network"},
+	{JACO_CONDITIONS_NODE_UNREACHABLE, NODE_LOST, "network"},
 	{JACO_CONDITIONS_MESH_DOWN, NODE_STOPS, "network"},
 	{JACO_CONDITIONS_MESH_LOST, NODE, "network"},
 	{JACO_CONDITIONS_MESH_RELAYED, NODE, "network"},
@@ -22,6 +25,7 @@ static const struct kinship_row {
 	{JACO_CONDITIONS_STANDBY_DETACHED, DATA},
 	{JACO_CONDITIONS_DATA_MISSING, DATA},
 	{JACO_CONDITIONS_OPERATION_BROKE, DATA},
+	{JACO_CONDITIONS_WRITES_LOST, DATA},
 	{JACO_CONDITIONS_DEPLOYMENT, PROGRAM},
 	{JACO_CONDITIONS_CRASHES, PROGRAM},
 	{JACO_CONDITIONS_OUT_OF_MEMORY, PROGRAM},
@@ -56,36 +60,81 @@ static struct kinship_row kinship_get_row(const struct jaco_conditions_item *one
 				    one->code};
 }
 
-/* A node whose fault can explain @one, which belongs to a deployment; or NULL. */
-static const char *kinship_find_node(const struct jaco_conditions *list,
-				     const struct jaco_conditions_item *one)
+bool jaco_kinship_is_of_outage(const struct jaco_view *view, const struct wire_operation *operation)
+{
+	const struct wire_obs_liveness *live =
+		operation->abandons && operation->switched && operation->from_node
+			? jaco_view_getf(view, "/obs/node/%s/liveness", operation->from_node)
+			: NULL;
+
+	return live && live->state == JACO_LIVENESS_UNREACHABLE &&
+	       JACO_MAX(operation->since, operation->rewound) >= live->since;
+}
+
+static bool kinship_has_left(const struct jaco_conditions *list, const char *host,
+			     const char *deployment)
+{
+	const char *prefix =
+		jaco_keys_operation(list->arena, jaco_arena_printf(list->arena, "%s/", deployment));
+
+	JACO_VIEW_FOREACH_RECORD(list->view, prefix, wire_operation, operation)
+		if (jaco_str_eq(operation->from_node, host) &&
+		    jaco_kinship_is_of_outage(list->view, operation))
+			return true;
+	return false;
+}
+
+/* The fault of a node that can explain @one, which belongs to a deployment; or NULL. */
+static const struct jaco_conditions_item *kinship_find_node(const struct jaco_conditions *list,
+							    const struct jaco_conditions_item *one)
 {
 	for (size_t i = 0; i < list->n; i++) {
 		const struct jaco_conditions_item *fault = &list->v[i];
 
 		if (kinship_is_of_node(fault) && jaco_conditions_item_needs_action(fault) &&
-		    (kinship_get_row(fault).depth == NODE_STOPS ||
+		    (kinship_get_row(fault).depth <= NODE_STOPS ||
 		     fault->id == JACO_CONDITIONS_MESH_LOST ||
 		     fault->id == JACO_CONDITIONS_ENGINE_MUTE) &&
 		    (jaco_str_eq(fault->host, one->host) ||
-		     jaco_conditions_item_has_replicas(list->view, fault->host, one->deployment)))
-			return fault->host;
+		     jaco_conditions_item_has_replicas(list->view, fault->host, one->deployment) ||
+		     kinship_has_left(list, fault->host, one->deployment)))
+			return fault;
 	}
 	return NULL;
 }
 
+static bool kinship_lacks_majority(const struct jaco_conditions *list)
+{
+	for (size_t i = 0; i < list->n && list->v[i].id <= JACO_CONDITIONS_NO_MAJORITY; i++)
+		if (list->v[i].id == JACO_CONDITIONS_NO_MAJORITY)
+			return true;
+	return false;
+}
+
+/* Without a majority, anything may fail. */
 struct jaco_kinship jaco_kinship_of(const struct jaco_conditions *list,
 				    const struct jaco_conditions_item *one)
 {
 	struct kinship_row row = kinship_get_row(one);
+	const struct jaco_conditions_item *node =
+		one->deployment ? kinship_find_node(list, one) : one;
+	bool is_of_outage = kinship_lacks_majority(list) ||
+			    (node && node->id == JACO_CONDITIONS_NODE_UNREACHABLE);
 
 	if (row.depth == ALONE)
-		return (struct jaco_kinship){.depth = ALONE};
+		return (struct jaco_kinship){{is_of_outage ? OUTAGE : 0}, ALONE};
 	return (struct jaco_kinship){
-		{kinship_hash("node", one->deployment ? kinship_find_node(list, one) : one->host),
+		{is_of_outage ? OUTAGE : 0, kinship_hash("node", node ? node->host : NULL),
 		 kinship_hash("deployment", one->deployment), kinship_hash("kind", row.kind)},
 		row.depth,
-		row.depth == DATA};
+		row.depth == DATA || row.depth == NODE_LOST};
+}
+
+struct jaco_kinship jaco_kinship_of_switch(const struct jaco_view *view,
+					   const struct wire_operation *operation)
+{
+	return (struct jaco_kinship){
+		{jaco_kinship_is_of_outage(view, operation) ? OUTAGE : 0}, DATA, true};
 }
 
 bool jaco_kinship_is_twin(const struct jaco_conditions_item *a,

@@ -2,13 +2,14 @@
  *
  * kinship.h - says which conditions may be signs of one fault.  Pure.
  *
- * Two conditions are kin if they share a group: a node that is in trouble, a deployment, or the
- * same kind of fault.  That is only a guess, so hooks also require that they began together. */
+ * Two conditions are kin if they share a group: an outage of nodes, a node that is in trouble, a
+ * deployment, or the same kind of fault.  That is only a guess, so hooks also require that they
+ * began together. */
 #pragma once
 
 #include "libjaco/status/conditions/conditions.h"
 
-#define JACO_KINSHIP_GROUPS 3
+#define JACO_KINSHIP_GROUPS 4
 
 struct jaco_kinship {
 	uint64_t groups[JACO_KINSHIP_GROUPS]; /* hashes; 0: none */
@@ -19,6 +20,14 @@ struct jaco_kinship {
 /* @one is an item of @list. */
 struct jaco_kinship jaco_kinship_of(const struct jaco_conditions *list,
 				    const struct jaco_conditions_item *one);
+
+/* Is @operation a takeover from a node that has been lost ever since? */
+bool jaco_kinship_is_of_outage(const struct jaco_view *view,
+			       const struct wire_operation *operation);
+
+/* For the news that @operation has switched. */
+struct jaco_kinship jaco_kinship_of_switch(const struct jaco_view *view,
+					   const struct wire_operation *operation);
 
 /* Are these the same fault on two nodes? */
 bool jaco_kinship_is_twin(const struct jaco_conditions_item *a,

@@ -110,6 +110,48 @@ def test_lost_node_notifies_url_and_command_with_the_status_text(start, store, p
     assert phone.told[1]["text"] == "n2 is back" and phone.told[1]["about"] == "node n2"
 
 
+def run_on(store, site, node, placed):
+    name = site + "-web-0"
+    store.put("/replica/%s/web/0" % site, {
+        "id": name, "deployment": site, "service": "web", "index": 0, "generations": [
+            {"generation": 1, "host": node, "revision": 1, "spec_hash": "s", "intent": "run", "placed": placed}]})
+    store.put("/obs/replica/%s@%s" % (name, node), {"id": name, "deployment": site, "service": "web", "host": node,
+              "generations": [{"generation": 1, "state": "running", "healthy": True, "since": placed}]})
+
+
+def test_lost_node_with_four_sites_is_one_message_and_one_end(start, store, phone, tmp_path):
+    script, notes = tmp_path / "call", tmp_path / "notes"
+    script.write_text('#!/bin/sh\nprintf "%%s\\n" "$JACO_FAULTS" >> %s\n' % notes)
+    script.chmod(0o755)
+    sites, now = {"blog": "n1", "docs": "n3", "shop": "n1", "wiki": "n3"}, int(time.time() * 1000)
+    store.put("/obs/node/n2/liveness", {"state": "unreachable", "since": now, "heard": now - 1000})
+    for number, (site, home) in enumerate(sites.items(), 1):
+        store.put("/deployment/" + site, {"name": site, "revision": 2, "created": 1, "updated": now, "services": [
+            {"name": "web", "spec_hash": "s", "replicas": 1, "placement": "spread"}]})
+        run_on(store, site, home, now)
+        store.put("/operation/%s/%d" % (site, number), {
+            "deployment": site, "id": number, "kind": "promotion", "source": "standby", "phase": "done",
+            "part": "web", "volumes": [{"name": "files", "from": "a", "to": "b"}], "node": home, "from_node": "n2",
+            "created": 1, "started": now, "since": now, "switched": 2, "abandons": True,
+            **({"lossless": True} if site == "shop" else {"copied": now - 7000, "rewound": now})})
+    node = start("n1", "  command: %s\n  url: %s\n" % (script, phone.url))
+    wait(lambda: phone.told and notes.exists() and notes.read_text(), node.daemon.log)
+    call = phone.told[0]
+    assert call["text"].startswith("n2 is unreachable. Now on n1: blog, shop. Now on n3: docs, wiki. "
+                                   "May be lost: the last 12s of writes of blog, docs, wiki; ")
+    assert len(call["text"]) <= 300 and json.loads(notes.read_text().splitlines()[0]) == call["faults"]
+    assert [fault["about"].split()[0] for fault in call["faults"]] == ["node", "loss", "loss", "loss", "switch"]
+    assert "jaco loss dismiss blog/web" in call["faults"][1]["remedy"]
+    lose(store, "n2", "alive")
+    wait(lambda: len(phone.told) > 1, node.daemon.log)
+    assert phone.told[1]["text"].startswith("n2 is back. blog, docs, wiki may have lost writes")
+    for number, site in enumerate(sites, 1):
+        store.delete("/operation/%s/%d" % (site, number))
+    store.wait(lambda: all(one.get("over") or one.get("once") for one in store.get("/obs/node/n1/hooks")["told"]),
+               why="the losses have ended")
+    assert [call["state"] for call in phone.told] == ["begun", "over"]
+
+
 def test_removed_node_is_not_called_back(start, store, phone):
     node = start("n1", "  url: %s\n" % phone.url)
     lose(store, "n2")
@@ -239,7 +281,7 @@ def test_rollouts_and_certificate_failures_are_notified(start, store, phone):
     store.put("/rollout/shop/web", dict(rollout, state="rolled_back", from_revision=2, to_revision=3,
                                         code="health_gate_failed", reason="exit 1"))
     store.put("/deployment/shop", {"name": "shop", "revision": 4, "undoes": 3, "updated": now, "services": [web]})
-    wait(lambda: any("revision 3 failed and was rolled back: exit 1; fix this" in t for t in phone.texts()),
+    wait(lambda: any("revision 3 failed and was rolled back: exit 1; correct the" in t for t in phone.texts()),
          lambda: (phone.told, node.daemon.log()))
     store.put("/route/a.test/", {"deployment": "shop", "domain": "a.test", "path": "/", "service": "web", "port": 80,
                                  "tls": "auto", "revision": 1})

@@ -235,7 +235,11 @@ static const char *play(struct story *story, const char *active, int seconds)
 		{"c", "alarm", "shop keeps failing", .kin = {{2, 7}, 1}},
 		{"d", "alarm", "blog is down", .kin = {{0, 8}, 1}},
 		{"e", "alarm", "the data of shop is missing", .kin = {{2, 7}, 1, true}},
-		{"f", "alarm", "shop has long been down", .since_ms = 1, .kin = {{2, 7}, 1}}};
+		{"f", "alarm", "shop has long been down", .since_ms = 1, .kin = {{2, 7}, 1}},
+		{"a", "node", "n2 is away", .is_unfolding = true, .kin = {{2}, 0}},
+		{"h", "alarm", "no majority", .is_outage = true, .kin = {{1}, 0}},
+		{"i", "node", "n3 is away", .is_outage = true, .kin = {{1, 3}, 1, true}},
+		{"j", "alarm", "wiki takes over", .kin = {{1, 3}, 2, true}}};
 	static char told[32];
 	struct decide_fact facts[JACO_ARRAY_SIZE(all)];
 	size_t n = 0, at = 0;
@@ -315,7 +319,48 @@ JT_CASE(symptom_that_the_notification_did_not_name_is_reported_if_it_lasts)
 	decide_fini(&story.decide);
 }
 
-JT_MAIN(JT_RUN(symptom_that_the_notification_did_not_name_is_reported_if_it_lasts),
+JT_CASE(root_waits_for_its_outcome_but_not_for_ever)
+{
+	struct story story = begin();
+
+	JT_STR(play(&story, "gb", 70), "");
+	JT_STR(play(&story, "abe", 600), "+a");
+	decide_fini(&story.decide);
+	story = begin();
+	JT_STR(play(&story, "gb", 151), "+a");
+	decide_fini(&story.decide);
+}
+
+JT_CASE(node_that_stays_lost_after_the_majority_has_returned_is_one_more_notification)
+{
+	struct story story = begin();
+
+	JT_STR(play(&story, "ih", 600), "+h");
+	JT_STR(play(&story, "i", 5), "");
+	JT_STR(play(&story, "", 600), "-h");
+	JT_STR(play(&story, "ih", 600), "+h");
+	JT_STR(play(&story, "ij", 60), "+i");
+	JT_STR(play(&story, "ij", 600), "-h");
+	decide_fini(&story.decide);
+}
+
+JT_CASE(alert_without_a_notification_of_its_own_ends_without_one)
+{
+	struct story story = begin();
+	struct decide_alert sent = {
+		.about = "d", .event = "alarm", .sent_ms = story.now, .is_unnamed = true};
+
+	decide_mark_sent(&story.decide, &sent, story.now);
+	JT_STR(play(&story, "d", 600), "");
+	JT_STR(play(&story, "", 600), "");
+	JT_STR(play(&story, "d", 600), "+d");
+	decide_fini(&story.decide);
+}
+
+JT_MAIN(JT_RUN(root_waits_for_its_outcome_but_not_for_ever),
+	JT_RUN(node_that_stays_lost_after_the_majority_has_returned_is_one_more_notification),
+	JT_RUN(alert_without_a_notification_of_its_own_ends_without_one),
+	JT_RUN(symptom_that_the_notification_did_not_name_is_reported_if_it_lasts),
 	JT_RUN(grave_alert_is_news_right_after_the_notification_of_its_root),
 	JT_RUN(new_process_does_not_cover_a_new_alert_with_an_old_notification),
 	JT_RUN(one_fault_is_one_notification_of_its_root_and_one_of_its_end),

@@ -10,7 +10,7 @@ static struct decide_fact *list_facts(struct world *world, const char *raftd_dow
 {
 	struct jaco_conditions list = jaco_conditions_list(&world->view, NULL, NULL, &world->arena);
 
-	return facts_list(&list, raftd_down, out_n);
+	return facts_list(&list, raftd_down, 30000, out_n);
 }
 
 JT_CASE(two_domains_without_certificates_are_separate_alerts)
