@@ -47,7 +47,7 @@ static int registry_check_run(const struct jaco_view *view, void *ctx, struct ja
 	}
 	if (last && last->problem)
 		return jaco_err_set(err, JACO_UNAVAILABLE,
-				    "%s. Fix this: the command runs again every "
+				    "%s. The command runs again every "
 				    "minute. To give up, run: jaco registry logout %s",
 				    last->problem, req->registry);
 	return !last || last->tried;

@@ -264,12 +264,12 @@ static int reboot_all(struct cli *cli, struct reboot *reboot, struct fanout_host
 			if (fanout_run(cli, &one, 1, reboot_one, reboot, err) < 0)
 				return jaco_err_pass(err);
 			if (one.has_failed)
-				return jaco_err_set(err, JACO_UNAVAILABLE,
-						    "the %s stopped at %s, server %zu of %zu. "
-						    "Fix this, then run the same command to "
-						    "continue",
-						    reboot->is_update ? "update" : "reboot",
-						    one.host, turn, n);
+				return jaco_err_set(
+					err, JACO_UNAVAILABLE,
+					"the %s stopped at %s, server %zu of %zu. "
+					"Once that server works, run the same command to "
+					"continue",
+					reboot->is_update ? "update" : "reboot", one.host, turn, n);
 			reboot->is_self_down = one.result != NULL;
 			/* a reboot removes the lock */
 			if (turn < n &&

@@ -101,7 +101,8 @@ static int upgrade_check_all(struct cli *cli, struct fanout_host *members, size_
 	if (upgrade_wait_healthy(cli, members[0].host, HEALTHY_BEFORE_S, err) >= 0)
 		return 0;
 	jaco_err_detail(err, "hint",
-			"fix this first. To upgrade one server anyway, run jaco self-upgrade FILE "
+			"jaco status shows what to repair first. To upgrade one server anyway, run "
+			"jaco self-upgrade FILE "
 			"on it");
 	return jaco_err_wrap(err, "nothing was changed: %s", members[0].host);
 }

@@ -218,7 +218,8 @@ bool waiter_is_rolling(struct waiter *waiter, const struct jaco_view *view,
 
 		text = jaco_report_rollout(deployment, rollout, &remedy, arena);
 		if (waiter->applied && rollout->state == JACO_ROLLOUT_ROLLED_BACK)
-			remedy = "fix this and run `jaco apply` again"; /* the hint has the rest */
+			/* the hint has the rest */
+			remedy = "correct the image or the settings, and run `jaco apply` again";
 		if (waiter->applied && rollout->migrated)
 			remedy = "it was not rolled back";
 		waiter->has_failed = true;

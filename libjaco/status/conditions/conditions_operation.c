@@ -33,11 +33,12 @@ static void conditions_add_operation(struct jaco_conditions *list,
 	one->cause = operation->message ? operation->message : "no details";
 	one->remedy = jaco_conditions_item_remedy(
 		list,
-		has_new_data
-			? "run `jaco explain {deployment}`, then fix it or restore a backup"
-			: jaco_arena_printf(list->arena,
-					    "fix this and start it again, or dismiss it with `%s`",
-					    jaco_report_operation_cancel(operation, list->arena)),
+		has_new_data ? "`jaco explain {deployment}` shows why its services do not run; if "
+			       "the data is the cause, restore a backup"
+			     : jaco_arena_printf(
+				       list->arena,
+				       "repeat its command to try again, or dismiss it with `%s`",
+				       jaco_report_operation_cancel(operation, list->arena)),
 		JACO_VALUES("deployment", operation->deployment));
 }
 

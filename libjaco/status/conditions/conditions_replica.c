@@ -28,7 +28,8 @@ static void replica_add_pull_error(struct jaco_conditions *list, enum jaco_condi
 	one->remedy = jaco_conditions_item_remedy(
 		list,
 		id == JACO_CONDITIONS_NOT_PULLED
-			? "fix this, for example with `jaco registry login {registry}`, then run "
+			? "check the name of the image, or log in with `jaco registry login "
+			  "{registry}`, then run "
 			  "`jaco apply`"
 			: "JACO retries automatically; if the registry needs a login, run `jaco "
 			  "registry login {registry}`",

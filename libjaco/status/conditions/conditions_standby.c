@@ -230,7 +230,8 @@ static void standby_add_no_image(const struct standby_check *check)
 	standby_advise(check,
 		       standby_add(check, JACO_CONDITIONS_STANDBY_UNFIT, check->seen.record->node,
 				   check->seen.copy.no_image),
-		       "fix this; it is retried automatically. If neither a node nor the registry "
+		       "check that its node reaches the registry; it is retried automatically. If "
+		       "neither a node nor the registry "
 		       "can provide the image, release a newer one with `jaco apply --pull`");
 }
 

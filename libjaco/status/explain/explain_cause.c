@@ -5,6 +5,7 @@
 
 #include "libjaco/base/buf.h"
 #include "libjaco/base/str.h"
+#include "libjaco/base/time.h"
 #include "libjaco/daemon/keys.h"
 #include "libjaco/rules/liveness.h"
 #include "libjaco/rules/neighbours.h"
@@ -12,6 +13,7 @@
 #include "libjaco/status/explain/needs.h"
 
 #define RESTART_MS  60000 /* a restart explains failures that begin this close to it */
+#define START_MS    60000 /* until a new program that listens elsewhere has the wrong port */
 #define TOGETHER_MS 10000 /* replicas that start this close belong to one release */
 
 /* A running replica of the failing service, or of one behind it. */
@@ -54,6 +56,16 @@ static uint32_t cause_find_closed_port(const struct wire_obs_gen *seen)
 	return 0;
 }
 
+/* A program may open its ports one after the other, as Gitea does. */
+static bool cause_still_starts(struct chain *chain, const struct suspect *s)
+{
+	chain_add(chain, s->row->since, "%s may still be starting: it has not opened port %u yet",
+		  s->row->id, s->seen.closed_port);
+	chain_remedy(chain, "slow_start", "wait; `jaco logs %s` shows what it is doing",
+		     s->row->id);
+	return true;
+}
+
 static bool cause_listens_elsewhere(struct chain *chain, const struct suspect *s)
 {
 	uint32_t port = s->seen.closed_port;
@@ -62,6 +74,9 @@ static bool cause_listens_elsewhere(struct chain *chain, const struct suspect *s
 	if (!port || !s->found->has_listeners || !s->found->listeners.n ||
 	    (address && !cause_is_loopback(address)))
 		return false;
+	if (chain_may_be_restarting(chain, s->row) ||
+	    (!address && jaco_time_wall_ms() - (int64_t)s->row->since < START_MS))
+		return cause_still_starts(chain, s);
 	if (address) {
 		chain_add(chain, 0, "%s listens on %s only", s->row->id, address);
 		chain_remedy(chain, "listens_on_localhost",
@@ -82,6 +97,8 @@ static bool cause_does_not_listen(struct chain *chain, const struct suspect *s)
 {
 	if (!s->seen.closed_port || !s->found->has_listeners || s->found->listeners.n)
 		return false;
+	if (!s->found->errors && chain_may_be_restarting(chain, s->row))
+		return cause_still_starts(chain, s);
 	chain_add(chain, 0, "%s listens on no port%s%s", s->row->id,
 		  s->found->errors ? ", and logged: " : "",
 		  s->found->errors ? s->found->errors : "");
@@ -398,7 +415,8 @@ void chain_requests_fault(struct chain *chain, const struct jaco_requests_fault 
 		record = fault->slow ? NULL : fault->finding.release;
 	else
 		cause_find(chain, fault, record);
-	chain_offer_rollback(chain, record, fault->service);
+	if (!jaco_str_eq(chain->code, "slow_start") && !chain_has_served(chain, record, fault))
+		chain_offer_rollback(chain, record, fault->service);
 }
 
 bool chain_requests(struct chain *chain, const char *deployment, const char *service,

@@ -134,3 +134,10 @@ void chain_add_rollback(struct jaco_remedy *remedy, const struct jaco_view *view
 /* The same for a chain that has ended, unless its cause is outside the deployment. */
 void chain_offer_rollback(struct chain *chain, const struct wire_deployment *record,
 			  const char *service);
+
+/* Did @fault begin long after the trials of all releases of @record, which may be NULL? */
+bool chain_has_served(const struct chain *chain, const struct wire_deployment *record,
+		      const struct jaco_requests_fault *fault);
+
+/* Has @row started a short time ago, for a reboot or a takeover and not for a release? */
+bool chain_may_be_restarting(const struct chain *chain, const struct wire_replica_row *row);

@@ -47,7 +47,8 @@ static bool chain_closed_port(struct chain *chain, const struct wire_deployment 
 			     is_taken
 				     ? "stop the program that uses port %u on the node, or publish "
 				       "another port, then run `jaco apply`"
-				     : "fix this on the node, or publish a port other than %u, "
+				     : "check the addresses of the node, or publish a port other "
+				       "than %u, "
 				       "then run `jaco apply`",
 			     ports[i].bad_port ? ports[i].bad_port : ports[i].port);
 		return true;

@@ -23,8 +23,10 @@ static bool release_is_suspect(const struct wire_deployment *record,
 
 	if (!(rollout->from_revision || rollout->trial) || rollout->old_failed > rollout->old_ok)
 		return false;
-	if (rollout->troubled || rollout->state == JACO_ROLLOUT_PAUSED)
+	if (rollout->state == JACO_ROLLOUT_PAUSED)
 		return age_ms < limit_ms;
+	if (rollout->troubled) /* a later switch of data is the likelier cause */
+		return age_ms < (record->release ? JACO_MIN(TRIAL_MS, limit_ms) : limit_ms);
 	return age_ms < TRIAL_MS && !rollout->needs && !record->release;
 }
 
@@ -91,6 +93,23 @@ bool chain_is_new_release(const struct jaco_view *view, const struct wire_deploy
 
 	return release.number && !record->converts &&
 	       !jaco_migrated_find(view, record, release.previous).is_found;
+}
+
+bool chain_has_served(const struct chain *chain, const struct wire_deployment *record,
+		      const struct jaco_requests_fault *fault)
+{
+	if (!record || record->undoes)
+		return false;
+	for (size_t i = 0; i < record->services.n; i++) {
+		const struct wire_rollout *rollout = jaco_view_getf(
+			chain->view, "/rollout/%s/%s", record->name, record->services.v[i].name);
+
+		if (rollout && (rollout->state != JACO_ROLLOUT_COMPLETED ||
+				fault->began < JACO_MAX(rollout->trial_began, rollout->updated) +
+						       2 * TRIAL_MS))
+			return false;
+	}
+	return true;
 }
 
 static bool release_is_offered(const struct jaco_remedy *remedy)

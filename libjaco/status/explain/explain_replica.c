@@ -19,6 +19,8 @@
 #define RETURN_MS       (60 * 1000) /* for a node that is back to start its containers */
 #define MIGRATION_MS    600000      /* as long as a slow start may take */
 #define RESTART_MS      30000       /* to be healthy again after a single exit */
+#define RELEASED_MS     120000 /* a container that starts later was not started by the release */
+#define RECOVERY_MS     300000 /* for a program to start again, as after a power cut */
 #define EXIT_SIGTERM    143
 
 static const struct wire_replica_row *
@@ -193,6 +195,15 @@ static bool chain_missing_data(struct chain *chain, const struct wire_replica_ro
 	return list.n > 0;
 }
 
+bool chain_may_be_restarting(const struct chain *chain, const struct wire_replica_row *row)
+{
+	const struct wire_deployment *record =
+		jaco_keys_find_deployment(chain->view, row->deployment);
+
+	return record && (record->release || row->since > record->updated + RELEASED_MS) &&
+	       !row->failures && jaco_time_wall_ms() - (int64_t)row->since < RECOVERY_MS;
+}
+
 /* The container has not become healthy for minutes, and no rollout will end the wait. */
 static bool chain_never_listens(const struct chain *chain, const struct wire_replica_row *row)
 {
@@ -206,6 +217,7 @@ static bool chain_never_listens(const struct chain *chain, const struct wire_rep
 
 	return row->state == JACO_REPLICA_STARTING && !row->code && row->message &&
 	       !(rollout && rollout->state == JACO_ROLLOUT_IN_PROGRESS) &&
+	       !(is_elsewhere && chain_may_be_restarting(chain, row)) &&
 	       jaco_time_wall_ms() - (int64_t)row->since >
 		       (is_elsewhere ? WRONG_PORT_MS : 2 * jaco_report_patience(service));
 }
@@ -304,7 +316,8 @@ static void chain_doubt_start(struct chain *chain, const struct wire_replica_row
 	const struct jaco_conditions list = chain_conditions(chain);
 
 	if (chain->is_passing && jaco_str_eq(chain->code, "starting") && row->message &&
-	    jaco_time_wall_ms() - (int64_t)row->since > WRONG_PORT_MS)
+	    jaco_time_wall_ms() - (int64_t)row->since > WRONG_PORT_MS &&
+	    !chain_may_be_restarting(chain, row))
 		chain->remedy = jaco_conditions_item_remedy(
 			&list,
 			"wait if `jaco logs {replica}` shows that it is still starting; "

@@ -351,7 +351,8 @@ const char *jaco_report_restore(const struct wire_deployment *deployment, uint64
 static const char *report_choices(const struct wire_deployment *deployment,
 				  const struct wire_rollout *rollout, struct jaco_arena *arena)
 {
-	const char *text = "fix this and run `jaco apply` again, which loses no data";
+	const char *text = "correct the image or the settings, and run `jaco apply` again, which "
+			   "loses no data";
 	const char *rollback = jaco_report_rollback(deployment, arena);
 	const char *restore = jaco_report_restore(deployment, deployment->previous, arena);
 
@@ -376,12 +377,13 @@ const char *jaco_report_rollout(const struct wire_deployment *deployment,
 	bool is_undone = rollout->state == JACO_ROLLOUT_ROLLED_BACK && !rollout->from_revision;
 	unsigned long long number = is_undone ? deployment->undoes : rollout->to_revision;
 
-	*out_remedy = "fix this and run `jaco apply` again; the previous revision keeps running";
+	*out_remedy = "correct the image or the settings, and run `jaco apply` again; the previous "
+		      "revision keeps running";
 	if (rollout->state == JACO_ROLLOUT_ROLLED_BACK)
 		return jaco_arena_printf(arena,
 					 "%s/%s: revision %llu failed and was rolled back: %s",
 					 deployment->name, rollout->service, number, why);
-	*out_remedy = "fix this and run `jaco apply` again";
+	*out_remedy = "correct the image or the settings, and run `jaco apply` again";
 	if (rollout->migrated)
 		*out_remedy = report_choices(deployment, rollout, arena);
 	else if (rollback)

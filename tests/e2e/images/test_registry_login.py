@@ -75,7 +75,7 @@ def test_login_is_renewed_and_a_failed_renewal_is_reported(host):
     assert "%s on n1: it exited with status 1" % command in told["cause"] and "ask the administrator" in told["cause"]
     assert commands(told) == ["jaco registry login 127.0.0.1:5000"]
     assert is_shown(told, host.jaco("status").stdout, "effect", "remedy")
-    with pytest.raises(lab.Refused, match="no account; ask the administrator. Fix this"):
+    with pytest.raises(lab.Refused, match="no account; ask the administrator. The command runs"):
         host.do(*login)
     os.unlink(host.dir + "/broken")
     # what the same command said for another registry is no news

@@ -213,7 +213,7 @@ def test_member_that_stays_behind_is_reported_and_gets_no_vote(cluster):
     assert "%(cause)s; %(remedy)s" % behind in " ".join(jaco(two, "status", code=124).split())
     assert alarm in fail_release_on(one, "n2", "shop")
     said = fail_release_on(one, "n1", "blog")
-    assert "fix this and run `jaco apply` again" in said and alarm not in said, said
+    assert "and run `jaco apply` again" in said and alarm not in said, said
 
     one.stop()
     one.start()

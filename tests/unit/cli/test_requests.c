@@ -271,6 +271,14 @@ JT_CASE(failures_that_began_after_the_trial_do_not_name_the_release)
 	rollout.troubled = true;
 	put(&shop.world, "/rollout/shop/web", &wire_rollout_desc, &rollout);
 	expect(&shop, "requests_failing", "`jaco rollback shop --to 1`");
+	shop.deployment.revision = 3; /* a takeover */
+	shop.deployment.release = 2;
+	JT_TRUE(!strstr(status(&shop).alarms.v[0], "rollback"));
+	shop.deployment.revision = 2;
+	shop.deployment.release = 0;
+	shop.counts.first_failed = rollout.updated + 600000;
+	shop.counts.last_failed = shop.counts.first_failed + 8000;
+	JT_TRUE(!strstr(status(&shop).alarms.v[0], "rollback"));
 	end(&shop.world);
 }
 
@@ -342,6 +350,10 @@ JT_CASE(closed_port_without_traffic_is_explained_by_the_listeners)
 	expect(&shop, "listens_on_localhost", "listens on 127.0.0.1:8080 only");
 	address = "0.0.0.0:18080";
 	expect(&shop, "wrong_port", "listens on 0.0.0.0:18080, not on port 8080");
+	shop.started = (uint64_t)jaco_time_wall_ms() - 90000; /* after a reboot */
+	expect(&shop, "slow_start", "may still be starting");
+	shop.deployment.updated = shop.started; /* after a release */
+	expect(&shop, "wrong_port", "correct the port");
 	end(&shop.world);
 }
 
