@@ -65,12 +65,24 @@ static void notify_complete(struct hook *hook, const struct notification *item, 
 	jaco_timer_arm(&hook->hookd->wake, 0);
 }
 
+/* A node that was cut off could not call, and the others have reported that same outage. */
+static bool notify_is_other_side(struct hook *hook, const struct decide_alert *alert)
+{
+	char about[DECIDE_ABOUT_MAX + 1];
+	const struct decide_alert *self;
+
+	(void)jaco_str_format(about, sizeof(about), "node %s", hook->hookd->daemon->host);
+	self = decide_find(&hook->decide, about);
+	return alert->is_outage && !alert->is_active && (!alert->sent_ms || alert->is_over) &&
+	       self && self->sent_ms >= alert->first_ms - hook->decide.settle_ms;
+}
+
 /* Has another node sent this notification since it was queued? */
 static bool notify_is_stale(struct hook *hook, const struct notification *item)
 {
 	struct decide_alert *alert = decide_find(&hook->decide, item->call.about);
 
-	if (!alert || alert->sent_ms == item->sent_ms)
+	if (!alert || (alert->sent_ms == item->sent_ms && !notify_is_other_side(hook, alert)))
 		return false;
 	alert->is_queued = false;
 	return true;

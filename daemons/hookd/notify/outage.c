@@ -17,7 +17,7 @@
 
 #define DOWN     "Down"
 #define PAUSED   "Paused"
-#define WAITING  "Down until `jaco promote`"
+#define WAITING  "Down until you promote a standby"
 #define RUNNING  "Still running"
 #define BEYOND   "Out of reach"
 #define STARTING "Starting elsewhere"

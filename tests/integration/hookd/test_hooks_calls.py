@@ -152,6 +152,21 @@ def test_lost_node_with_four_sites_is_one_message_and_one_end(start, store, phon
     assert [call["state"] for call in phone.told] == ["begun", "over"]
 
 
+def test_node_that_was_cut_off_does_not_report_its_side_of_the_outage_later(start, store, phone):
+    phone.status = 503
+    node = start("n1", "  url: %s\n" % phone.url)
+    lose(store, "n2")
+    wait(lambda: "status 503" in node.daemon.log(), node.daemon.log)
+    lose(store, "n2", "alive")
+    store.put("/obs/node/n3/hooks", {"told": [
+        {"about": "node n1", "event": "node", "text": "n1 is unreachable", "time": int(time.time() * 1000)}]})
+    store.wait(lambda: "told" in store.get("/obs/node/n1/hooks"), why="n1 knows what was told")
+    store.delete("/obs/node/n3/hooks")
+    phone.status = 200
+    wait(lambda: phone.told, node.daemon.log)
+    assert phone.texts() == ["n1 is back"]
+
+
 def test_removed_node_is_not_called_back(start, store, phone):
     node = start("n1", "  url: %s\n" % phone.url)
     lose(store, "n2")
