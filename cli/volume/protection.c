@@ -45,6 +45,13 @@ static void protection_on_size(void *ctx, const void *event)
 			continue;
 		row->bytes = size->bytes;
 		row->size = jaco_arena_printf(&p->cli->arena, "%.1f MB", (double)size->bytes / 1e6);
+		if (size->busy_bytes && row->standby)
+			row->note = jaco_arena_printf(
+				&p->cli->arena,
+				"%s%sa busy file of %.1f GB may be too large for its standby, "
+				"which must read it within a freeze of 1s",
+				row->note ? row->note : "", row->note ? "; " : "",
+				(double)size->busy_bytes / 1e9);
 	}
 }
 

@@ -6,7 +6,7 @@ import subprocess
 
 PROGRAM = os.path.join(os.environ.get("JACO_BUILD", "build"), "daemons/runtimed/jaco-copy")
 END, DATA, NOTE = 2, 6, 11
-NOTES = "origin loaded warm quiet still disturbed overflow dropped unwatched missed".split()
+NOTES = "origin loaded warm quiet still disturbed overflow dropped unwatched missed unhashed".split()
 # As in a container, a sender does not have the mounts of other tests: the removal of one would make every file due.
 OWN_MOUNTS = ["unshare", "--mount", "--propagation", "private", "sh", "-c", """
 for point in $(findmnt -rno TARGET | grep -E '^/(tmp|var|run)/' | grep -vF "$0"); do
@@ -40,23 +40,30 @@ def read_record(process):
     return kind, a, rest[path_bytes + 1:], header + rest
 
 
+def count_read(process):
+    with open("/proc/{0}/task/{0}/io".format(process.pid)) as file:
+        return int(file.readline().split()[1])
+
+
 def identify(top):
     return subprocess.check_output([PROGRAM, "identify", top], input="", text=True).strip()
 
 
 class Sender:
-    """Of the volumes in @source, which has read the description of those in @target.  It collects its stream."""
+    """Of the volumes in @source, which has read the description of those in @target.  It collects its stream.
+    With @boot, the name of its node's boot, it relies on marks."""
 
-    def __init__(self, source, target, through=()):
-        self.process = start("serve", source, through=[*OWN_MOUNTS, source, *through])
+    def __init__(self, source, target, through=(), boot=None):
+        self.process = start("serve", source, *[boot] * bool(boot), through=[*OWN_MOUNTS, source, *through])
         self.stream, self.data_bytes = bytearray(), 0
         self.remarks = []   # the notes that answer no letter
         self.origin = self.read()[1]
-        describer, kind = start("describe", target), None
-        while kind != END:
-            kind, _, _, raw = read_record(describer)
-            tell(self.process, raw)
-        assert finish(describer) == ""
+        token = struct.unpack_from("<Q", self.stream, 15)
+        describer = subprocess.Popen([PROGRAM, "describe", target, *map(str, token * bool(boot))],
+                                     stdin=subprocess.DEVNULL, stdout=self.process.stdin)
+        os.waitid(os.P_PID, describer.pid, os.WEXITED | os.WNOWAIT)
+        self.described_bytes = count_read(describer)
+        assert describer.wait() == 0
         assert self.read()[0] == "loaded"
 
     def read(self):
@@ -65,7 +72,7 @@ class Sender:
             kind, a, data, raw = read_record(self.process)
             self.stream += raw
             self.data_bytes += len(data) if kind == DATA else 0
-            if kind == NOTE and NOTES[a] in ("unwatched", "missed"):
+            if kind == NOTE and NOTES[a] in ("unwatched", "missed", "unhashed"):
                 self.remarks.append((NOTES[a], data[:-1].decode()))
             elif kind == NOTE:
                 return NOTES[a], data[:-1].decode()
@@ -88,16 +95,15 @@ class Sender:
 
     def bytes_read(self):
         """By its main thread: the files, and the last events."""
-        with open("/proc/{0}/task/{0}/io".format(self.process.pid)) as file:
-            return int(file.readline().split()[1])
+        return count_read(self.process)
 
     def close(self):
         assert finish(self.process) == ""
 
 
-def follow(target, stream, origin=None, through=()):
+def follow(target, stream, origin=None, through=(), boot=None):
     """Runs a receiver to the end of @stream: (the first words of its lines, stderr)."""
-    done = subprocess.run([*through, PROGRAM, "follow", target, *([origin] if origin else [])], input=stream,
+    done = subprocess.run([*through, PROGRAM, "follow", target, origin or "-", *[boot] * bool(boot)], input=stream,
                           capture_output=True, timeout=600)
     words = [line.split()[0] for line in done.stdout.decode().splitlines()]
     return [word for word in words if word != "copying"], done.stderr.decode()

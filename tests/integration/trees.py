@@ -66,7 +66,7 @@ def describe(top, read=extents):
             "mode": oct(st.st_mode), "owner": (st.st_uid, st.st_gid), "time": st.st_mtime_ns, "device": st.st_rdev,
             "same as": first_names.setdefault(st.st_ino, name),
             "attributes": {key: os.getxattr(path, key, follow_symlinks=False)
-                           for key in os.listxattr(path, follow_symlinks=False)},
+                           for key in os.listxattr(path, follow_symlinks=False) if key != "trusted.jaco"},
             "content": (st.st_size, read(path)) if stat.S_ISREG(st.st_mode) else
             os.readlink(path) if stat.S_ISLNK(st.st_mode) else None}
     return found

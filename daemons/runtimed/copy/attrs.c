@@ -77,7 +77,7 @@ int attrs_read(int fd, const struct stat *st, struct jaco_buf *out, struct jaco_
 	for (const char *name = names; name < names + n; name += strlen(name) + 1) {
 		ssize_t length;
 
-		if (!attrs_is_copied(name))
+		if (!attrs_is_copied(name) || jaco_str_eq(name, ATTRS_MARK))
 			continue;
 		length = getxattr(path.text, name, value, sizeof(value));
 		if (length < 0 && errno == ENODATA)
@@ -118,7 +118,8 @@ static int attrs_set_extended(const char *path, const uint8_t *data, size_t n, s
 		if (head + length > n || !attrs_is_copied(name))
 			return jaco_err_set(err, JACO_PARSE_FAILED,
 					    "received an invalid attribute");
-		if (setxattr(path, name, data + head, length, 0) < 0)
+		if (!jaco_str_eq(name, ATTRS_MARK) &&
+		    setxattr(path, name, data + head, length, 0) < 0)
 			return jaco_err_errno(err, "cannot set the attribute %s", name);
 		data += head + length;
 		n -= head + length;

@@ -11,6 +11,8 @@
 #include "libjaco/base/buf.h"
 #include "libjaco/base/err.h"
 
+#define ATTRS_MARK "trusted.jaco" /* marks.h; it is never copied, and attrs_apply() removes it */
+
 struct attrs_path {
 	char text[32];
 };

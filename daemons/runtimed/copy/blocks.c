@@ -6,6 +6,7 @@
 #include <sched.h>
 #include <stdatomic.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <unistd.h>
 
 #include "libjaco/base/le.h"
@@ -16,6 +17,7 @@
 #define BATCH_BLOCKS 64 /* that a thread compares at a time */
 #define LOG_BLOCKS   16 /* a shorter log is read whole */
 #define MAGIC_BYTES  4
+#define CACHED_MAX   (UINT64_C(64) << 30) /* a sparse file may have any size */
 
 /* Data without a hole that does not cross a multiple of BLOCKS_BYTES. */
 struct block {
@@ -65,17 +67,23 @@ bool blocks_is_same(const struct blocks *blocks, size_t index, const struct bloc
  * while they grow, so only their header is ever rewritten. */
 static const char *const log_magics[] = {"\376bin", "\375bin"};
 
-bool blocks_is_continued_log(const struct blocks *blocks, const struct blocks_key *key, int fd)
+bool blocks_is_log(int fd)
 {
 	char magic[MAGIC_BYTES];
 
-	if (blocks->n < LOG_BLOCKS || pread(fd, magic, sizeof(magic), 0) != sizeof(magic))
+	if (pread(fd, magic, sizeof(magic), 0) != sizeof(magic))
 		return false;
 	for (size_t i = 0; i < JACO_ARRAY_SIZE(log_magics); i++)
 		if (memcmp(magic, log_magics[i], sizeof(magic)) == 0)
-			return blocks_is_same(blocks, blocks->n - 2, key, fd) &&
-			       blocks_is_same(blocks, blocks->n - 1, key, fd);
+			return true;
 	return false;
+}
+
+bool blocks_is_continued_log(const struct blocks *blocks, const struct blocks_key *key, int fd)
+{
+	return blocks->n >= LOG_BLOCKS && blocks_is_log(fd) &&
+	       blocks_is_same(blocks, blocks->n - 2, key, fd) &&
+	       blocks_is_same(blocks, blocks->n - 1, key, fd);
 }
 
 bool blocks_is_skipped(const struct blocks *blocks, size_t index)
@@ -88,6 +96,35 @@ static void blocks_skip_middle(struct blocks_scan *scan)
 	scan->is_same = jaco_alloc_n(scan->old->n, sizeof(*scan->is_same));
 	for (size_t i = 0; i < scan->old->n; i++)
 		scan->is_same[i] = blocks_is_skipped(scan->old, i);
+}
+
+/* --- the page cache --- */
+
+bool blocks_fill_cache(const struct blocks *blocks, int fd)
+{
+	uint64_t page_bytes = (uint64_t)sysconf(_SC_PAGESIZE), size = blocks_get_end(blocks);
+	jaco_auto(jaco_ptr) unsigned char *pages = NULL;
+	void *map;
+	bool is_cached;
+
+	if (size == 0 || size > CACHED_MAX)
+		return false;
+	map = mmap(NULL, size, PROT_READ, MAP_SHARED, fd, 0);
+	if (map == MAP_FAILED)
+		return false;
+	pages = jaco_alloc(size / page_bytes + 1);
+	is_cached = mincore(map, size, pages) == 0;
+	(void)munmap(map, size);
+	for (const struct block *one = blocks->items; one < blocks->items + blocks->n; one++)
+		for (uint64_t at = one->start; is_cached && at < one->end; at += page_bytes)
+			is_cached = (pages[at / page_bytes] & 1) ||
+				    pread(fd, &(char){0}, 1, (off_t)at) == 1;
+	return is_cached;
+}
+
+uint64_t blocks_get_end(const struct blocks *blocks)
+{
+	return blocks->n ? blocks->items[blocks->n - 1].end : 0;
 }
 
 /* --- comparing in parallel --- */

@@ -40,7 +40,16 @@ struct blocks_reader {
 int blocks_update(struct blocks *blocks, const struct blocks_reader *reader, int fd, uint64_t size,
 		  bool is_skimming, struct jaco_err *err);
 
-/* True if @fd is large, has a format whose writer only appends, and still ends as @blocks do.
+/* Where the last block ends. */
+uint64_t blocks_get_end(const struct blocks *blocks);
+
+/* Load the pages of the blocks of @fd that the kernel's cache lacks.  False if that has failed. */
+bool blocks_fill_cache(const struct blocks *blocks, int fd);
+
+/* True if @fd has a format whose writer only appends. */
+bool blocks_is_log(int fd);
+
+/* True if @fd is a large log, and still ends as @blocks do.
  * Growth alone proves nothing: a database may grow for hours, and then change a page. */
 bool blocks_is_continued_log(const struct blocks *blocks, const struct blocks_key *key, int fd);
 

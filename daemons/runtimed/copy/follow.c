@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "daemons/runtimed/copy/journal.h"
+#include "daemons/runtimed/copy/marks.h"
 #include "daemons/runtimed/copy/receive.h"
 #include "daemons/runtimed/copy/roots.h"
 #include "daemons/runtimed/copy/stream.h"
@@ -14,7 +15,7 @@ struct follower {
 	struct receiver receiver; /* of the first pass */
 	struct journal journal;   /* of the others */
 	bool is_complete;
-	char origin[RECORD_IDENTITY_BYTES];
+	char identity[RECORD_IDENTITY_BYTES], origin[RECORD_IDENTITY_BYTES];
 	bool is_origin_checked;
 };
 
@@ -29,7 +30,8 @@ static int follow_report(const struct follower *follower, const char *word, cons
 
 static int follow_check_origin(struct follower *follower, const char *origin, struct jaco_err *err)
 {
-	if (follower->is_complete && !jaco_str_eq(origin, follower->origin))
+	if (follower->is_complete && !jaco_str_eq(origin, follower->origin) &&
+	    !jaco_str_eq(follower->identity, follower->origin))
 		return follow_report(follower, "foreign", "", err) < 0 ? jaco_err_pass(err) : 1;
 	follower->is_origin_checked =
 		jaco_str_copy(follower->origin, RECORD_IDENTITY_BYTES, origin);
@@ -53,7 +55,7 @@ static int follow_commit(struct follower *follower, struct jaco_err *err)
 static bool follow_is_allowed(const struct record *record)
 {
 	if (record->type == RECORD_KEY || record->type == RECORD_HASH ||
-	    record_is_journal(record->path) ||
+	    record->type == RECORD_MARK || record_is_journal(record->path) ||
 	    (record->type == RECORD_LINK && record_is_journal(record->data)))
 		return false;
 	return record->type == RECORD_END || record->type == RECORD_ATTRS ||
@@ -82,15 +84,17 @@ static int follow_on_record(void *ctx, const struct record *record, const void *
 	return record->type == RECORD_END ? 0 : receive_apply(&follower->receiver, record, err);
 }
 
-int follow_all(int base, int in, int report, const char *origin, struct jaco_err *err)
+int follow_all(int base, int in, int report, const char *origin, const char *boot,
+	       struct jaco_err *err)
 {
 	struct follower follower = {.receiver = RECEIVER_INIT(base), .is_complete = origin != NULL};
-	char identity[RECORD_IDENTITY_BYTES];
+	char *identity = follower.identity;
 	int rc;
 
 	follower.receiver.report = report;
+	follower.receiver.boot = boot ? marks_make_token(base, boot) : 0;
 	(void)jaco_str_copy(follower.origin, sizeof(follower.origin), origin ? origin : "");
-	if (journal_open(&follower.journal, base, err) < 0 ||
+	if (journal_open(&follower.journal, base, follower.receiver.boot, err) < 0 ||
 	    roots_identify(base, identity, err) < 0 ||
 	    follow_report(&follower, "ready", identity, err) < 0)
 		rc = jaco_err_pass(err);

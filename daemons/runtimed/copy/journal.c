@@ -89,10 +89,12 @@ static int journal_apply(const struct journal *journal, int fd, uint64_t offset,
 					.fd = fd,
 					.offset = offset,
 					.is_flushed = true};
-	int rc = lseek(fd, (off_t)offset, SEEK_SET) < 0
-			 ? jaco_err_errno(err, "cannot read the journal")
-			 : stream_read(fd, journal_on_record, &replay, err);
+	int rc;
 
+	replay.receiver.boot = journal->boot;
+	rc = lseek(fd, (off_t)offset, SEEK_SET) < 0
+		     ? jaco_err_errno(err, "cannot read the journal")
+		     : stream_read(fd, journal_on_record, &replay, err);
 	receive_fini(&replay.receiver);
 	if (rc == 0 && (!replay.is_flushed || lseek(fd, 0, SEEK_END) != (off_t)replay.offset))
 		return jaco_err_set(err, JACO_PARSE_FAILED, "the journal is incomplete");
@@ -124,9 +126,10 @@ static int journal_finish(const struct journal *journal, struct jaco_err *err)
 	return 0;
 }
 
-int journal_open(struct journal *journal, int base, struct jaco_err *err)
+int journal_open(struct journal *journal, int base, uint64_t boot, struct jaco_err *err)
 {
 	*journal = (struct journal){.base = base,
+				    .boot = boot,
 				    .top = openat(base, "0", O_RDONLY | O_DIRECTORY | O_CLOEXEC),
 				    .fd = -1};
 	if (journal->top < 0 || flock(journal->top, LOCK_EX) < 0)

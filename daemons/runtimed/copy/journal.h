@@ -14,6 +14,7 @@
 
 struct journal {
 	int base;              /* borrowed */
+	uint64_t boot;         /* as in struct receiver */
 	int top;               /* the first volume; locked */
 	int fd;                /* -1: no record since the last commit */
 	struct jaco_buf queue; /* not written yet */
@@ -25,7 +26,7 @@ struct journal {
 
 /* Wait until no other process has the copy open, and finish or drop the journal that one has left.
  * Call journal_close() even after an error. */
-int journal_open(struct journal *journal, int base, struct jaco_err *err);
+int journal_open(struct journal *journal, int base, uint64_t boot, struct jaco_err *err);
 
 /* Store @record, whose encoding is @raw: a change, or the RECORD_END of a walk.
  * Errors: LIMIT_EXCEEDED - the disk is too full to apply the journal. */

@@ -15,9 +15,9 @@
  *
  * The last five print "placed" when they have finished.  For standbys:
  *
- *   jaco-copy serve DIR            like send, see passes.h
- *   jaco-copy follow DIR [ORIGIN]  like receive, see follow.h
- *   jaco-copy describe DIR         writes the names and hashes of a copy, for serve
+ *   jaco-copy serve DIR [BOOT]     like send, see passes.h
+ *   jaco-copy follow DIR [ORIGIN [BOOT]]    like receive, see follow.h; ORIGIN may be -
+ *   jaco-copy describe DIR [TOKEN] writes the names and hashes of a copy, for serve
  *   jaco-copy identify DIR         prints the identity of the volumes, see roots.h
  *   jaco-copy promote DIR NAME NEW KEPT...  after a line on stdin, like place; or prints why not
  *   jaco-copy demote DIR NAME NEW KEPT...   renames the previous original to NEW, see place.h
@@ -42,6 +42,7 @@
 #include "daemons/runtimed/copy/duplicate.h"
 #include "daemons/runtimed/copy/follow.h"
 #include "daemons/runtimed/copy/freeze.h"
+#include "daemons/runtimed/copy/measure.h"
 #include "daemons/runtimed/copy/mirror.h"
 #include "daemons/runtimed/copy/names.h"
 #include "daemons/runtimed/copy/passes.h"
@@ -88,26 +89,35 @@ static int main_report(int rc, const char *line, struct jaco_err *err)
 	return main_linger(rc);
 }
 
-static int main_describe(int base, struct jaco_err *err)
+static int main_describe(int base, const char *text, struct jaco_err *err)
 {
-	struct sender *sender = send_new(base, STDOUT_FILENO);
-	int rc = send_describe(sender, err);
+	struct sender *sender;
+	uint64_t token;
+	int rc;
 
+	if (!jaco_str_to_u64(text, UINT64_MAX, &token))
+		return jaco_err_set(err, JACO_VALIDATION_FAILED, "invalid token: %.40s", text);
+	sender = send_new(base, STDOUT_FILENO);
+	rc = send_describe(sender, token, err);
 	send_free(sender);
 	return main_linger(rc);
 }
 
-static int main_measure(int base, char **names, size_t n, struct jaco_err *err)
+/* Each of @paths is below @base.  Its line has the two numbers of measure.h, or is empty. */
+static int main_measure(int base, char **paths, size_t n, struct jaco_err *err)
 {
 	for (size_t i = 0; i < n; i++) {
-		jaco_auto(names_fd) int dir = -1;
-		char path[PATH_MAX], bytes[24] = "";
+		jaco_auto(names_fd) int dir =
+			openat(base, paths[i], O_PATH | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+		char bytes[48] = "";
 
-		(void)jaco_str_format(path, sizeof(path), "%zu/%s", i, names[i]);
-		dir = openat(base, path, O_PATH | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
-		if (dir >= 0)
-			(void)jaco_str_format(bytes, sizeof(bytes), "%llu",
-					      (unsigned long long)send_measure(dir, 0));
+		if (dir >= 0) {
+			struct measure sum = measure_directory(dir);
+
+			(void)jaco_str_format(bytes, sizeof(bytes), "%llu %llu",
+					      (unsigned long long)sum.bytes,
+					      (unsigned long long)sum.busy_bytes);
+		}
 		if (dprintf(STDOUT_FILENO, "%s\n", bytes) < 0)
 			return jaco_err_errno(err, "cannot report the result");
 	}
@@ -213,15 +223,17 @@ static int main_run_on(int base, const char *role, char **args, size_t n, struct
 		return main_replace(base, main_find_step(role), args, n / 3, err);
 	if (n % 3 == 0 && jaco_str_eq(role, "promote"))
 		return main_promote(base, args, n / 3, err);
-	if (n == 0 && jaco_str_eq(role, "serve"))
-		return passes_serve_standby(base, STDIN_FILENO, STDOUT_FILENO, err);
+	if (n <= 1 && jaco_str_eq(role, "serve"))
+		return passes_serve_standby(base, STDIN_FILENO, STDOUT_FILENO, n ? args[0] : NULL,
+					    err);
 	if (n == 1 && jaco_str_eq(role, "mirror"))
 		return mirror_serve(base, args[0], STDIN_FILENO, STDOUT_FILENO, err);
-	if (n <= 1 && jaco_str_eq(role, "follow"))
-		return main_linger(
-			follow_all(base, STDIN_FILENO, STDOUT_FILENO, n ? args[0] : NULL, err));
-	if (n == 0 && jaco_str_eq(role, "describe"))
-		return main_describe(base, err);
+	if (n <= 2 && jaco_str_eq(role, "follow"))
+		return main_linger(follow_all(base, STDIN_FILENO, STDOUT_FILENO,
+					      n && *args[0] != '-' ? args[0] : NULL,
+					      n > 1 ? args[1] : NULL, err));
+	if (n <= 1 && jaco_str_eq(role, "describe"))
+		return main_describe(base, n ? args[0] : "0", err);
 	if (n == 0 && jaco_str_eq(role, "identify"))
 		return main_report(roots_identify(base, identity, err), identity, err);
 	return main_run_former(base, role, args, n, err);

@@ -91,13 +91,13 @@ static int passes_run_standby(struct sender *sender, int base, char command, str
 }
 
 /* Returns 0 if @in has ended. */
-static int passes_begin_standby(struct sender *sender, int base, int in, struct jaco_err *err)
+static int passes_begin_standby(struct sender *sender, int base, int in, const char *boot,
+				struct jaco_err *err)
 {
 	char origin[RECORD_IDENTITY_BYTES];
 	int rc;
 
-	if (roots_identify(base, origin, err) < 0 ||
-	    send_note(sender, RECORD_NOTE_ORIGIN, origin, err) < 0)
+	if (roots_identify(base, origin, err) < 0 || send_origin(sender, origin, boot, err) < 0)
 		return jaco_err_pass(err);
 	rc = send_load(sender, in, err);
 	if (rc > 0 &&
@@ -116,10 +116,10 @@ static int passes_run_letters(struct sender *sender, int base, int in, struct ja
 	return 0;
 }
 
-int passes_serve_standby(int base, int in, int out, struct jaco_err *err)
+int passes_serve_standby(int base, int in, int out, const char *boot, struct jaco_err *err)
 {
 	struct sender *sender = send_new(base, out);
-	int rc = passes_begin_standby(sender, base, in, err);
+	int rc = passes_begin_standby(sender, base, in, boot, err);
 
 	if (rc > 0)
 		rc = passes_run_letters(sender, base, in, err);

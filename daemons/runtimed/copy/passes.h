@@ -18,8 +18,9 @@ int passes_serve_move(int base, int in, int out, struct jaco_err *err);
  *   f  walk while they are frozen, and send nothing before the note: STILL, DISTURBED or OVERFLOW
  *   l  walk while none runs: STILL or DISTURBED
  *   c  make the receiver commit, with RECORD_END_LAST
- *   n  end the pass without a commit: DROPPED */
-int passes_serve_standby(int base, int in, int out, struct jaco_err *err);
+ *   n  end the pass without a commit: DROPPED
+ * @boot is for marks.h, and may be NULL. */
+int passes_serve_standby(int base, int in, int out, const char *boot, struct jaco_err *err);
 
 /* The same letters for a copy that starts empty, without the notes and the description before. */
 int passes_serve_mirror(int base, int in, int out, struct jaco_err *err);

@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "daemons/runtimed/copy/attrs.h"
+#include "daemons/runtimed/copy/marks.h"
 #include "daemons/runtimed/copy/names.h"
 #include "daemons/runtimed/copy/roots.h"
 #include "daemons/runtimed/copy/stream.h"
@@ -188,7 +189,13 @@ static int receive_attrs(const struct receiver *receiver, const struct record *r
 	if (S_ISREG(st.st_mode) && (uint64_t)st.st_size != record->a &&
 	    truncate(attrs_path_of(fd).text, (off_t)record->a) < 0)
 		return jaco_err_errno(err, "cannot set its size");
-	return attrs_apply(fd, record->data, record->n, err);
+	if (attrs_apply(fd, record->data, record->n, err) < 0)
+		return jaco_err_pass(err);
+	if (receiver->boot && record->b && strchr(record->path, '/'))
+		marks_write(fd, record->b);
+	else if (receiver->boot && record->b)
+		marks_write_boots(fd, record->b, receiver->boot);
+	return 0;
 }
 
 /* --- the stream --- */
@@ -238,6 +245,7 @@ int receive_apply(struct receiver *receiver, const struct record *record, struct
 		return receive_attrs(receiver, record, err);
 	case RECORD_KEY:
 	case RECORD_HASH:
+	case RECORD_MARK:
 	case RECORD_NOTE:
 		break;
 	}

@@ -10,6 +10,7 @@
 
 struct receiver {
 	int base;
+	uint64_t boot;             /* this node's token (marks.h); 0: it writes no marks */
 	int report;                /* gets the progress; -1: none */
 	int file;                  /* open for writing; -1: none */
 	struct jaco_buf file_path; /* of @file */

@@ -69,7 +69,7 @@ int record_parse(const void *in, size_t n, struct record *out, struct jaco_err *
 			       .a = jaco_le_get(header + 7, 8),
 			       .b = jaco_le_get(header + 15, 8),
 			       .path = (const char *)header + RECORD_HEADER_BYTES};
-	if (header[0] < RECORD_TOTAL || header[0] > RECORD_NOTE || out->n > RECORD_DATA_MAX)
+	if (header[0] < RECORD_TOTAL || header[0] > RECORD_MARK || out->n > RECORD_DATA_MAX)
 		return jaco_err_set(err, JACO_PARSE_FAILED, "received a record of an unknown form");
 	length = RECORD_HEADER_BYTES + path_bytes + out->n;
 	if (n < length)

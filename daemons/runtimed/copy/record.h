@@ -28,16 +28,19 @@ enum record_type {
 	RECORD_LINK,   /* replaces the path with a hard link; data: the existing path */
 	RECORD_DATA,   /* a: offset */
 	RECORD_HOLE,   /* a: offset; b: length */
-	RECORD_ATTRS,  /* a: size; data: see attrs.h */
+	RECORD_ATTRS,  /* a: size; b: for its mark (marks.h), or 0; data: see attrs.h */
 	/* only for standbys: */
 	RECORD_KEY,  /* data: the key of the hashes that follow; no path */
 	RECORD_HASH, /* a, b: start and end of a block of the copy; data: its hash */
 	RECORD_NOTE, /* a: enum record_note; data: a text; no path */
+	/* Only if the sender has asked for it.  a: the stamp in the copy's mark, or 0; b: its own
+	 * stamp; data: its size in 8 bytes if no RECORD_HASH follows for its contents */
+	RECORD_MARK,
 };
 
 /* What the sender of a standby tells runtimed, passes.h. */
 enum record_note {
-	RECORD_NOTE_ORIGIN,    /* the text is the identity of the original */
+	RECORD_NOTE_ORIGIN,    /* the text is the identity of the original; b: token of marks.h */
 	RECORD_NOTE_LOADED,    /* it knows what the copy has */
 	RECORD_NOTE_WARM,      /* the copy is close; the text is send_find_slow_file_system() */
 	RECORD_NOTE_QUIET,     /* two walks found the same, which is thus the state of one moment */
@@ -48,6 +51,7 @@ enum record_note {
 	/* These answer no letter, and earlier releases ignore them: */
 	RECORD_NOTE_UNWATCHED, /* each walk visits every file; the text is the obstacle (watch.h) */
 	RECORD_NOTE_MISSED,    /* the text is a path whose change earlier passes lacked (audit.h) */
+	RECORD_NOTE_UNHASHED,  /* many files have changed whose hashes the description left out */
 };
 
 enum record_end {

@@ -14,10 +14,13 @@
 #include "daemons/runtimed/copy/attrs.h"
 #include "daemons/runtimed/copy/audit.h"
 #include "daemons/runtimed/copy/filesystem.h"
+#include "daemons/runtimed/copy/marks.h"
+#include "daemons/runtimed/copy/measure.h"
 #include "daemons/runtimed/copy/names.h"
 #include "daemons/runtimed/copy/stream.h"
 #include "daemons/runtimed/copy/tree.h"
 #include "libjaco/base/arena.h"
+#include "libjaco/base/le.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/strmap.h"
 
@@ -27,6 +30,12 @@
 /* A timestamp is trusted only if it was this old when the file was read.  A later write could
  * otherwise get the same one: some file systems store whole seconds. */
 #define SETTLE_MS 2000
+
+#define LARGE_BYTES (1U << 20)
+#define CALM_BYTES  (8U << 20)  /* of changes in a pass; they add little to a freeze */
+#define BURST_BYTES (32U << 20) /* end a freeze that files were left to */
+#define ACTIVE_S    86400       /* a file that was written this recently may change again */
+#define RESENT_PART 10          /* of the data without hashes may be sent again in a pass */
 
 /* The owner of a file with several names. */
 struct owner {
@@ -56,6 +65,13 @@ struct sender {
 	bool is_standby;
 	bool is_quiet;
 	const char *slow; /* see send_find_slow_file_system() */
+
+	uint64_t token; /* marks.h: its own, or that of the sender that it describes for; or 0 */
+	uint64_t resent_bytes; /* since the last commit, for lack of hashes */
+
+	/* send_may_postpone() */
+	uint64_t committed_bytes;
+	bool is_calm, has_postponed;
 
 	struct watch *watch;
 	struct due due;
@@ -104,16 +120,21 @@ static int send_flush(struct sender *sender, struct jaco_err *err)
 }
 
 /* It overtakes the records that are held. */
-int send_note(struct sender *sender, enum record_note note, const char *text, struct jaco_err *err)
+static int send_write_note(struct sender *sender, struct record note, struct jaco_err *err)
 {
 	jaco_auto(jaco_buf) struct jaco_buf out = JACO_BUF_INIT;
 
-	record_write(&out,
-		     &(struct record){
-			     .type = RECORD_NOTE, .a = note, .data = text, .n = strlen(text) + 1});
+	note.type = RECORD_NOTE;
+	note.n = strlen(note.data) + 1;
+	record_write(&out, &note);
 	sender->bytes += out.n;
 	return stream_write(sender->out, out.data, out.n) < 0 ? jaco_err_errno(err, "cannot send")
 							      : 0;
+}
+
+int send_note(struct sender *sender, enum record_note note, const char *text, struct jaco_err *err)
+{
+	return send_write_note(sender, (struct record){.a = note, .data = text}, err);
 }
 
 /* The rest of the snapshot becomes an ordinary pass. */
@@ -136,7 +157,9 @@ static int send_record(void *ctx, const struct record *record, struct jaco_err *
 	sender->bytes += sender->queue.n - before;
 	sender->is_quiet = false;
 	if (sender->is_holding)
-		return sender->queue.n > HOLD_BYTES ? send_overflow(sender, err) : 0;
+		return sender->queue.n > (sender->has_postponed ? BURST_BYTES : HOLD_BYTES)
+			       ? send_overflow(sender, err)
+			       : 0;
 	return sender->queue.n >= FLUSH_BYTES ? send_flush(sender, err) : 0;
 }
 
@@ -173,7 +196,19 @@ static int send_creation(struct sender *sender, struct entry *entry, int fd, con
 	return send_record(sender, &record, err);
 }
 
-static int send_attrs(struct sender *sender, int fd, const struct stat *st, struct jaco_err *err)
+/* A file gets a mark only if any later change alters its stamp. */
+static uint64_t send_choose_mark(const struct sender *sender, const struct entry *entry, int fd,
+				 const struct stat *st)
+{
+	if (!sender->token)
+		return 0;
+	if (sender->depth == 1)
+		return filesystem_find_unreliable_at(fd) ? 0 : sender->token;
+	return entry->is_settled && !entry->is_skimmed ? marks_make_stamp(st) : 0;
+}
+
+static int send_attrs(struct sender *sender, const struct entry *entry, int fd,
+		      const struct stat *st, struct jaco_err *err)
 {
 	jaco_auto(jaco_buf) struct jaco_buf attrs = JACO_BUF_BOUND(RECORD_DATA_MAX);
 
@@ -184,6 +219,7 @@ static int send_attrs(struct sender *sender, int fd, const struct stat *st, stru
 	return send_record(sender,
 			   &(struct record){.type = RECORD_ATTRS,
 					    .a = (uint64_t)st->st_size,
+					    .b = send_choose_mark(sender, entry, fd, st),
 					    .data = attrs.data,
 					    .n = attrs.n},
 			   err);
@@ -247,6 +283,73 @@ static void send_check_still(struct sender *sender, int fd)
 		jaco_buf_add_str(&sender->disturbed, jaco_buf_str(&sender->path));
 }
 
+/* --- marks --- */
+
+/* A large file that is in use keeps its hashes, or else one change would send all of it. */
+static int send_describe_mark(struct sender *sender, struct entry *entry,
+			      const struct sighting *seen, struct jaco_err *err)
+{
+	const struct stat *st = &seen->st;
+	uint8_t size[sizeof(uint64_t)];
+	struct record mark = {.type = RECORD_MARK,
+			      .a = marks_read(seen->fd, st),
+			      .b = marks_make_stamp(st),
+			      .data = size};
+	struct timespec now;
+	bool is_active = st->st_size >= LARGE_BYTES && clock_gettime(CLOCK_REALTIME, &now) == 0 &&
+			 st->st_mtim.tv_sec > now.tv_sec - ACTIVE_S;
+
+	entry->lacks_hashes = S_ISREG(st->st_mode) && st->st_size > 0 && !is_active &&
+			      (mark.a || (sender->token & MARKS_RECEIVED));
+	jaco_le_put(size, (uint64_t)st->st_size, sizeof(size));
+	mark.n = entry->lacks_hashes ? sizeof(size) : 0;
+	return send_record(sender, &mark, err);
+}
+
+/* An equal file is then like one that an earlier walk has sent. */
+static void send_check_marks(const struct sender *sender, struct entry *entry,
+			     const struct sighting *seen)
+{
+	entry->is_settled = entry->stamp == marks_make_stamp(&seen->st) ||
+			    ((sender->token & MARKS_RECEIVED) && entry->copy_stamp &&
+			     entry->copy_stamp == marks_read(seen->fd, &seen->st) &&
+			     !filesystem_find_unreliable_at(seen->fd));
+	entry->stamp = tree_make_stamp(&sender->tree, &seen->st);
+	entry->next = NULL;
+	entry->is_unchecked = false;
+}
+
+/* After chown -R, for example, reading the copy is cheaper than sending everything.  A snapshot is
+ * never given up for that. */
+static int send_count_resent(struct sender *sender, const struct stat *st, struct jaco_err *err)
+{
+	sender->resent_bytes += (uint64_t)st->st_size;
+	if (sender->is_checking ||
+	    sender->resent_bytes <= HOLD_BYTES + sender->tree.unhashed_bytes / RESENT_PART)
+		return 0;
+	sender->resent_bytes = 0;
+	return send_note(sender, RECORD_NOTE_UNHASHED, "", err);
+}
+
+/* --- one file --- */
+
+/* A snapshot must read a file that has just changed, whatever a walk before it does.  That walk
+ * only has to fill the cache, unless there are many changes to send. */
+static bool send_may_postpone(const struct sender *sender, const struct entry *entry,
+			      const struct sighting *seen)
+{
+	jaco_auto(names_fd) int fd = -1;
+	uint64_t known_bytes;
+
+	if (!sender->is_calm || seen->is_settled || !S_ISREG(entry->type))
+		return false;
+	known_bytes = blocks_get_end(&entry->blocks);
+	if (known_bytes < LARGE_BYTES || (uint64_t)seen->st.st_size > known_bytes + CALM_BYTES)
+		return false;
+	fd = open(attrs_path_of(seen->fd).text, O_RDONLY | O_CLOEXEC);
+	return fd >= 0 && !blocks_is_log(fd) && blocks_fill_cache(&entry->blocks, fd);
+}
+
 static int send_children(struct sender *sender, struct entry *dir, int fd, bool has_known_names,
 			 struct jaco_err *err);
 
@@ -265,7 +368,8 @@ static int send_file(struct sender *sender, struct entry *entry, const struct si
 {
 	const struct stat *st = &seen->st;
 	bool is_unchanged = send_is_unchanged(sender, entry, st);
-	bool is_kept = !entry->is_link && entry->type == (st->st_mode & S_IFMT) &&
+	bool is_kept = !entry->is_link && !entry->lacks_hashes &&
+		       entry->type == (st->st_mode & S_IFMT) &&
 		       (S_ISREG(st->st_mode) || S_ISDIR(st->st_mode));
 	bool is_known = is_kept && entry->id == seen->id;
 	uint64_t before = sender->bytes;
@@ -273,17 +377,27 @@ static int send_file(struct sender *sender, struct entry *entry, const struct si
 
 	if (is_unchanged && !S_ISDIR(st->st_mode))
 		return 0;
-	if (!is_kept && send_creation(sender, entry, fd, st, err) < 0)
+	if (is_known && send_may_postpone(sender, entry, seen)) {
+		entry->is_settled = sender->is_quiet = false;
+		sender->has_postponed = true;
+		return 0;
+	}
+	if ((entry->lacks_hashes && send_count_resent(sender, st, err) < 0) ||
+	    (!is_kept && send_creation(sender, entry, fd, st, err) < 0) ||
+	    (sender->reader.is_describing && sender->token &&
+	     send_describe_mark(sender, entry, seen, err) < 0))
 		return -(int)err->code;
 	sender->is_quiet &= is_unchanged;
 	tree_set_id(&sender->tree, entry, seen->id);
 	entry->stamp = tree_make_stamp(&sender->tree, st);
 	entry->is_settled = seen->is_settled;
-	if ((S_ISREG(st->st_mode) && send_contents(sender, entry, fd, st, err) < 0) ||
+	if ((S_ISREG(st->st_mode) && !entry->lacks_hashes &&
+	     send_contents(sender, entry, fd, st, err) < 0) ||
 	    (S_ISDIR(st->st_mode) &&
 	     send_children(sender, entry, fd,
 			   is_known && send_knows_names(sender, fd, is_unchanged), err) < 0) ||
-	    ((!is_unchanged || sender->bytes != before) && send_attrs(sender, fd, st, err) < 0))
+	    ((!is_unchanged || sender->bytes != before) &&
+	     send_attrs(sender, entry, fd, st, err) < 0))
 		return -(int)err->code;
 	send_check_still(sender, fd);
 	return 0;
@@ -370,6 +484,8 @@ static int send_entry(struct sender *sender, struct entry *entry, int dir, struc
 		return jaco_err_errno(err, "cannot open it");
 	if (sender->path.n > RECORD_PATH_MAX || sender->depth > TREE_DEPTH_MAX)
 		return jaco_err_set(err, JACO_LIMIT_EXCEEDED, "its path is too long");
+	if (entry->is_unchecked)
+		send_check_marks(sender, entry, &seen);
 	if ((seen.st.st_nlink > 1 && !S_ISDIR(seen.st.st_mode)
 		     ? send_shared_file(sender, entry, &seen, err)
 		     : send_file(sender, entry, &seen, err)) < 0)
@@ -505,32 +621,13 @@ bool send_was_quiet(const struct sender *sender)
 	return sender->is_quiet;
 }
 
-/* An estimate, so errors are left to the pass. */
-uint64_t send_measure(int dir, unsigned depth)
-{
-	jaco_auto(names) struct names names = {.n = 0};
-	uint64_t bytes = 0;
-
-	(void)names_read(&names, dir, NULL);
-	for (size_t i = 0; i < names.n && depth < TREE_DEPTH_MAX; i++) {
-		jaco_auto(names_fd) int fd =
-			openat(dir, names.items[i], O_PATH | O_NOFOLLOW | O_CLOEXEC);
-		struct stat st;
-
-		if (fd < 0 || fstat(fd, &st) < 0)
-			continue;
-		if (S_ISDIR(st.st_mode))
-			bytes += send_measure(fd, depth + 1);
-		else if (S_ISREG(st.st_mode) && st.st_nlink > 0)
-			bytes += (uint64_t)JACO_MIN(st.st_size, st.st_blocks * 512) / st.st_nlink;
-	}
-	return bytes;
-}
-
 int send_total(struct sender *sender, struct jaco_err *err)
 {
-	struct record total = {.type = RECORD_TOTAL, .a = send_measure(sender->base, 0)};
+	struct record total = {.type = RECORD_TOTAL};
 
+	if (sender->tree.has_marks)
+		return 0;
+	total.a = measure_directory(sender->base).bytes;
 	return send_record(sender, &total, err) < 0 ? -(int)err->code : send_flush(sender, err);
 }
 
@@ -541,6 +638,13 @@ int send_end(struct sender *sender, enum record_end end, struct jaco_err *err)
 	record_write(&sender->queue,
 		     &(struct record){.type = RECORD_END, .a = end, .b = sender->bytes});
 	sender->bytes += sender->queue.n;
+	if (end == RECORD_END_LAST) {
+		sender->is_calm =
+			sender->is_standby && sender->bytes - sender->committed_bytes < CALM_BYTES;
+		sender->committed_bytes = sender->bytes;
+		sender->resent_bytes = 0;
+		sender->has_postponed = false;
+	}
 	return send_flush(sender, err);
 }
 
@@ -593,12 +697,14 @@ int send_snapshot(struct sender *sender, bool is_frozen, struct jaco_err *err)
 	jaco_buf_reset(&sender->disturbed);
 	sender->is_checking = sender->reader.is_urgent = true;
 	sender->is_holding = is_frozen;
+	sender->is_calm = false; /* also for the walks of another attempt */
 	sender->due.is_all |= !is_frozen && !sender->is_audit_trusted;
 	sender->is_audit_trusted = false;
 	send_await_tick(&sender->since);
 	if (send_walk(sender, err) < 0)
 		return -(int)err->code;
 	has_result = sender->is_checking;
+	sender->has_postponed = false;
 	sender->is_holding = sender->is_checking = sender->reader.is_urgent = false;
 	if (has_result &&
 	    send_note(sender, sender->disturbed.n ? RECORD_NOTE_DISTURBED : RECORD_NOTE_STILL,
@@ -607,12 +713,13 @@ int send_snapshot(struct sender *sender, bool is_frozen, struct jaco_err *err)
 	return send_end(sender, RECORD_END_WARM, err);
 }
 
-int send_describe(struct sender *sender, struct jaco_err *err)
+int send_describe(struct sender *sender, uint64_t token, struct jaco_err *err)
 {
 	struct record key = {
 		.type = RECORD_KEY, .data = &sender->tree.key, .n = sizeof(sender->tree.key)};
 
 	sender->is_standby = sender->reader.is_describing = true;
+	sender->token = marks_are_trusted(sender->base, token) ? token : 0;
 	if (send_record(sender, &key, err) < 0 || send_walk(sender, err) < 0)
 		return -(int)err->code;
 	return send_end(sender, RECORD_END_LAST, err);
@@ -632,6 +739,14 @@ static int send_on_described(void *ctx, const struct record *record, const void 
 		return 1;
 	loading->bytes += n;
 	return tree_load(loading->tree, record, err);
+}
+
+int send_origin(struct sender *sender, const char *origin, const char *boot, struct jaco_err *err)
+{
+	sender->token = boot ? marks_make_token(sender->base, boot) : 0;
+	return send_write_note(
+		sender,
+		(struct record){.a = RECORD_NOTE_ORIGIN, .b = sender->token, .data = origin}, err);
 }
 
 void send_watch(struct sender *sender)

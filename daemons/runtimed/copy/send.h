@@ -16,10 +16,7 @@ struct sender;
 struct sender *send_new(int base, int out);
 void send_free(struct sender *sender);
 
-/* The bytes of the files below @dir, without those that cannot be read.  Pass 0 as @depth. */
-uint64_t send_measure(int dir, unsigned depth);
-
-/* Tell the receiver how much data to expect. */
+/* Tell the receiver how much data to expect, unless its copy is known to be complete. */
 int send_total(struct sender *sender, struct jaco_err *err);
 
 int send_pass(struct sender *sender, struct jaco_err *err);
@@ -35,8 +32,12 @@ const char *send_find_slow_file_system(const struct sender *sender);
 
 /* --- for standbys --- */
 
-/* Instead of a copy, send what a sender needs to continue this one: its names and hashes. */
-int send_describe(struct sender *sender, struct jaco_err *err);
+/* Instead of a copy, send what a sender needs to continue this one: its names and hashes.  With
+ * that sender's @token (marks.h), most files get a RECORD_MARK instead.  0: none does. */
+int send_describe(struct sender *sender, uint64_t token, struct jaco_err *err);
+
+/* The note ORIGIN.  With @boot (marks.h), the receiver is asked for marks. */
+int send_origin(struct sender *sender, const char *origin, const char *boot, struct jaco_err *err);
 
 /* Before the first pass: the later ones visit only what is due (due.h). */
 void send_watch(struct sender *sender);

@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "libjaco/base/le.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/random.h"
 #include "libjaco/base/strmap.h"
@@ -291,6 +292,20 @@ static bool tree_add(struct tree *tree, const char *path, uint16_t type, const s
 	return true;
 }
 
+static bool tree_add_mark(struct tree *tree, const struct record *record)
+{
+	struct entry *entry = tree_find(tree, record->path);
+
+	if (!entry || (record->n && (record->n != sizeof(uint64_t) || !S_ISREG(entry->type))))
+		return false;
+	entry->stamp = record->a;
+	entry->copy_stamp = record->b;
+	entry->is_unchecked = tree->has_marks = true;
+	entry->lacks_hashes = record->n > 0;
+	tree->unhashed_bytes += jaco_le_get(record->data, record->n);
+	return true;
+}
+
 static bool tree_accepts(struct tree *tree, const struct record *record)
 {
 	struct entry *known;
@@ -301,6 +316,8 @@ static bool tree_accepts(struct tree *tree, const struct record *record)
 	}
 	if (record->type == RECORD_CREATE)
 		return tree_add(tree, record->path, record->a & S_IFMT, NULL);
+	if (record->type == RECORD_MARK)
+		return tree_add_mark(tree, record);
 	if (record->type == RECORD_LINK) {
 		known = tree_find(tree, record->data);
 		return known && !S_ISDIR(known->type) && tree_add(tree, record->path, 0, known);

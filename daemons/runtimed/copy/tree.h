@@ -19,7 +19,12 @@
  * and the others are links to it.  There may be millions, so every byte counts. */
 struct entry {
 	struct entry *parent;
-	struct entry *next, **previous; /* in its bucket */
+	union {
+		struct entry *next; /* in its bucket */
+		uint64_t
+			copy_stamp; /* while is_unchecked; @stamp is then that in the copy's mark */
+	};
+	struct entry **previous;
 	uint64_t id;                    /* of the original (watch.h); 0: none */
 	uint64_t file; /* counts the files that the receiver has created; 0: it has none here */
 	uint64_t stamp;
@@ -38,6 +43,8 @@ struct entry {
 	bool is_skimmed : 1;  /* it is a log, of which the last read skipped the middle */
 	bool is_due : 1;      /* due.h has this name; the visit clears it */
 	bool is_file_due : 1; /* the same for all names with this id */
+	bool is_unchecked : 1; /* it has a RECORD_MARK, and no walk has visited it */
+	bool lacks_hashes : 1; /* @blocks is unknown, so a change replaces the file */
 	char name[];
 };
 
@@ -50,6 +57,8 @@ struct tree_ids {
 struct tree {
 	struct entry *root; /* its children are the volumes */
 	uint64_t n_files;
+	bool has_marks;          /* its description had */
+	uint64_t unhashed_bytes; /* of the files that it left without hashes */
 	struct entry **buckets; /* by id */
 	size_t n_buckets, n_ids;
 	struct tree_ids regrouped; /* files that have gained or lost a name, and have others */

@@ -289,14 +289,8 @@ struct engine_call *engine_volume_inspect(struct engine *engine, const char *clu
 struct engine_call *engine_volumes_list(struct engine *engine, const char *cluster_id,
 					engine_volume_fn *each, engine_done_fn *done, void *ctx);
 
-/* Measure all volumes; the engine reads their directories, which can take minutes.  @deployment is
- * NULL for a volume that the cluster did not create. */
-typedef void engine_size_fn(void *ctx, const char *name, const char *deployment, uint64_t bytes);
-struct engine_call *engine_volumes_measure(struct engine *engine, const char *cluster_id,
-					   engine_size_fn *each, engine_done_fn *done, void *ctx);
-
-/* Find the largest of the containers' own files, the volumes and the build cache.  This takes as
- * long as measuring the volumes.  After an error, its bytes are 0. */
+/* Find the largest of the containers' own files, the volumes and the build cache.  The engine reads
+ * them all, which can take minutes.  After an error, its bytes are 0. */
 typedef void engine_largest_fn(void *ctx, const struct engine_largest *largest);
 struct engine_call *engine_find_largest(struct engine *engine, engine_largest_fn *done, void *ctx);
 

@@ -51,44 +51,6 @@ struct engine_call *engine_volumes_list(struct engine *engine, const char *clust
 	return call;
 }
 
-static void volume_report_size(const struct engine_call *call, const json_t *entry)
-{
-	const char *name = json_string_value(json_object_get(entry, "Name"));
-	const json_t *labels = json_object_get(entry, "Labels");
-	const json_t *size = json_object_get(json_object_get(entry, "UsageData"), "Size");
-	bool is_own = jaco_str_eq(json_string_value(json_object_get(labels, "jaco.cluster_id")),
-				  call->filter);
-	const char *owner = json_string_value(json_object_get(labels, "jaco.deployment"));
-
-	if (name && json_is_integer(size) && json_integer_value(size) >= 0) /* -1: not local */
-		call->each.size(call->ctx, name, is_own ? owner : NULL,
-				(uint64_t)json_integer_value(size));
-}
-
-static void volume_finish_sizes(struct engine_call *call, const struct jaco_http_reply *reply,
-				struct jaco_err *err)
-{
-	json_auto_t *root = engine_call_object(reply, err);
-	const json_t *volumes = json_object_get(root, "Volumes");
-
-	for (size_t i = 0; i < json_array_size(volumes); i++)
-		volume_report_size(call, json_array_get(volumes, i));
-	engine_call_complete(call, err);
-}
-
-struct engine_call *engine_volumes_measure(struct engine *engine, const char *cluster_id,
-					   engine_size_fn *each, engine_done_fn *done, void *ctx)
-{
-	struct engine_call *call = engine_call_begin(engine, volume_finish_sizes, done, ctx);
-
-	call->each.size = each;
-	(void)jaco_str_copy(call->filter, sizeof(call->filter), cluster_id);
-	engine_call_request(call, "GET", "/system/", "df", "?type=volume",
-			    (struct jaco_http_request){.timeout_ms = ENGINE_SLOW_MS,
-						       .body_max = ENGINE_LIST_MAX});
-	return call;
-}
-
 static void volume_finish_largest(struct engine_call *call, const struct jaco_http_reply *reply,
 				  struct jaco_err *err)
 {

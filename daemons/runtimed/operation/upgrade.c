@@ -7,8 +7,10 @@
 
 #include "daemons/runtimed/backup/load.h"
 #include "daemons/runtimed/fence/stale.h"
+#include "daemons/runtimed/helper/copier.h"
 #include "daemons/runtimed/oneoff/once.h"
 #include "daemons/runtimed/operation/operation.h"
+#include "daemons/runtimed/volume/sizes.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/keys.h"
@@ -37,7 +39,7 @@ struct upgrade {
 	struct once *old;
 	const char *export;
 	struct engine_attach *dump;
-	struct engine_call *measuring;
+	struct copier *measuring;
 	int fd; /* to the load */
 	struct jaco_io io;
 	struct jaco_buf queued; /* for @fd; the dump is paused while there is any */
@@ -96,7 +98,7 @@ static void upgrade_stop(struct upgrade *upgrade)
 {
 	upgrade->step = UPGRADE_END;
 	engine_attach_cancel(upgrade->dump);
-	engine_cancel(upgrade->measuring);
+	copier_end(upgrade->measuring);
 	upgrade->measuring = NULL;
 	once_end(upgrade->old);
 	load_end(upgrade->load);
@@ -317,21 +319,31 @@ static const struct jaco_backup *upgrade_find_backup(struct upgrade *upgrade)
 
 /* --- its size --- */
 
-static void upgrade_on_size(void *ctx, const char *name, const char *deployment, uint64_t bytes)
-{
-	struct fill *fill = ((struct upgrade *)ctx)->fill;
-
-	if (jaco_str_eq(name, fill->record->volumes.v[0].from))
-		fill->total = bytes;
-}
-
 /* Without a size, only the reserve protects the disk. */
 static void upgrade_on_measured(void *ctx, const struct jaco_err *err)
 {
 	struct upgrade *upgrade = ctx;
 
+	copier_end(upgrade->measuring);
 	upgrade->measuring = NULL;
 	runtimed_poke(upgrade->fill->rt);
+}
+
+static void upgrade_on_size(void *ctx, char *line)
+{
+	struct upgrade *upgrade = ctx;
+
+	(void)jaco_str_to_u64(strsep(&line, " "), UINT64_MAX, &upgrade->fill->total);
+	upgrade_on_measured(upgrade, NULL);
+}
+
+static void upgrade_measure(struct upgrade *upgrade)
+{
+	static const struct copier_ops ops = {.on_line = upgrade_on_size,
+					      .on_failure = upgrade_on_measured};
+
+	upgrade->measuring = sizes_measure_volume(
+		upgrade->fill->rt, upgrade->fill->record->volumes.v[0].from, &ops, upgrade);
 }
 
 /* --- steps --- */
@@ -367,8 +379,7 @@ static void upgrade_fill(struct fill *fill)
 				    .has_summary = true,
 				    .places = &(struct jaco_pairs){.items = &place, .n = 1}},
 		fds[1], upgrade_on_loaded, upgrade);
-	upgrade->measuring = engine_volumes_measure(fill->rt->engine, fill->rt->cluster_id,
-						    upgrade_on_size, upgrade_on_measured, upgrade);
+	upgrade_measure(upgrade);
 }
 
 static void upgrade_check_load(struct upgrade *upgrade)

@@ -34,6 +34,7 @@ struct copy_follow {
 	char identity[RECORD_IDENTITY_BYTES];
 	char origin[RECORD_IDENTITY_BYTES]; /* "": the copy is not complete */
 	bool is_saved;
+	bool is_replaced; /* the copy is not the previous original that the record names */
 
 	/* the session */
 	struct copier *receiver;
@@ -88,6 +89,18 @@ static bool follow_load(struct copy_follow *follow)
 	(void)jaco_str_copy(follow->origin, sizeof(follow->origin), words[1]);
 	report->foreign = jaco_str_eq(rest, "1");
 	return true;
+}
+
+/* After a planned switch, the old primary's data is consistent.  So its first pass goes through the
+ * journal too, and it can be promoted meanwhile. */
+static bool follow_has_previous(const struct copy_follow *follow)
+{
+	return follow->standby->record->original && !follow->origin[0] && !follow->is_replaced;
+}
+
+static bool follow_is_consistent(const struct copy_follow *follow)
+{
+	return follow->origin[0] || follow_has_previous(follow);
 }
 
 /* --- the end of a pass --- */
@@ -152,7 +165,7 @@ static void follow_fail(struct copy_follow *follow, const struct jaco_err *err)
 	if (follow->sealing)
 		follow->standby->report.failed = follow->sealing;
 	follow->due_ms = now + (follow->n_failures++ ? JACO_MAX(took_ms, rest_ms) : SLOW_MS / 6);
-	if (follow->origin[0] && follow->n_failures % FAILURES_MAX == 0)
+	if (follow_is_consistent(follow) && follow->n_failures % FAILURES_MAX == 0)
 		follow_stop_session(follow);
 }
 
@@ -239,7 +252,8 @@ static void follow_on_done(struct copy_follow *follow, const char *origin)
 	follow_stop_pass(follow);
 	(void)jaco_str_copy(follow->origin, sizeof(follow->origin), origin);
 	report->copied = copied;
-	report->foreign = false;
+	report->origin = follow->origin;
+	report->foreign = report->previous = false;
 	report->bytes = report->total = 0;
 	if (!(is_idle && is_same_minute) && follow_save(follow, &err) < 0) {
 		follow_on_receiver_failure(follow, &err);
@@ -259,14 +273,26 @@ static void follow_on_done(struct copy_follow *follow, const char *origin)
 
 static void follow_on_ready(struct copy_follow *follow, const char *identity)
 {
+	struct standby *standby = follow->standby;
+
 	if (follow->origin[0] && !jaco_str_eq(identity, follow->identity)) {
 		follow_fail_broken(follow, "the copy was deleted or replaced");
 		return;
 	}
+	if (follow_has_previous(follow) && !jaco_str_eq(identity, standby->record->original)) {
+		follow->is_replaced = true;
+		standby->report.previous = false;
+		follow_stop_session(follow);
+		standby_changed(standby);
+		return;
+	}
+	standby->report.previous = follow_has_previous(follow);
+	if (standby->report.previous)
+		standby->report.copied = standby->record->started;
 	(void)jaco_str_copy(follow->identity, sizeof(follow->identity), identity);
-	follow->is_ready = follow->standby->report.checked = true;
-	follow->standby->report.complete = follow->is_saved;
-	standby_changed(follow->standby);
+	follow->is_ready = standby->report.checked = true;
+	standby->report.complete = follow->is_saved;
+	standby_changed(standby);
 }
 
 static void follow_on_line(void *ctx, char *line)
@@ -305,8 +331,12 @@ static void follow_begin_session(struct copy_follow *follow)
 {
 	static const struct copier_ops ops = {.on_line = follow_on_line,
 					      .on_failure = follow_on_receiver_failure};
-	const char *origin = follow->origin;
-	struct copier_spec spec = {.task = "follow", .args = {.items = &origin, .n = *origin != 0}};
+	const char *args[] = {follow->origin[0]             ? follow->origin
+			      : follow_has_previous(follow) ? follow->standby->record->original
+							    : "-",
+			      jaco_fs_boot_id()};
+	struct copier_spec spec = {.task = "follow",
+				   .args = {.items = args, .n = args[1] && *args[1] ? 2 : 1}};
 
 	jaco_random_bytes(&follow->session, sizeof(follow->session));
 	follow->offset = 0;
@@ -400,13 +430,17 @@ int copy_follow_describe(struct standby *standby, struct jaco_call *call,
 	static const struct copier_ops ops = {.on_output = follow_on_description,
 					      .on_failure = follow_on_description_failure};
 	struct copy_follow *follow = standby->state;
+	char token[24];
+	const char *args[] = {token};
+	struct copier_spec spec = {.is_sender = true, .task = "describe", .args = {args, 1}};
 
 	if (!follow || !follow->stream || follow->session != req->session ||
 	    follow->description.call)
 		return jaco_err_set(err, JACO_UNAVAILABLE, "the pass was interrupted");
+	(void)jaco_str_format(token, sizeof(token), "%" PRIu64,
+			      follow_is_consistent(follow) ? req->resume : 0);
 	follow->description.call = call;
-	follow->description.copier = follow_begin_copier(
-		follow, (struct copier_spec){.is_sender = true, .task = "describe"}, &ops);
+	follow->description.copier = follow_begin_copier(follow, spec, &ops);
 	jaco_call_on_cancel(call, follow_on_description_cancel, follow);
 	return 0;
 }
@@ -434,8 +468,8 @@ static struct copy_follow *follow_get(struct standby *standby)
 	return follow;
 }
 
-/* A new session starts four containers and reads all data on both nodes.  That would slow down the
- * services that a planned switch is starting. */
+/* A new session starts four containers and visits all files on both nodes.  That would slow down
+ * the services that a planned switch is starting. */
 static bool follow_yields_to_switch(const struct standby *standby)
 {
 	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
@@ -495,7 +529,7 @@ void copy_follow_seal(struct standby *standby)
 		follow->abandoning = promotion->id;
 		follow->due_ms = 0;
 	}
-	if (report->broken || (promotion->abandons && !follow->origin[0])) {
+	if (report->broken || (promotion->abandons && !follow_is_consistent(follow))) {
 		report->failed = promotion->id;
 		follow_set_problem(follow, "there is no complete copy");
 	} else if (promotion->abandons && follow->is_ready) {
@@ -512,5 +546,6 @@ void copy_follow_end(struct standby *standby)
 	if (!follow)
 		return;
 	follow_stop_session(follow);
+	standby->report.origin = NULL;
 	jaco_life_end(&follow->life);
 }

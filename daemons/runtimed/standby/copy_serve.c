@@ -17,8 +17,10 @@
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/keys.h"
+#include "libjaco/io/fs.h"
 
-#define CHECKS_MAX 3 /* of the origin, in one pass */
+#define CHECKS_MAX  3 /* of the origin, in one pass */
+#define RESUMES_MAX 3 /* then both nodes read all data, which sends the least */
 
 enum serve_stage {
 	SERVE_IDLE,
@@ -98,13 +100,14 @@ static void serve_on_copier_failure(void *ctx, const struct jaco_err *err)
 }
 
 static struct copier *serve_begin_reader(struct copy_serve *serve, const char *task,
-					 const struct copier_ops *ops)
+					 const char *boot, const struct copier_ops *ops)
 {
 	const struct wire_standby *record = serve->standby->record;
 	jaco_auto(jaco_ptr) const char **volumes =
 		jaco_alloc_n(record->volumes.n + 1, sizeof(*volumes));
 	struct copier_spec spec = {.is_sender = true,
 				   .task = task,
+				   .args = {.items = &boot, .n = boot && *boot},
 				   .volumes = volumes,
 				   .n_volumes = record->volumes.n};
 
@@ -206,7 +209,7 @@ static void serve_check_origin(struct copy_serve *serve)
 
 	serve->is_doubted = false;
 	serve->stage = SERVE_CHECKING;
-	serve->checker = serve_begin_reader(serve, "identify", &ops);
+	serve->checker = serve_begin_reader(serve, "identify", NULL, &ops);
 }
 
 /* The copy is close to the original, or equals it if @is_quiet. */
@@ -237,7 +240,7 @@ static void serve_on_description_end(void *ctx, const struct jaco_err *err)
 	serve_fail(ctx, &why);
 }
 
-static void serve_load_description(struct copy_serve *serve)
+static void serve_load_description(struct copy_serve *serve, uint64_t token)
 {
 	static const struct relay_in_ops ops = {.on_end = serve_on_description_end};
 	const struct wire_standby *record = serve->standby->record;
@@ -247,6 +250,10 @@ static void serve_load_description(struct copy_serve *serve)
 				       .id = record->id,
 				       .standby = &pass};
 
+	if (serve->standby->n_resumes < RESUMES_MAX) {
+		serve->standby->n_resumes++;
+		pass.resume = token;
+	}
 	serve->description =
 		relay_in_begin(serve->standby->rt, &req, serve->out.copier, &ops, serve);
 }
@@ -267,7 +274,7 @@ static void serve_on_note(struct copy_serve *serve, const struct record *note)
 	switch ((enum record_note)note->a) {
 	case RECORD_NOTE_ORIGIN:
 		(void)jaco_str_copy(serve->origin, sizeof(serve->origin), note->data);
-		serve_load_description(serve);
+		serve_load_description(serve, note->b);
 		break;
 	case RECORD_NOTE_LOADED:
 		relay_in_end(serve->description);
@@ -281,6 +288,9 @@ static void serve_on_note(struct copy_serve *serve, const struct record *note)
 	case RECORD_NOTE_STILL:
 	case RECORD_NOTE_DISTURBED:
 	case RECORD_NOTE_OVERFLOW:
+		break;
+	case RECORD_NOTE_UNHASHED:
+		serve->standby->n_resumes = RESUMES_MAX;
 		break;
 	case RECORD_NOTE_UNWATCHED:
 		copy_watch_on_obstacle(serve->standby, note->data);
@@ -314,6 +324,8 @@ static void serve_on_output(void *ctx, const void *data, size_t n)
 			serve->standby->is_unfilled = false;
 			serve_end_pass(serve);
 		}
+		if (record.type == RECORD_NOTE && record.a == RECORD_NOTE_UNHASHED)
+			length = serve_lose_session(&err);
 	}
 	jaco_buf_consume(&serve->input, used);
 	if (length < 0)
@@ -338,7 +350,7 @@ static void serve_find_volumes(void *ctx, const struct jaco_err *err)
 	} else {
 		(void)serve_watch_writers(serve);
 		serve->is_doubted = false;
-		serve->out.copier = serve_begin_reader(serve, "serve", &ops);
+		serve->out.copier = serve_begin_reader(serve, "serve", jaco_fs_boot_id(), &ops);
 	}
 }
 
@@ -391,6 +403,8 @@ int copy_serve_open(struct standby *standby, struct jaco_call *call,
 			return serve_lose_session(err);
 		serve = serve_new(standby, req->session);
 	}
+	if (continues)
+		standby->n_resumes = 0;
 	serve->out.call = call;
 	serve->promotion = req->promotion;
 	serve->n_checks = 0;

@@ -32,6 +32,8 @@ struct standby {
 	struct wire_obs_standby report; /* except deployment, id, problem, cleaned and exchanged */
 	char problem[JACO_TEXT_MAX + 1];
 
+	unsigned n_resumes; /* copy_serve.c: short sessions in a row that relied on marks */
+
 	/* copy_watch.h */
 	char unwatched[32]; /* the obstacle of its sender, or "" */
 	struct jaco_err missed;

@@ -206,6 +206,119 @@ def test_file_with_the_name_of_the_journal_is_left_out(pair):
     assert os.listdir(pair.target + "/0") == []
 
 
+def test_busy_database_is_read_once_in_a_pass(pair):
+    write(pair.at("0/db"), os.urandom(12 << 20))
+    pair.update()
+    with pair.sender() as sender:
+        sender.whole_pass()
+
+        def reads_once():
+            """On an overloaded machine, the write may be old before the walk comes."""
+            write(pair.at("0/db"), os.urandom(8), 5 << 20)
+            before = sender.bytes_read()
+            if sender.ask("w") == "quiet":
+                return not sender.ask("c")
+            assert sender.bytes_read() - before < 13 << 20
+            is_left = sender.bytes_read() - before < 1 << 20
+            assert (sender.ask("f"), sender.ask("c")) == ("still", "commit")
+            return is_left
+        wait_until("a pass that leaves the file to the freeze", reads_once)
+        assert sender.data_bytes >= 64 << 10
+
+
+def test_measure_names_a_large_database_but_no_large_video(tmp_path):
+    for name, magic in ("db", b"SQLite format 3\0"), ("video", b"RIFF"):
+        (tmp_path / name).mkdir()
+        with open(tmp_path / name / "file", "wb") as file:
+            file.write(magic)
+            os.posix_fallocate(file.fileno(), 0, 1100 << 20)
+        os.utime(tmp_path / name / "file", (0, 0))
+    lines = subprocess.check_output([PROGRAM, "measure", tmp_path, "db", "video", "gone"], input="", text=True)
+    for name in ("db", "video"):
+        shutil.rmtree(tmp_path / name)
+    assert lines == "{0} {0}\n{0} 0\n\n".format(1100 << 20)
+
+
+# --- marks ---
+
+PHOTO_BYTES, N_PHOTOS = 200_000, 40
+
+
+class Marked(Pair):
+    """Old photos, and their copy."""
+
+    def __init__(self, top):
+        super().__init__(top)
+        self.boots = ["first", "second"]     # of the sender's node, and of the receiver's
+        trees.plant(self.at("0"))
+        for n in range(N_PHOTOS):
+            os.makedirs(self.at("1/%d" % n))
+            write(self.at("1/%d/photo" % n), os.urandom(PHOTO_BYTES))
+            os.utime(self.at("1/%d/photo" % n), (0, 0))
+        self.resume()
+
+    def resume(self):
+        """A new session.  Returns how many photos each side has read, and how many were sent."""
+        young = time.time() + 2.1
+        wait_until("timestamps that are trusted", lambda: time.time() > young)
+        with contextlib.closing(Sender(self.source, self.target, boot=self.boots[0])) as sender:
+            before = sender.bytes_read()
+            assert follow(self.target, sender.whole_pass(), self.origin, boot=self.boots[1]) == (["ready", "done"], "")
+            counts = sender.bytes_read() - before, sender.described_bytes, sender.data_bytes
+        self.origin = sender.origin
+        assert describe_volumes(self.target) == describe_volumes(self.source)
+        return [n // PHOTO_BYTES for n in counts]
+
+
+@pytest.fixture
+def marked(tmp_path):
+    if subprocess.check_output(["stat", "-f", "-c", "%T", tmp_path], text=True).strip() == "tmpfs":
+        pytest.skip("the timestamps of tmpfs prove nothing")
+    return Marked(tmp_path)
+
+
+def overwrite_in_secret(path):
+    write(path, os.urandom(8), 1000)
+    os.utime(path, (0, 0))
+
+
+def test_new_session_reads_only_what_has_changed_even_if_size_and_time_are_kept(marked):
+    marked.boots[1] = "restarted"
+    overwrite_in_secret(marked.at("1/0/photo"))
+    overwrite_in_secret(marked.target + "/1/1/photo")
+    for old, new in ("2", "other"), ("3", "2"), ("other", "3"):
+        os.rename(marked.at("1/" + old), marked.at("1/" + new))
+    assert max(marked.resume()) < N_PHOTOS / 2
+
+
+def test_everything_is_read_once_after_a_restart_of_the_primary(marked):
+    marked.boots[0] = "restarted"
+    read, described, sent = marked.resume()
+    assert min(read, described) >= N_PHOTOS and sent == 0
+    assert max(marked.resume()) < N_PHOTOS / 2
+
+
+def test_old_primary_follows_without_reading_and_changes_only_by_whole_passes(marked):
+    marked.source, marked.target, marked.boots = marked.target, marked.source, ["second", "restarted"]
+    old = describe_volumes(marked.target)
+    overwrite_in_secret(marked.at("1/0/photo"))
+    with contextlib.closing(Sender(marked.source, marked.target, boot="second")) as sender:
+        sender.ask("w")
+        assert follow(marked.target, sender.take(), marked.origin) == (["ready"], "")
+    assert describe_volumes(marked.target) == old
+    assert max(marked.resume()) < N_PHOTOS / 2
+
+
+def test_sender_asks_for_hashes_instead_of_sending_everything_again(marked):
+    write(marked.at("1/video"), bytes(300 << 20))
+    os.utime(marked.at("1/video"), (0, 0))
+    marked.resume()
+    os.chown(marked.at("1/video"), 0, 0)
+    with contextlib.closing(Sender(marked.source, marked.target, boot="first")) as sender:
+        sender.ask("w")
+    assert sender.remarks == [("unhashed", "")]
+
+
 # --- crashes of the receiver ---
 
 def record_two_walks(pair):
