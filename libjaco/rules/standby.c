@@ -193,6 +193,7 @@ static struct jaco_takeover_facts standby_make_facts(const struct wire_standby *
 		.is_standby_full = standby_is_full(standby),
 		.lacks_data = lacks_data,
 		.is_complete = record->complete,
+		.is_previous = copy->previous,
 		.is_synchronous = record->synchronous,
 		.is_detached = copy->foreign,
 		.is_broken = copy->broken,

@@ -3,7 +3,8 @@
  * takeover.c - decides in three steps.
  *
  * 1. A standby may take over if its node works and its copy is complete.  A broken copy is accepted
- *    only if the primary cannot do its part either.
+ *    only if the primary cannot do its part either.  So is the data of an old primary that has
+ *    not caught up, and only from a person.
  * 2. The takeover loses changes if the primary cannot send them and the copy is not synchronous.
  * 3. It is automatic for a drain, and after a fault of the primary's node, if the standby's disk
  *    has room.  If it loses changes, that needs failover: reschedule, a copy within max_loss, and a
@@ -35,7 +36,7 @@ static int64_t takeover_wait_ms(const struct jaco_takeover_facts *facts,
 	if (facts->is_primary_draining && verdict->serves_drain && !is_gone && !facts->is_stuck)
 		return 0;
 	if (verdict->refusal || !facts->primary || after_ms < 0 || !is_loss_accepted ||
-	    !takeover_has_place(facts))
+	    !takeover_has_place(facts) || !facts->is_complete)
 		return JACO_TAKEOVER_NEVER;
 	if (facts->primary == JACO_TAKEOVER_REMOVED)
 		return 0;
@@ -65,7 +66,7 @@ struct jaco_takeover jaco_takeover_decide(const struct jaco_takeover_facts *fact
 		verdict.cause = JACO_TAKEOVER_NO_DATA;
 	if (!verdict.cause && facts->is_forced)
 		verdict.cause = JACO_TAKEOVER_FORCED;
-	if (!verdict.refusal && !facts->is_complete)
+	if (!verdict.refusal && !facts->is_complete && !(facts->is_previous && verdict.cause))
 		verdict.refusal = JACO_TAKEOVER_INCOMPLETE;
 	if (!verdict.refusal && !verdict.cause && facts->is_broken)
 		verdict.refusal = JACO_TAKEOVER_BROKEN;

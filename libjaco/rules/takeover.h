@@ -35,6 +35,7 @@ struct jaco_takeover_facts {
 	bool lacks_data; /* the service does not start, because the primary's data is missing */
 	bool is_complete, is_synchronous, is_detached, is_broken; /* the copy */
 	uint64_t copied;                                          /* its time; 0: unknown */
+	bool is_previous; /* it is not complete, but is the intact data of the old primary */
 	bool has_gap, is_gap_fatal;                               /* needs.h */
 	bool is_forced;
 	bool is_failing; /* a release that used to work keeps exiting on the primary's node */

@@ -245,6 +245,8 @@ static void promotion_reverse(struct draft *txn, const struct api_facts *facts,
 {
 	struct wire_standby next = jaco_reversal_make(standby, operation, txn->arena);
 
+	if (!operation->abandons && feature_gate_is_open(facts, JACO_FEATURE_PREVIOUS))
+		next.original = promotion_read_report(facts, standby, standby->node).origin;
 	if (standby->reversible && (!operation->abandons || operation->lossless) &&
 	    feature_gate_is_open(facts, JACO_FEATURE_REVERSAL) &&
 	    promotion_owns_original(facts, standby, manifest))

@@ -80,7 +80,7 @@ static bool pause_has_only_copy(const struct slot *slot)
 			standby_find(slot->rt, slot->deployment, record->id);
 
 		if (pause_is_covered(slot, record) &&
-		    (!standby || !standby->is_unfilled || record->complete ||
+		    (!standby || !standby->is_unfilled || record->complete || record->original ||
 		     !jaco_str_eq(record->from_node, slot->rt->daemon->host)))
 			return false;
 	}

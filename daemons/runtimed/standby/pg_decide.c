@@ -227,8 +227,10 @@ static enum pg_step pg_copy_seal(const struct pg_facts *facts)
 	bool is_following = copy->state == PG_FOLLOWING;
 	bool has_begun = !is_following && copy->promotion == facts->promotion;
 
-	if (copy->state < PG_FOLLOWING)
+	if (copy->state < PG_FOLLOWING && !(facts->is_previous && facts->abandons))
 		return PG_REFUSE;
+	if (copy->state == PG_NONE)
+		return PG_KEEP;
 	if (!has_begun && !facts->abandons) {
 		if (!facts->has_stopped)
 			return pg_copy_follow(facts);

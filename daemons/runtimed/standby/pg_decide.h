@@ -105,6 +105,7 @@ struct pg_facts {
 	bool needs_proof; /* that the copy has the last commit, since commits did not wait */
 	bool has_proof;
 	bool may_rejoin;                 /* it may have the data of the old primary */
+	bool is_previous;                /* it has that data, intact after a planned switch */
 	bool has_caught_up, is_hopeless; /* while it rejoins */
 };
 
@@ -120,6 +121,7 @@ enum pg_step {
 	PG_RUN,
 	PG_VERIFY,
 	PG_PROMOTE,
+	PG_KEEP,   /* seal the data of the old primary as it is */
 	PG_ACCEPT, /* the copy is sealed for the promotion */
 	PG_REFUSE, /* the promotion cannot succeed */
 };

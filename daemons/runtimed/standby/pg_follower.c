@@ -336,41 +336,48 @@ static void pg_follower_run(struct pg_follower *follower, enum pg_step step)
 		[PG_INSPECT] = "inspect",     [PG_PREPARE] = "prepare", [PG_COPY] = "copy",
 		[PG_CONFIGURE] = "configure", [PG_RUN] = "run",         [PG_VERIFY] = "verify",
 		[PG_PROMOTE] = "promote",     [PG_REJOIN] = "rejoin",   [PG_CONFIRM] = "confirm",
-		[PG_DISCARD] = "discard"};
+		[PG_DISCARD] = "discard",     [PG_KEEP] = "keep"};
 	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
 	bool adopts = step == PG_INSPECT && follower->helper.is_adopted;
 	bool configures = step == PG_COPY || step == PG_REJOIN || step == PG_CONFIGURE;
 	bool needs_offer = configures || step == PG_PREPARE;
-	const char *promotion = step == PG_PROMOTE
+	const char *promotion = step == PG_PROMOTE || step == PG_KEEP
 					? pg_follower_describe_promotion(follower->standby, &arena)
 					: NULL;
 
 	if (step != PG_RUN)
 		follower->step = step;
 	follower->is_outdated &= !configures;
-	pg_script_begin(step == PG_RUN ? &follower->server : &follower->action,
-			follower->standby->rt->engine,
-			&(struct pg_script_spec){
-				.container = follower->container,
-				.user = pg_follower_find_user(follower, step, &arena),
-				.action = adopts ? "adopt" : actions[step],
-				.is_session = step == PG_RUN,
-				.mounts = pg_helper_mount(&follower->helper),
-				.name = follower->name,
-				.argument = step == PG_VERIFY    ? follower->source.last
-					    : step == PG_PROMOTE ? promotion
-								 : follower->source.address,
-				.input = needs_offer ? &follower->source.offer : NULL,
-				.on_line = step == PG_RUN ? pg_follower_on_server_line
-							  : pg_follower_on_line,
-				.on_end = step == PG_RUN ? pg_follower_on_server_end
-							 : pg_follower_on_action_end,
-				.ctx = follower});
+	pg_script_begin(
+		step == PG_RUN ? &follower->server : &follower->action,
+		follower->standby->rt->engine,
+		&(struct pg_script_spec){.container = follower->container,
+					 .user = pg_follower_find_user(follower, step, &arena),
+					 .action = adopts ? "adopt" : actions[step],
+					 .is_session = step == PG_RUN,
+					 .mounts = pg_helper_mount(&follower->helper),
+					 .name = follower->name,
+					 .argument = step == PG_VERIFY ? follower->source.last
+						     : promotion       ? promotion
+								       : follower->source.address,
+					 .input = needs_offer ? &follower->source.offer : NULL,
+					 .on_line = step == PG_RUN ? pg_follower_on_server_line
+								   : pg_follower_on_line,
+					 .on_end = step == PG_RUN ? pg_follower_on_server_end
+								  : pg_follower_on_action_end,
+					 .ctx = follower});
 	if (step == PG_RUN)
 		standby_changed(follower->standby);
 }
 
 /* --- the steps --- */
+
+static bool pg_follower_has_previous(const struct pg_follower *follower)
+{
+	return (follower->copy.state == PG_NONE || follower->copy.state == PG_REJOINING) &&
+	       !follower->is_hopeless &&
+	       jaco_str_eq(follower->copy.system, follower->standby->record->original);
+}
 
 static enum pg_step pg_follower_decide(const struct pg_follower *follower)
 {
@@ -387,6 +394,7 @@ static enum pg_step pg_follower_decide(const struct pg_follower *follower)
 		.needs_proof = source->last[0] != '\0',
 		.has_proof = follower->has_proof,
 		.may_rejoin = follower->standby->record->reuses && !follower->is_empty,
+		.is_previous = pg_follower_has_previous(follower),
 		.has_caught_up = follower->has_caught_up,
 		.is_hopeless = follower->is_hopeless};
 
@@ -494,13 +502,17 @@ static void pg_follower_report(struct pg_follower *follower, int64_t now_ms)
 
 	report->checked = state != PG_UNKNOWN;
 	report->complete = state >= PG_FOLLOWING;
+	report->origin = report->complete ? follower->copy.system : NULL;
+	report->previous = pg_follower_has_previous(follower);
 	report->partial =
 		source->offer.n > 0 && strstr(jaco_buf_str(&follower->source.offer), "\nothers ");
 	report->streaming = state == PG_FOLLOWING && !report->foreign && source->streamed_ms &&
 			    now_ms - source->streamed_ms < SILENT_MS;
 	if (report->complete)
 		report->bytes = report->total = 0;
-	if (report->streaming || !report->complete)
+	if (report->previous)
+		report->copied = standby->record->started;
+	else if (report->streaming || !report->complete)
 		report->copied = 0;
 	else if (was_streaming)
 		report->copied = (uint64_t)(jaco_time_wall_ms() - (now_ms - source->streamed_ms));
@@ -560,5 +572,6 @@ void pg_follower_end(struct standby *standby)
 	jaco_client_cancel(follower->rpc);
 	jaco_timer_fini(&follower->hurry);
 	jaco_buf_fini(&follower->source.offer);
+	standby->report.origin = NULL;
 	jaco_free(follower);
 }

@@ -45,6 +45,7 @@ set_state() {
 print_state() {
 	owner=0:0 written=0
 	[ "$state" = none ] || owner=$(stat -c %u:%g "$own")
+	[ "$state" != none ] || [ "$system" = 0 ] || owner=$(stat -c %u:%g "$data")
 	[ "$state" = none ] || written=$(stat -c %Y "$data"/pg_wal/0* 2>/dev/null | sort -n | tail -n 1)
 	echo "copy $state $system $promotion $owner ${written:-0}"
 }
@@ -146,11 +147,29 @@ finish() {
 	sync "$data"
 }
 
+# The volume may also hold an older cluster, such as the one before an upgrade.
+find_data() {
+	# shellcheck disable=SC2012
+	data=$(ls -t "$mount"/global/pg_control "$mount"/*/global/pg_control "$mount"/*/*/global/pg_control 2>/dev/null |
+		sed -n '1s,/global/pg_control$,,p')
+	own=$data/jaco_standby
+	[ "$data" ]
+}
+
+# Without a state: set the system identifier if this is the data of an old primary that no rejoin has changed.
+find_previous() {
+	find_data && [ ! -e "$data/standby.signal" ] || return 0
+	timeline=$(read_control "Latest checkpoint's TimeLineID")
+	[ "$timeline" ] && [ ! -e "$data/pg_wal/$(printf %08X.history $((timeline + 1)))" ] || return 0
+	system=$(read_control 'Database system identifier')
+}
+
 # --- as root ---
 
 # The first command in each container.  The process that the lock file names ended with the previous one.
 inspect() {
-	[ "$state" != prepared ] || state=none
+	[ "$state" != none ] || find_previous
+	[ "$state" != prepared ] || state=none system=0
 	[ "$state" = none ] || rm -f "$data/postmaster.pid"
 	[ "$state" != sealed ] || finish
 }
@@ -193,12 +212,8 @@ prepare() {
 }
 
 # On the original, after its server has stopped: the position of the last commit, or else of the last checkpoint.
-# The volume may also hold an older cluster, such as the one before an upgrade.
 measure() {
-	# shellcheck disable=SC2012
-	data=$(ls -t "$mount"/global/pg_control "$mount"/*/global/pg_control "$mount"/*/*/global/pg_control 2>/dev/null |
-		sed -n '1s,/global/pg_control$,,p')
-	[ "$data" ] || fail "the volume of the database is empty"
+	find_data || fail "the volume of the database is empty"
 	timeline=$(read_control "Latest checkpoint's TimeLineID") start=$(read_control 'Latest checkpoint location')
 	command -v pg_waldump >/dev/null || fail "the image has no pg_waldump"
 	last=$(pg_waldump -p "$data/pg_wal" -t "$timeline" -s "$start" -r Transaction 2>/dev/null |
@@ -358,9 +373,21 @@ promote() {
 	finish
 }
 
+# The argument is the id of the promotion.  The data of the old primary needs no change to serve again.
+keep() {
+	[ "$state" != none ] || find_previous
+	if [ "$state" != none ] || [ "$system" = 0 ]; then
+		fail "the data of the old primary is no longer intact"
+	fi
+	promotion=${argument% *}
+	mkdir -p "$own"
+	set_state sealed
+	finish
+}
+
 read_state
 case $action in
 inspect | adopt | prepare | measure | copy | discard | rejoin | confirm) "$action" ;;
-configure | run | verify | promote) "$action" ;;
+configure | run | verify | promote | keep) "$action" ;;
 esac
 print_state

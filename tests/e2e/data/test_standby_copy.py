@@ -261,6 +261,26 @@ def test_power_cut_of_the_primary_in_a_pass_leaves_the_previous_copy(cluster):
     wait_for("the note", lambda: "jaco volume remove jaco_shop_data" in other.jaco("status", "shop").stdout)
 
 
+def test_old_primary_can_be_promoted_before_it_has_caught_up(cluster):
+    old, new = await_pass(cluster)
+    acknowledged = int(query(cluster, "select count(*) from uploads")[0])
+    assert os.getxattr(copy_of_data(new), "trusted.jaco"), "the receiver writes marks"
+    promotion = begin(*new.enter(JACO, "--root", new.root, "promote", "shop/db", "--yes"))
+    wait_for("the switch", lambda: standby(cluster).get("primary") == new.name, is_brief=True)
+    old.power_cut()         # as for the reboot after a handover
+    assert promotion.wait(COMMAND_S) == 0
+    new.power_cut()
+    old.power_on()
+    wait_for("the offer", lambda: "run `jaco promote shop/db`" in old.jaco("status", "shop").stdout)
+    promotion = begin(*old.enter(JACO, "--root", old.root, "promote", "shop/db", "--yes"))
+    wait_for("the switch back", lambda: standby(cluster).get("primary") != new.name)
+    new.power_on()
+    assert promotion.wait(COMMAND_S) == 0 and cluster.container("shop-db-0")[0] is old
+    rows, check = query(cluster, "select count(*) from uploads; pragma integrity_check")
+    assert int(rows) >= acknowledged and check == "ok"
+    old.do("loss", "dismiss", "shop/db")
+
+
 def test_interval_follows_the_freeze(cluster, monkeypatch):
     """Load only lengthens a freeze and the interval, so this has no upper bound."""
     _, other = await_pass(cluster)

@@ -15,7 +15,7 @@ import msgpack
 import pytest
 
 import lab_databases
-from lab import Refused, wait_for, write_manifest
+from lab import COMMAND_S, JACO, Refused, begin, wait_for, write_manifest
 from lab_cluster import Cluster
 
 # As little as possible is at its default.  The database has 1 MB segments, and its data in a subdirectory.
@@ -336,6 +336,28 @@ def test_standby_takes_over_from_a_crashed_engine_and_no_row_is_lost(shop):
         shop.assert_nothing_lost(standby)
     finally:
         primary.start_engine()
+
+
+def test_old_primary_can_be_promoted_before_it_has_caught_up(shop):
+    """One runtimed or the other is paused, so that it cannot rejoin."""
+    old, new = shop.wait_synchronous()
+    shop.wait_commits(old)
+    acknowledged = set(shop.acknowledged())
+    promotion = begin(*new.enter(JACO, "--root", new.root, "promote", "shop/db"))
+    shop.wait_record("the switch", lambda r: r["from_node"] == new.name)
+    paused = old.pause("runtimed")
+    assert promotion.wait(COMMAND_S) == 0
+    paused, resumed = new.pause("runtimed"), paused
+    os.kill(resumed, signal.SIGCONT)
+    wait_for("the plan", lambda: "would lose" in old.jaco("promote", "shop/db", "--force", "--dry-run").stdout)
+    promotion = begin(*old.enter(JACO, "--root", old.root, "promote", "shop/db", "--force", "--yes"))
+    shop.wait_record("the promotion", lambda r: r.get("operation") or r["from_node"] == old.name)
+    os.kill(paused, signal.SIGCONT)
+    assert promotion.wait(COMMAND_S) == 0
+    shop.wait_commits(old)
+    assert acknowledged <= set(shop.sql(old, "select token from rows").split())
+    for path in glob.glob(shop.acks + "/*"):    # the rows of the meantime are lost
+        os.truncate(path, 0)
 
 
 def test_removed_standby_leaves_nothing_in_the_database(shop):

@@ -225,6 +225,12 @@ JT_CASE(old_primary_is_complete_only_once_it_has_caught_up)
 	JT_EQ(pg_copy_next(&facts), PG_CONFIRM);
 	facts.promotion = 7;
 	JT_EQ(pg_copy_next(&facts), PG_REFUSE);
+	facts.abandons = true;
+	JT_EQ(pg_copy_next(&facts), PG_REFUSE);
+	facts.is_previous = true; /* after a planned switch */
+	JT_EQ(pg_copy_next(&facts), PG_PROMOTE);
+	facts.copy.state = PG_NONE;
+	JT_EQ(pg_copy_next(&facts), PG_KEEP);
 }
 
 JT_CASE(copy_is_made_once_and_then_follows)
