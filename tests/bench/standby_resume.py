@@ -92,12 +92,13 @@ def add_files(disk, n):
 def resume(case, source, target, origin):
     add_files(source, 100)
     target.restart()
-    start = time.monotonic()
+    start, cpu = time.monotonic(), sum(os.times()[2:4])
     with contextlib.closing(Session(source, target, origin)) as session:
         session.run_pass()
-        print("RESULT bench=standby_resume case=%s files=%d seconds=%.1f sender_mb=%.0f copy_mb=%.0f load=%.1f %s" % (
-            case, FILES, time.monotonic() - start, session.count_read() / 1e6, session.sender.described_bytes / 1e6,
-            os.getloadavg()[0], standby_pair.PROGRAM), flush=True)
+        seconds, read = time.monotonic() - start, session.count_read() + session.sender.described_bytes
+    print("RESULT bench=standby_resume case=%s files=%d seconds=%.1f cpu_seconds=%.1f read_mb=%.0f load=%.1f %s" % (
+        case, FILES, seconds, sum(os.times()[2:4]) - cpu, read / 1e6, os.getloadavg()[0], standby_pair.PROGRAM),
+        flush=True)
 
 
 def measure_files(one, two):

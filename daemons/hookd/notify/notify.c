@@ -198,14 +198,14 @@ static bool notify_describe_outage(struct notification *item, const struct decid
 
 	if (!summary)
 		return false;
-	item->call.remedy =
-		has_majority && item->call.remedy
-			? jaco_arena_printf(arena, "%s; `jaco status` has details",
-					    item->call.remedy)
-			: jaco_arena_printf(arena,
-					    "start the missing nodes or fix the network; `jaco "
-					    "status` on %s has other options",
-					    daemon->host);
+	item->call.remedy = has_majority && item->call.remedy
+				    ? jaco_arena_printf(arena, "%s; `jaco status` has details",
+							item->call.remedy)
+				    : jaco_arena_printf(arena,
+							"start the missing nodes or fix the "
+							"network; if they stay off, see `jaco "
+							"status` on %s",
+							daemon->host);
 	item->call.text = jaco_arena_printf(arena, "%s; %s", summary, item->call.remedy);
 	return true;
 }

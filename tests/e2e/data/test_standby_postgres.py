@@ -344,7 +344,8 @@ def test_old_primary_can_be_promoted_before_it_has_caught_up(shop):
     shop.wait_commits(old)
     acknowledged = set(shop.acknowledged())
     promotion = begin(*new.enter(JACO, "--root", new.root, "promote", "shop/db"))
-    shop.wait_record("the switch", lambda r: r["from_node"] == new.name)
+    wait_for("the new primary", lambda: [c for c in new.containers(jaco__service="db")
+                                         if "-standby-" not in c["Labels"]["jaco.replica_id"]], is_brief=True)
     paused = old.pause("runtimed")
     assert promotion.wait(COMMAND_S) == 0
     paused, resumed = new.pause("runtimed"), paused
