@@ -328,7 +328,8 @@ JT_CASE(other_lines_are_refused)
 	JT_TRUE(done == 12288 && total == 3481600);
 }
 
-JT_MAIN(JT_RUN(primary_waits_only_for_a_complete_standby_that_replies_and_has_caught_up),
+JT_MAIN(JT_RUN(commits_stop_waiting_without_a_new_round_if_a_person_gives_up_the_standby),
+	JT_RUN(primary_waits_only_for_a_complete_standby_that_replies_and_has_caught_up),
 	JT_RUN(primary_stops_waiting_before_the_node_of_its_standby_goes_down),
 	JT_RUN(in_sync_needs_all_commits_up_to_the_end_of_the_checkpoint),
 	JT_RUN(checkpoint_does_not_count_after_the_setting_was_missing),
