@@ -50,6 +50,12 @@ static const char *outage_list(const struct wire_strs *names, struct jaco_arena 
 	return jaco_changes_list(names->v, names->n, NAMES_WIDTH, arena);
 }
 
+static const struct wire_obs_liveness *outage_find_liveness(const struct outage_scan *scan,
+							    const char *node)
+{
+	return jaco_view_getf(scan->view, "/obs/node/%s/liveness", node);
+}
+
 /* --- the fate of services --- */
 
 static const char *outage_name_place(struct outage_scan *scan, const char *node)
@@ -195,7 +201,7 @@ static const char *outage_describe_loss(const struct outage_scan *scan)
 		has_switch = true;
 		if (!jaco_operation_has_open_loss(one))
 			continue;
-		live = jaco_view_getf(scan->view, "/obs/node/%s/liveness", one->from_node);
+		live = outage_find_liveness(scan, one->from_node);
 		heard = live->heard ? live->heard : live->since;
 		outage_add_name(&names, one->deployment, scan->arena);
 		is_known &= one->copied != 0 && heard < one->copied + UINT32_MAX;
@@ -217,8 +223,7 @@ static const char *outage_describe_cause(struct outage_scan *scan, const char *h
 	const char *nodes;
 
 	JACO_VIEW_FOREACH_RECORD(scan->view, jaco_keys_node(scan->arena, ""), wire_node, node) {
-		const struct wire_obs_liveness *live =
-			jaco_view_getf(scan->view, "/obs/node/%s/liveness", node->host);
+		const struct wire_obs_liveness *live = outage_find_liveness(scan, node->host);
 
 		if (!live || live->state != JACO_LIVENESS_UNREACHABLE)
 			continue;
