@@ -3,6 +3,7 @@
  * explain_release.c - names a recent release as a possible cause, and offers its rollback. */
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"
+#include "libjaco/daemon/keys.h"
 #include "libjaco/rules/migrated.h"
 #include "libjaco/status/explain/explain_chain.h"
 
@@ -101,8 +102,9 @@ bool chain_has_served(const struct chain *chain, const struct wire_deployment *r
 	if (!record || record->undoes)
 		return false;
 	for (size_t i = 0; i < record->services.n; i++) {
-		const struct wire_rollout *rollout = jaco_view_getf(
-			chain->view, "/rollout/%s/%s", record->name, record->services.v[i].name);
+		const struct wire_rollout *rollout = jaco_keys_find_rollout(
+			chain->view, jaco_arena_printf(chain->arena, "%s/%s", record->name,
+						       record->services.v[i].name));
 
 		if (rollout && (rollout->state != JACO_ROLLOUT_COMPLETED ||
 				fault->began < JACO_MAX(rollout->trial_began, rollout->updated) +
