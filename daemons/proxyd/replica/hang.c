@@ -12,7 +12,9 @@
 #define SILENCE_MS 1000  /* before the probe */
 #define PROBE_MS   2000  /* for its response */
 #define STICKY_MS  10000 /* the same where clients lose their session with their replica */
-#define REPEAT_MS  10000 /* between probes */
+#define REPEAT_MS  10000 /* between probes, at least */
+#define DOUBLINGS  4
+#define QUICK_MS   500 /* a probe that takes longer doubles the pause */
 
 enum hang_phase { HANG_LISTENING, HANG_PROBING, HANG_CONFIRMED };
 
@@ -23,6 +25,7 @@ struct hang {
 	char *host, *path, *server_name;
 	enum hang_phase phase;
 	int64_t patience_ms;
+	int64_t sent_ms;      /* of the last probe */
 	uint32_t n_responses; /* of the replica, at the start */
 };
 
@@ -61,12 +64,21 @@ static void hang_log(const struct hang *hang, const char *event)
 	jaco_log_notice(event, KV_STR(address, &address[0]), KV_STR(domain, hang->host));
 }
 
-/* The replica does not hang.  It gets no other probe for @rest_ms. */
-static void hang_acquit(struct hang *hang, int64_t rest_ms)
+static int64_t hang_pause_ms(const struct outcome *outcome)
+{
+	uint32_t n = atomic_load(&outcome->n_probes);
+
+	return (int64_t)REPEAT_MS << JACO_MIN(n, (uint32_t)DOUBLINGS);
+}
+
+/* The replica does not hang. */
+static void hang_acquit(struct hang *hang)
 {
 	struct outcome *outcome = hang->upstream->endpoint.outcome;
 
 	if (outcome) {
+		int64_t rest_ms = hang->phase == HANG_LISTENING ? 0 : hang_pause_ms(outcome);
+
 		atomic_store(&outcome->hung_ms, 0);
 		atomic_store(&outcome->watched_ms, hang->part.worker->now_ms + rest_ms);
 	}
@@ -78,13 +90,26 @@ static void hang_acquit(struct hang *hang, int64_t rest_ms)
 /* A refused or closed connection is no hang either: requests then fail over at once. */
 static void hang_on_status(struct probe *probe, int status)
 {
-	hang_acquit(JACO_CONTAINER_OF(probe, struct hang, probe), REPEAT_MS);
+	struct hang *hang = JACO_CONTAINER_OF(probe, struct hang, probe);
+	struct outcome *outcome = hang->upstream->endpoint.outcome;
+
+	if (outcome && hang->part.worker->now_ms - hang->sent_ms < QUICK_MS)
+		atomic_store(&outcome->n_probes, 0);
+	hang_acquit(hang);
 }
 
 static void hang_wait(struct hang *hang, struct outcome *outcome, int64_t ms)
 {
 	atomic_store(&outcome->watched_ms, hang->part.worker->now_ms + ms + REPEAT_MS);
 	part_time(&hang->part, ms);
+}
+
+static void hang_send(struct hang *hang, struct outcome *outcome)
+{
+	atomic_fetch_add(&outcome->n_probes, 1);
+	hang->sent_ms = hang->part.worker->now_ms;
+	probe_cancel(&hang->probe);
+	probe_start(&hang->probe, hang->upstream);
 }
 
 static void hang_on_timer(struct part *part)
@@ -94,14 +119,14 @@ static void hang_on_timer(struct part *part)
 
 	if (!outcome || hang_count_responses(outcome) != hang->n_responses ||
 	    (hang->phase == HANG_CONFIRMED && !outcome_is_hung(outcome))) {
-		hang_acquit(hang, 0);
+		hang_acquit(hang);
 		return;
 	}
 	switch (hang->phase) {
 	case HANG_LISTENING:
 		hang->phase = HANG_PROBING;
 		hang_wait(hang, outcome, hang->patience_ms);
-		probe_start(&hang->probe, hang->upstream);
+		hang_send(hang, outcome);
 		break;
 	case HANG_PROBING:
 		hang->phase = HANG_CONFIRMED;
@@ -111,8 +136,8 @@ static void hang_on_timer(struct part *part)
 		break;
 	case HANG_CONFIRMED: /* it may have recovered and lost the earlier connection */
 		hang_wait(hang, outcome, REPEAT_MS);
-		probe_cancel(&hang->probe);
-		probe_start(&hang->probe, hang->upstream);
+		if (part->worker->now_ms - hang->sent_ms >= hang_pause_ms(outcome))
+			hang_send(hang, outcome);
 		break;
 	}
 }
@@ -129,6 +154,8 @@ void hang_suspect(struct upstream *upstream, const struct route *route)
 	if (!outcome || watched_ms > worker->now_ms ||
 	    !atomic_compare_exchange_strong(&outcome->watched_ms, &watched_ms, INT64_MAX))
 		return;
+	if (worker->now_ms - watched_ms > (REPEAT_MS << DOUBLINGS)) /* it has been quick since */
+		atomic_store(&outcome->n_probes, 0);
 	hang = jaco_alloc(sizeof(*hang));
 	part_begin(&hang->part, worker, &kind);
 	hang->upstream = upstream;

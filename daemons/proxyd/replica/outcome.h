@@ -47,6 +47,7 @@ struct outcome_lane {
 struct outcome {
 	_Atomic int64_t hung_ms;       /* monotonic: since when the replica hangs; 0: it does not */
 	_Atomic int64_t watched_ms;    /* monotonic: no other probe for a hang starts before then */
+	_Atomic uint32_t n_probes;     /* recent ones without a quick response */
 	_Atomic int64_t slow_ms;       /* how long a recent slow response of the route took */
 	_Atomic int64_t slow_until_ms; /* monotonic: when that is forgotten */
 	_Atomic int64_t answered_ms;   /* monotonic: a published port last sent a first byte */

@@ -3,6 +3,7 @@
 import select
 import socket
 import threading
+import time
 
 from lab_proxy import GET, LIMIT, Peer, lab, ok  # noqa: F401 - the fixture
 from ports import free_port
@@ -221,6 +222,31 @@ def test_port_that_stops_answering_fails_only_for_clients_that_it_has_answered(n
     assert counts["failed"] == counts["timed_out"] < len(scanners)  # two addresses may have the same hash
     for scanner in scanners:
         scanner.close()
+
+
+def test_slow_site_gets_no_further_probe_after_each_response(node, lab):  # noqa: F811
+    probes, turn = [], threading.Semaphore(0)
+
+    def slow(peer, n):
+        while True:
+            if "/page" not in peer.head():
+                probes.append(time.monotonic())
+                peer.rest()
+                return
+            turn.acquire()
+            peer.send(ok(b"web"))
+    store = node.store
+    put_replica(store, 0, "127.0.0.1")
+    route(store, "a.test", lab.replica(slow))
+    settle(store)
+    for visit in range(3):
+        client = begin(node, "/page")
+        store.wait(lambda: probes, WAIT_S, why="the first probe")
+        assert not visit or not select.select([client.sock], [], [], 4.5)[0]
+        turn.release()
+        client.head()
+        client.close()
+    assert all(later - earlier > 15 for earlier, later in zip(probes, probes[1:])), probes
 
 
 def test_long_poll_is_not_treated_as_a_hang(node, lab):  # noqa: F811
