@@ -9,6 +9,7 @@
 #include "daemons/runtimed/image/prune.h"
 #include "daemons/runtimed/image/resume.h"
 #include "daemons/runtimed/slot/state.h"
+#include "libjaco/base/fault.h"
 #include "libjaco/base/log.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/io/life.h"
@@ -20,7 +21,8 @@
 #define WATER_HIGH      (512u << 10)
 #define WATER_LOW       (128u << 10)
 #define POLL_MS         5
-#define KEEPALIVE_BYTES (64u << 20) /* skipped between two keepalives */
+#define KEEPALIVE_MS    CHAOS_NUMBER(keepalive_ms, 10000)
+#define STALL_MS        (30 * 60 * 1000) /* without a byte from the engine: keepalives end */
 
 /* One image.get or image.list call in progress. */
 struct image_export {
@@ -29,7 +31,7 @@ struct image_export {
 	struct runtimed *rt;
 	struct jaco_call *call;
 	struct engine_call *engine;
-	struct jaco_timer poll;
+	struct jaco_timer poll, keepalive;
 	bool is_list, is_paused;
 	const char *name; /* of the single image to list; owned by the call */
 	bool is_removing; /* was being removed when a caller with `expect` asked for it */
@@ -38,8 +40,8 @@ struct image_export {
 	const struct wire_image_get *req; /* owned by the call */
 	struct resume rest;               /* skips the bytes that the reader has */
 	bool is_mismatch;                 /* the reader's bytes are from a different archive */
-	uint64_t silent_bytes,
-		skipped; /* bytes since the last keepalive; resume offset to report */
+	uint64_t skipped;                 /* resume offset to report */
+	int64_t read_ms;                  /* when the engine last sent something */
 };
 
 static void image_export_on_over(struct jaco_life *life)
@@ -196,28 +198,31 @@ static void image_export_send_piece(struct image_export *export, const void *dat
 			      NULL); /* the call's queue limit is far above ours */
 }
 
-/* While skipping, send empty pieces so that the reader does not time out. */
-static void image_export_keepalive(struct image_export *export, size_t n)
+/* An engine may prepare an archive for minutes, and skipping takes time too.  Empty pieces tell the
+ * reader to wait: its next request would start that work over. */
+static void image_export_on_keepalive(struct jaco_timer *timer, void *ctx)
 {
-	export->silent_bytes += n;
-	if (export->silent_bytes < KEEPALIVE_BYTES)
-		return;
-	export->silent_bytes = 0;
-	image_export_send_piece(export, "", 0);
+	struct image_export *export = ctx;
+	int64_t now_ms = runtimed_now(export->rt);
+
+	jaco_timer_arm(timer, KEEPALIVE_MS);
+	if (export->is_paused)
+		export->read_ms = now_ms;
+	if (export->rt->is_engine_up && now_ms - export->read_ms < STALL_MS &&
+	    jaco_call_queued(export->call) == 0)
+		image_export_send_piece(export, "", 0);
 }
 
 static void image_export_send(void *ctx, const void *data, size_t n)
 {
 	struct image_export *export = ctx;
-	size_t part = n;
+	size_t part;
 
 	if (export->is_mismatch)
 		return;
 	export->is_mismatch = !resume_skip(&export->rest, &data, &n);
 	if (export->is_mismatch)
 		return;
-	if (part > n)
-		image_export_keepalive(export, part - n);
 	for (; n > 0; n -= part, data = (const char *)data + part) {
 		part = JACO_MIN(n, PIECE_BYTES);
 		image_export_send_piece(export, data, part);
@@ -256,6 +261,7 @@ static void image_export_on_data(void *ctx, const void *data, size_t n)
 {
 	struct image_export *export = ctx;
 
+	export->read_ms = runtimed_now(export->rt);
 	jaco_image_filter_feed(export->thin, data, n);
 	if (export->is_mismatch) {
 		image_export_restart(export);
@@ -285,7 +291,7 @@ static void image_export_on_survey_data(void *ctx, const void *data, size_t n)
 	struct image_export *export = ctx;
 
 	jaco_image_archive_feed(&export->survey, data, n);
-	image_export_keepalive(export, n);
+	export->read_ms = runtimed_now(export->rt);
 }
 
 /* The containerd store does not download a layer that it has unpacked from a differently compressed
@@ -314,6 +320,9 @@ int runtimed_on_image_get(struct runtimed *rt, struct jaco_call *call,
 		return -(int)err->code;
 	jaco_log_info("image sent", KV_STR(image, req->image), KV_STR(identity, call->identity));
 	export->req = req;
+	export->read_ms = runtimed_now(rt);
+	jaco_life_timer(&export->life, &export->keepalive, image_export_on_keepalive, export);
+	jaco_timer_arm(&export->keepalive, KEEPALIVE_MS);
 	export->thin = jaco_alloc(sizeof(*export->thin));
 	if (engine_info(rt->engine)->is_classic || engine_info(rt->engine)->is_podman)
 		image_export_open(export, req->skip);

@@ -3,13 +3,17 @@
  * fetch.c - queries all nodes, chooses a source, streams the archive and verifies the result.
  *
  * When a transfer is interrupted, the engine's load request stays open.  The next source, or the
- * same one when it is back, sends the rest. */
+ * same one when it is back, sends the rest.
+ *
+ * Services of one build have the same layers under different names.  One fetch brings them; the
+ * others wait for it, and then find the image or its layers here. */
 #include "daemons/runtimed/image/fetch.h"
 
 #include <string.h>
 
 #include "daemons/runtimed/image/disk.h"
 #include "daemons/runtimed/image/durable.h"
+#include "daemons/runtimed/image/image.h"
 #include "daemons/runtimed/image/layers.h"
 #include "daemons/runtimed/image/loader.h"
 #include "daemons/runtimed/image/holders.h"
@@ -23,7 +27,8 @@
 #include "libjaco/model/imageref.h"
 
 #define LIST_MS         10000
-#define IDLE_MS         60000      /* idle timeout of a transfer */
+#define IDLE_MS         60000      /* without data or a keepalive */
+#define QUEUE_MS        250        /* between two looks at the fetch of the same layers */
 #define BUSY_MS         2000       /* before busy or unreachable nodes are queried again */
 #define RESUME_MS       300000     /* how long an interrupted transfer waits to resume */
 #define QUICK_RESUME_MS 30000      /* the same if a registry may have the image too */
@@ -43,12 +48,14 @@ struct image_fetch {
 	uint64_t load_bytes;              /* fed to @load so far */
 	struct jaco_sha256_run *load_run; /* hash of those bytes */
 	bool is_first;                    /* the next piece is the first from the current source */
+	int64_t listed_ms;                /* when the nodes were last queried */
 	int64_t lost_ms;                  /* when the transfer was interrupted; 0: it is not */
 	struct layers_scan *scan;         /* finds the layers that are present */
 	size_t n_here;                    /* number of base layers that are present */
 	char base[ENGINE_ID_BYTES];       /* the image that has them */
 	struct jaco_timer timer;          /* timeout, or the retry while WAITING */
-	enum { LISTING, FETCHING, WAITING } stage;
+	enum { LISTING, FETCHING, WAITING, QUEUED } stage;
+	struct holder claim; /* the image that it brings; an empty id: none yet */
 	struct holders holders;
 	size_t at;               /* index of the current source in @holders */
 	uint64_t received_bytes; /* received from all sources */
@@ -278,8 +285,9 @@ static void fetch_on_piece(void *ctx, const void *event)
 	const struct holder *holder = &fetch->holders.items[fetch->at];
 	struct jaco_err full = JACO_ERR_INIT;
 
-	jaco_timer_arm(&fetch->timer, IDLE_MS);
-	if (piece->data.n == 0) /* keepalive while the source skips ahead */
+	if (fetch->timer.is_armed) /* else the engine here is what it waits for */
+		jaco_timer_arm(&fetch->timer, IDLE_MS);
+	if (piece->data.n == 0) /* keepalive */
 		return;
 	if (disk_need_room(fetch->rt, &full) < 0) {
 		fetch_finish(fetch, holder->id, &full);
@@ -391,6 +399,36 @@ static void fetch_on_local_inspected(void *ctx, const struct engine_image *image
 
 /* --- finding a source --- */
 
+/* Is another fetch bringing the layers of the chosen image? */
+static bool fetch_has_twin(const struct image_fetch *fetch)
+{
+	const struct holder *own = &fetch->holders.items[0];
+	const struct image *image;
+
+	TAILQ_FOREACH(image, &fetch->rt->images, entry) {
+		const struct image_fetch *other = image->fetch;
+
+		if (other && other != fetch &&
+		    (jaco_str_eq(other->claim.id, own->id) ||
+		     (own->layers[0] && jaco_str_eq(other->claim.layers, own->layers))))
+			return true;
+	}
+	return false;
+}
+
+static void fetch_claim(struct image_fetch *fetch)
+{
+	if (!fetch->load && fetch_has_twin(fetch)) {
+		fetch->stage = QUEUED;
+		fetch->claim = (struct holder){.bytes = 0};
+		jaco_timer_arm(&fetch->timer, QUEUE_MS);
+		return;
+	}
+	fetch->claim = fetch->holders.items[0];
+	fetch->engine = engine_image_inspect(fetch->rt->engine, fetch->claim.id,
+					     fetch_on_local_inspected, fetch);
+}
+
 static void fetch_on_listed(void *ctx, const void *reply, const struct jaco_err *err)
 {
 	struct image_fetch *fetch = ctx;
@@ -410,8 +448,7 @@ static void fetch_on_listed(void *ctx, const void *reply, const struct jaco_err 
 		return;
 	}
 	holders_choose(&fetch->holders, fetch->rt->daemon->host);
-	fetch->engine = engine_image_inspect(fetch->rt->engine, fetch->holders.items[0].id,
-					     fetch_on_local_inspected, fetch);
+	fetch_claim(fetch);
 }
 
 static void fetch_query_nodes(struct image_fetch *fetch)
@@ -424,6 +461,7 @@ static void fetch_query_nodes(struct image_fetch *fetch)
 	jaco_err_clear(&fetch->failure);
 	fetch_reconnect(fetch);
 	jaco_client_listen(&fetch->client, true);
+	fetch->listed_ms = runtimed_now(fetch->rt);
 	jaco_timer_arm(&fetch->timer, LIST_MS);
 	fetch->rpc = jaco_client_stream(&fetch->client, &wire_runtimed_image_list, &req,
 					fetch_on_row, fetch_on_listed, fetch);
@@ -436,6 +474,11 @@ static void fetch_on_timer(struct jaco_timer *timer, void *ctx)
 
 	switch (fetch->stage) {
 	case LISTING: /* a hung node must not block the replies of the others */
+		if (fetch->load && fetch->holders.n == 0 && /* but its source may be slow */
+		    runtimed_now(fetch->rt) - fetch->listed_ms < IDLE_MS) {
+			jaco_timer_arm(timer, BUSY_MS);
+			return;
+		}
 		jaco_client_cancel(fetch->rpc);
 		fetch->holders.is_silent = true;
 		fetch_on_listed(fetch, NULL, NULL);
@@ -446,6 +489,9 @@ static void fetch_on_timer(struct jaco_timer *timer, void *ctx)
 		return;
 	case WAITING:
 		fetch_query_nodes(fetch);
+		return;
+	case QUEUED:
+		fetch_claim(fetch);
 		return;
 	}
 }

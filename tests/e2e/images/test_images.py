@@ -166,6 +166,27 @@ def test_image_of_one_node_runs_on_all_and_existing_layers_are_not_sent_again(cl
     cluster.n1.delete("thin")
 
 
+def test_services_with_the_same_layers_fetch_them_once(cluster, tmp_path):
+    """As from one build: one image under two names, and one that differs only in a label."""
+    (tmp_path / "data").write_bytes(os.urandom(4 << 20))
+    made = docker(cluster.n2, "create", "jaco/test:1")
+    docker(cluster.n2, "cp", str(tmp_path / "data"), made + ":/data/file")
+    docker(cluster.n2, "commit", made, "twins/web:1")
+    docker(cluster.n2, "rm", made)
+    docker(cluster.n2, "tag", "twins/web:1", "twins/worker:1")
+    (tmp_path / "Dockerfile").write_text("FROM twins/web:1\nLABEL service=beat\n")
+    sh("env", "DOCKER_BUILDKIT=0", "docker", "-H", "unix://" + cluster.n2.socket, "build", "-t", "twins/beat:1",
+       str(tmp_path))
+    services = {name: {"image": "twins/%s:1" % name, "network_mode": "none",
+                       "deploy": {"placement": {"constraints": ["node.hostname == n3"]}}}
+                for name in ("web", "worker", "beat")}
+    cluster.n1.apply(write_manifest(cluster.n1, "twins", json.dumps({"services": services}), APP % "twins"))
+    taken = re.findall(r"copied from another member.* bytes=(\d+)", "\n".join(
+        line for line in cluster.n3.log("runtimed").splitlines() if "twins/" in line))
+    assert sum(int(size) > 1 << 20 for size in taken) == 1, taken
+    cluster.n1.delete("twins")
+
+
 def other_store(host, is_classic):
     """Its engine keeps images where those of the others do not."""
     host.stop_engine()
