@@ -5,6 +5,7 @@
 
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"
+#include "libjaco/model/recipe/recipe.h"
 
 static bool health_has_compose_test(const struct jaco_healthcheck *check)
 {
@@ -246,7 +247,8 @@ static void health_set_good(struct health *h)
 	h->verdict = HEALTH_GOOD;
 	h->is_spared = false;
 	h->fails = 0;
-	h->excused_ms = 0;
+	h->excused_ms = h->busy_ms = 0;
+	h->is_late = h->is_load_known = false;
 	h->next_ms = INT64_MAX;
 	h->output[0] = '\0';
 	h->fault = JACO_FAULTS_NONE;
@@ -315,9 +317,32 @@ int64_t health_restart_ms(const struct health *h, const struct health_rule *rule
 {
 	if (service->probe.is_left_running || h->is_spared)
 		return INT64_MAX;
+	if (!service->probe.is_restarted && jaco_recipe_may_be_database(service, keeps_data))
+		return INT64_MAX;
 	if (!rule->is_inferred || service->probe.is_written)
 		return 0;
 	return service->is_stateful || keeps_data ? INT64_MAX : h->bad_ms + HEALTH_SPARED_MS;
+}
+
+bool health_awaits_load(const struct health *h)
+{
+	return h->verdict == HEALTH_BAD && h->is_late;
+}
+
+void health_on_load(struct health *h, bool is_busy, int64_t now_ms)
+{
+	h->is_load_known = true;
+	if (is_busy)
+		h->busy_ms = now_ms;
+}
+
+/* A whole check must have begun and ended on the calm node. */
+bool health_is_slowed(const struct health *h, const struct health_rule *rule, int64_t now_ms)
+{
+	int64_t calm_ms = JACO_MAX(HEALTH_CALM_MS, rule->interval_ms + 2 * rule->timeout_ms);
+
+	return health_awaits_load(h) &&
+	       (!h->is_load_known || (h->busy_ms && now_ms - h->busy_ms < calm_ms));
 }
 
 /* The engine applies start_period and retries, but knows nothing of first starts or overload. */

@@ -9,7 +9,8 @@
  * probe never takes it out of service.
  *
  * A check that the user did not write is inferred.  It is only a guess, so it restarts a container
- * late, and one with data never.
+ * late, and one with data never.  No check restarts a database unless the user asks for that: one
+ * that answers is only slow, and one that does not may be recovering.
  *
  * EXPOSE is the weakest guess: a worker often runs the image of a web server.  A container that
  * opens none of these ports is healthy after a while, much later if its predecessor opened one.
@@ -25,7 +26,8 @@
  * A timeout is not counted while the node is overloaded (slot/pressure.h), at most for the rollout
  * timeout.  The engine does count it.  If the engine then reports a healthy container as unhealthy,
  * runtimed runs the same command itself, with a timeout extended by the node's stall time, until
- * the engine reports the container as healthy again. */
+ * the engine reports the container as healthy again.  After that time, timeouts make the container
+ * unhealthy, which raises the alarm.  They restart it only on a node that is no longer busy. */
 #pragma once
 
 #include <stdbool.h>
@@ -43,6 +45,8 @@
 #define HEALTH_INSPECT_MS        5000 /* delay before the next inspection */
 #define HEALTH_EXPOSED_MS        30000  /* wait for a port of the image that may never open */
 #define HEALTH_SPARED_MS         600000 /* an inferred check fails this long before a restart */
+#define HEALTH_CALM_MS           60000  /* the least time to recover after an overload */
+#define HEALTH_LOAD_MS           3000   /* between two looks at the load of the node */
 
 /* Before the first success, the pause between probes is a fraction of the time since the start, so
  * that waiting for the next probe delays the start by at most that fraction. */
@@ -88,6 +92,9 @@ struct health {
 	bool is_spared;     /* the same, until the new one passes: it may be wrong, so no restart */
 	bool is_overruled;  /* the engine said unhealthy under overload: our probes decide */
 	int64_t excused_ms; /* first uncounted failure since the last success; 0: none */
+	bool is_late;       /* the last failure was a timeout */
+	bool is_load_known; /* it has been measured since the verdict became HEALTH_BAD */
+	int64_t busy_ms;    /* when the node was last found busy; 0: never */
 	int64_t took_ms;    /* duration of the last check command; the minimum pause */
 	int64_t next_ms;    /* when to probe; INT64_MAX: never */
 	int64_t inspect_ms; /* when to inspect; INT64_MAX: wait for an event */
@@ -144,9 +151,18 @@ bool health_on_exposed(struct health *h, const struct health_rule *rule, uint16_
 bool health_is_unchecked(const struct health *h, const struct health_rule *rule);
 
 /* The earliest time at which a failing check may restart the container; INT64_MAX: never.
- * @keeps_data: it has anonymous volumes. */
+ * @keeps_data: it has anonymous volumes.  health_is_slowed() delays it further. */
 int64_t health_restart_ms(const struct health *h, const struct health_rule *rule,
 			  const struct jaco_service *service, bool keeps_data);
+
+/* True if it is unhealthy by timeouts, so that its restart depends on the load of the node. */
+bool health_awaits_load(const struct health *h);
+
+/* The load of the node was measured. */
+void health_on_load(struct health *h, bool is_busy, int64_t now_ms);
+
+/* True if its timeouts may come from an overload, from which it has not had time to recover. */
+bool health_is_slowed(const struct health *h, const struct health_rule *rule, int64_t now_ms);
 
 /* Apply the result of the engine's own check.  @is_excused: the node is overloaded. */
 void health_on_engine(struct health *h, const struct health_rule *rule, enum engine_health health,

@@ -259,12 +259,16 @@ static void plan_unhealthy(const struct replica *r, const struct plan_facts *f, 
 			   struct plan_decision *d)
 {
 	bool is_left_running = f->spared_ms == INT64_MAX;
+	bool is_busy = f->is_slowed && r->health.busy_ms;
+	enum jaco_faults_id fault = r->health.fault ? r->health.fault
+				    : is_busy       ? JACO_FAULTS_CHECK_SLOW
+						    : JACO_FAULTS_UNHEALTHY;
 
-	replica_reason_set(&d->reason, jaco_code_name(JACO_HEALTH_GATE_FAILED), "unhealthy%s",
-			   is_left_running ? ", left running" : "");
-	replica_reason_quote(&d->reason, r->health.fault ? r->health.fault : JACO_FAULTS_UNHEALTHY,
-			     *r->health.output ? r->health.output : "no answer");
-	if (is_left_running) {
+	replica_reason_set(&d->reason, jaco_code_name(JACO_HEALTH_GATE_FAILED), "unhealthy%s%s",
+			   is_left_running || is_busy ? ", left running" : "",
+			   is_busy ? " on a busy node" : "");
+	replica_reason_quote(&d->reason, fault, *r->health.output ? r->health.output : "no answer");
+	if (is_left_running || f->is_slowed) {
 		plan_set(d, PLAN_NOTHING, JACO_REPLICA_DEGRADED);
 		return;
 	}

@@ -156,6 +156,20 @@ static int clamp_to_int(int64_t value)
 	return value < INT_MIN ? INT_MIN : value > INT_MAX ? INT_MAX : (int)value;
 }
 
+/* The engine reports its own timeout as status -1.  Many commands give up earlier. */
+static bool parse_is_check_late(const struct json_cursor *check, const char *output)
+{
+	struct jaco_err ignored = JACO_ERR_INIT;
+	struct json_cursor lenient = {.object = check->object, .where = "Log", .err = &ignored};
+	int64_t status = json_cursor_int(check, "ExitCode");
+	int64_t start_ms = json_cursor_time(&lenient, "Start");
+
+	return status < 0 ||
+	       (status > 0 && (strstr(output, "timed out") ||
+			       (start_ms && json_cursor_time(&lenient, "End") - start_ms >=
+						    ENGINE_CHECK_LATE_MS)));
+}
+
 static void parse_container_state(const struct json_cursor *state, struct engine_container *out)
 {
 	struct json_cursor health = json_cursor_enter(state, "Health");
@@ -184,6 +198,7 @@ static void parse_container_state(const struct json_cursor *state, struct engine
 			jaco_str_format(out->health_output, sizeof(out->health_output),
 					"the check exited with status %d",
 					clamp_to_int(json_cursor_int(&last, "ExitCode")));
+		out->is_health_late = parse_is_check_late(&last, out->health_output);
 	}
 }
 

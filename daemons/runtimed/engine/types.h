@@ -26,6 +26,7 @@
 #define ENGINE_TAGS_MAX       16  /* of an image; those beyond are not told */
 #define ENGINE_PORTS_MAX      16  /* exposed by a container; those beyond are not checked */
 #define ENGINE_VOLUMES_MAX    16 /* of an image; those beyond are made and named by the engine */
+#define ENGINE_CHECK_LATE_MS  3000                  /* the timeout that pg_isready has of its own */
 #define ENGINE_CONTAINERD_DIR "/var/lib/containerd" /* its default */
 #define ENGINE_PODMAN_BRIDGE  "jaco.bridge" /* label of a network: what its bridge is called */
 
@@ -99,6 +100,7 @@ struct engine_container {
 	enum engine_container_state state;
 	enum engine_health health;
 	char health_output[ENGINE_TEXT_BYTES];
+	bool is_health_late;           /* its last check failed by a timeout */
 	char error[ENGINE_TEXT_BYTES]; /* why the last start failed */
 	bool keeps_data;               /* in volumes without a name (jaco_replica_volume_render) */
 	int pid;                       /* of its first process; 0: none, or not inspected */

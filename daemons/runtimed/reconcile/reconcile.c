@@ -252,9 +252,33 @@ static void begin_health(struct slot *slot, int64_t now)
 /* A hook that failed is no check: only the next start runs it again. */
 static int64_t reconcile_spared_ms(const struct slot *slot)
 {
-	if (!slot->service || slot->hooks.is_failed)
+	if (!slot->service || slot->hooks.is_failed || slot->r.health.verdict != HEALTH_BAD)
 		return 0;
 	return health_restart_ms(&slot->r.health, &slot->rule, slot->service, slot->c.keeps_data);
+}
+
+static bool reconcile_is_slowed(const struct slot *slot, int64_t now)
+{
+	return !slot->hooks.is_failed && health_is_slowed(&slot->r.health, &slot->rule, now);
+}
+
+/* The engine reports only changes, so an inspection tells whether its check still times out. */
+static void reconcile_watch_load(struct slot *slot, int64_t now)
+{
+	bool is_first = slot->load.ms == 0, is_busy;
+
+	if (!health_awaits_load(&slot->r.health)) {
+		slot->load.ms = 0;
+		return;
+	}
+	if (!is_first && now - slot->load.ms < HEALTH_LOAD_MS)
+		return;
+	is_busy = pressure_is_busy(&slot->load, now);
+	if (is_busy || !is_first)
+		health_on_load(&slot->r.health, is_busy, now);
+	if (slot->rule.kind == HEALTH_ENGINE && slot->r.health.inspect_ms == INT64_MAX)
+		slot->r.health.inspect_ms =
+			now + JACO_MAX(slot->rule.interval_ms, HEALTH_INSPECT_MS);
 }
 
 static void watch_health(struct slot *slot, int64_t now)
@@ -277,6 +301,7 @@ static void watch_health(struct slot *slot, int64_t now)
 		health->inspect_ms = now + HEALTH_INSPECT_MS; /* should this one fail */
 		slot_inspect(slot);
 	}
+	reconcile_watch_load(slot, now);
 	if (health->verdict != HEALTH_BAD) {
 		slot->is_bad_counted = false;
 		if (health->verdict == HEALTH_GOOD &&
@@ -286,7 +311,8 @@ static void watch_health(struct slot *slot, int64_t now)
 		}
 		return;
 	}
-	if (slot->is_bad_counted || now < reconcile_spared_ms(slot))
+	if (slot->is_bad_counted || now < reconcile_spared_ms(slot) ||
+	    reconcile_is_slowed(slot, now))
 		return;
 	slot->is_bad_counted = true;
 	budget_spend(slot);
@@ -532,6 +558,7 @@ static void gather(struct slot *slot, const struct gate_state *gate, int64_t now
 	if (slot->intent == PLAN_RUN)
 		add_namespace_facts(slot, f);
 	f->spared_ms = reconcile_spared_ms(slot);
+	f->is_slowed = reconcile_is_slowed(slot, now);
 	if (slot->r.health.verdict == HEALTH_BAD && now >= f->spared_ms)
 		add_turn(slot, now, f);
 	if (slot->intent == PLAN_RUN && reconcile_must_wait(slot, f, unmet, unmet_bytes))
@@ -673,6 +700,9 @@ static void reconcile_visit(struct slot *slot, const struct gate_state *gate, in
 		probe_schedule(slot);
 	due = health_wake_ms(&slot->r.health, slot->probe || slot->probe_timer.is_armed);
 	if (slot->has_health_begun && due > now)
+		wake = JACO_MIN(wake, due);
+	due = slot->load.ms + HEALTH_LOAD_MS;
+	if (health_awaits_load(&slot->r.health) && due > now)
 		wake = JACO_MIN(wake, due);
 	reconcile_arm(&slot->timer, wake, now);
 }

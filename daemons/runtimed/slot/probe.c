@@ -142,6 +142,7 @@ static void probe_finish(struct slot *slot, bool is_ok, bool is_late, const char
 				    : is_late && pressure_is_high() ? HEALTH_EXCUSED
 								    : HEALTH_FAILED;
 	char was[ENGINE_TEXT_BYTES], why[128], explained[ENGINE_TEXT_BYTES];
+	bool was_awaiting = health_awaits_load(health);
 	uint16_t open_port = is_ok ? slot->probe->port : 0;
 	bool is_refused = slot->probe->is_refused, was_unproven = health->is_unproven, has_learned;
 
@@ -150,6 +151,7 @@ static void probe_finish(struct slot *slot, bool is_ok, bool is_late, const char
 		(void)jaco_str_format(explained, sizeof(explained), "%.120s (%s)", output, why);
 		output = explained;
 	}
+	health->is_late = is_late || (!is_ok && health->took_ms >= ENGINE_CHECK_LATE_MS);
 	probe_cancel(slot);
 	jaco_str_copy(was, sizeof(was), health->output);
 	if (slot->rule.exposed.n == 0 ||
@@ -166,7 +168,7 @@ static void probe_finish(struct slot *slot, bool is_ok, bool is_late, const char
 	if (has_learned)
 		slot->image_port = health->image_port;
 	if (slot->needs_inspect || has_learned || was_unproven || before != health->verdict ||
-	    !jaco_str_eq(was, health->output)) {
+	    was_awaiting != health_awaits_load(health) || !jaco_str_eq(was, health->output)) {
 		slot_poke(slot);
 		memory_note(slot);
 		return;

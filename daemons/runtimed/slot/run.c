@@ -361,6 +361,9 @@ void slot_on_engine_health(struct slot *slot, enum engine_health health, const c
 
 	if (slot->fence.is_paused)
 		return;
+	if (slot->rule.kind == HEALTH_ENGINE && health == ENGINE_HEALTH_BAD &&
+	    !slot->r.health.is_overruled)
+		slot->r.health.is_late = slot->c.is_health_late;
 	health_on_engine(&slot->r.health, &slot->rule, health, is_excused, output,
 			 runtimed_now(slot->rt));
 }

@@ -7,6 +7,7 @@
 
 #include "daemons/runtimed/decide/last_output.h"
 #include "daemons/runtimed/decide/plan.h"
+#include "daemons/runtimed/slot/pressure.h"
 #include "daemons/runtimed/slot/state.h"
 #include "libjaco/base/digest.h"
 #include "libjaco/io/life.h"
@@ -190,6 +191,7 @@ struct slot {
 	int64_t image_wanted_ms; /* monotonic: when this generation first needed its image */
 	int64_t fetched_wall_ms; /* when the image became available */
 	int64_t created_wall_ms; /* when this process created the container; 0: it did not */
+	struct pressure_look load; /* while its check times out */
 	struct probe *probe;
 	struct jaco_timer probe_timer;
 	struct diagnose *diagnose; /* diagnose.h; NULL: its requests do not fail */

@@ -199,6 +199,7 @@ struct jaco_probe {
 	int64_t interval_ms, timeout_ms; /* 2000 and 5000 unless written */
 	uint32_t retries;                /* failures in a row until degraded; 3 unless written */
 	bool is_left_running;            /* restart: false, whoever asks: unhealthy, it runs on */
+	bool is_restarted;               /* restart: true, also for a database */
 	bool is_written;                 /* health: is in jaco.yaml, if only with restart: */
 };
 

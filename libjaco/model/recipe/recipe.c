@@ -163,6 +163,12 @@ const struct jaco_recipe *jaco_recipe_find(const struct jaco_service *service)
 	return named;
 }
 
+bool jaco_recipe_may_be_database(const struct jaco_service *service, bool keeps_data)
+{
+	return ((service->is_stateful || keeps_data) && !service->is_routed) ||
+	       jaco_recipe_find(service);
+}
+
 bool jaco_recipe_is_embedded(const struct jaco_service *service, const struct jaco_recipe *recipe)
 {
 	bool is_web = false;

@@ -39,6 +39,10 @@ const struct jaco_recipe *jaco_recipe_find_type(const char *type);
  * environment and the command do not count, because they are hidden from read-only tokens. */
 const struct jaco_recipe *jaco_recipe_find(const struct jaco_service *service);
 
+/* Does @service have a recipe, or keep data without serving a route, as other databases do?
+ * @keeps_data: its container has anonymous volumes. */
+bool jaco_recipe_may_be_database(const struct jaco_service *service, bool keeps_data);
+
 /* Is @service a web application that only contains the database of @recipe, as OnlyOffice does? */
 bool jaco_recipe_is_embedded(const struct jaco_service *service, const struct jaco_recipe *recipe);
 

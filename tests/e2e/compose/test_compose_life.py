@@ -400,7 +400,9 @@ def test_validate_notes_the_differences_that_affect_a_file(sides):
     def notes(path):
         return {note["message"].split(":")[0] for note in host.get("validate", path)["notes"]}
 
-    assert notes(sides[1].dir) == listed_in_the_manual()
+    assert notes(sides[1].dir) == listed_in_the_manual() - {"unhealthy"}    # only its database has a check
+    assert "unhealthy" in notes(lab.write_manifest(
+        host, "checked", "services: {a: {image: a, healthcheck: {test: 'true'}}}\n", "deployment: checked\n"))
     plain = lab.write_manifest(host, "plain", "services: {a: {image: a, restart: always, network_mode: host}}\n",
                                "deployment: plain\n")
     assert notes(plain) == {"orphans", "restart"}

@@ -133,6 +133,12 @@ bool pressure_is_high(void)
 	return false;
 }
 
+bool pressure_is_busy(struct pressure_look *look, int64_t now_ms)
+{
+	look->ms = now_ms;
+	return false;
+}
+
 void cgroup_locate(struct slot *slot)
 {
 }

@@ -137,7 +137,7 @@ def test_an_unhealthy_container_may_be_left_running(lab):
     told = len(lab.history(rid))
     lab.get(rid, "/unhealthy")
     degraded = lab.wait_told(rid, lambda g: g["state"] != "running", "is out of service", since=told)
-    assert degraded["state"] == "degraded" and "unhealthy, left running: " in degraded["message"], degraded
+    assert degraded["state"] == "degraded" and "unhealthy, left running" in degraded["message"], degraded
     assert not degraded.get("healthy") and not degraded.get("waits_for") and not degraded.get("failures")
     lab.get(rid, "/healthy")
     after = lab.wait_healthy(rid)

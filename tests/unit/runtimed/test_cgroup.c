@@ -2,6 +2,7 @@
 #include "daemons/runtimed/slot/oom.h"
 #include "daemons/runtimed/slot/cgroup.h"
 #include "daemons/runtimed/slot/cgroup_usage.h"
+#include "daemons/runtimed/slot/pressure.h"
 
 #include <ftw.h>
 #include <stdio.h>
@@ -151,6 +152,24 @@ JT_CASE(a_group_without_processes_is_empty)
 				 at("cgroup.procs/odd"))); /* only "there is none" is an answer */
 }
 
+JT_CASE(throttling_is_found_in_a_parent_group_of_both_versions)
+{
+	char top[512];
+
+	(void)snprintf(top, sizeof(top), "%s", at("quota"));
+	make_dir("quota");
+	make_dir("quota/cpu");
+	make_dir("quota/cpu/server");
+	write_file("quota/cpu.stat", "usage_usec 1\nnr_throttled 4\nthrottled_usec 7000\n");
+	write_file("quota/cpu/cpu.stat", "nr_throttled 0\nthrottled_time 0\n");
+	write_file("quota/cpu/server/cpu.stat", "nr_throttled 2\nthrottled_time 9000000\n");
+	JT_EQ(pressure_read_throttled_ms(top, "0::/system.slice/jaco.service\n"), 7);
+	JT_EQ(pressure_read_throttled_ms(top, "3:cpuset:/\n1:cpu:/server/unit\n0::/\n"), 9);
+	JT_EQ(pressure_read_throttled_ms(top, "2:cpu,cpuacct:/server\n"), 9);
+	JT_EQ(pressure_read_throttled_ms(top, "1:cpu:/\n0::/\n"), 0);
+	JT_EQ(pressure_read_throttled_ms(top, ""), 0);
+}
+
 static int make_root(void **state)
 {
 	(void)state;
@@ -172,6 +191,7 @@ static int remove_root(void **state)
 int main(void)
 {
 	const struct CMUnitTest cases[] = {
+		JT_RUN(throttling_is_found_in_a_parent_group_of_both_versions),
 		JT_RUN(cgroup_is_found_under_each_engine_naming_scheme),
 		JT_RUN(unrelated_cgroups_containing_the_id_are_ignored),
 		JT_RUN(usage_is_read_from_cgroup_v1_and_v2_without_the_page_cache),

@@ -52,6 +52,37 @@ JT_CASE(a_check_that_fails_without_a_word_has_its_status)
 	JT_STR(c.health_output, "the check exited with status 1");
 }
 
+JT_CASE(timeout_of_a_check_is_told_from_an_answer)
+{
+	static const struct {
+		const char *output, *end;
+		int status;
+		bool is_late;
+	} cases[] = {
+		{"Health check exceeded timeout (1s)", "2026-01-01T00:00:01Z", -1, true},
+		{"db:5432 - no response", "2026-01-01T00:00:03.1Z", 2, true},
+		{"curl: (28) Operation timed out", "2026-01-01T00:00:01Z", 1, true},
+		{"HTTP 503", "2026-01-01T00:00:01Z", 1, false},
+		{"HTTP 503", "later", 1, false},
+		{"", "2026-01-01T00:00:09Z", 0, false},
+	};
+
+	for (size_t i = 0; i < JACO_ARRAY_SIZE(cases); i++) {
+		struct jaco_err err = JACO_ERR_INIT;
+		struct engine_container c;
+		char json[512];
+
+		(void)jaco_str_format(
+			json, sizeof(json),
+			"{\"Id\":\"a\",\"State\":{\"Status\":\"running\",\"Health\":"
+			"{\"Log\":[{\"Start\":\"2026-01-01T00:00:00Z\",\"End\":\"%s\","
+			"\"ExitCode\":%d,\"Output\":\"%s\"}]}}}",
+			cases[i].end, cases[i].status, cases[i].output);
+		JT_OK(engine_json_container(json, strlen(json), &c, &err), &err);
+		JT_EQ(c.is_health_late, cases[i].is_late);
+	}
+}
+
 JT_CASE(a_container_with_volumes_of_its_replica_keeps_data)
 {
 	static const struct {
@@ -466,6 +497,7 @@ JT_MAIN(JT_RUN(only_tcp_ports_count_as_exposed), JT_RUN(the_data_directory_names
 	JT_RUN(of_a_long_refusal_its_end_is_kept), JT_RUN(an_inspected_container_is_read_whole),
 	JT_RUN(a_container_with_volumes_of_its_replica_keeps_data),
 	JT_RUN(a_check_that_fails_without_a_word_has_its_status),
+	JT_RUN(timeout_of_a_check_is_told_from_an_answer),
 	JT_RUN(a_guest_names_the_container_it_joined),
 	JT_RUN(an_image_of_a_registry_is_told_from_what_was_built),
 	JT_RUN(a_digest_counts_only_in_its_repository), JT_RUN(a_registry_says_what_a_tag_means),

@@ -372,12 +372,54 @@ JT_CASE(inferred_check_restarts_late_and_never_with_data)
 	health_rule_engine(&s, &rule); /* the check of its image */
 	JT_EQ(health_restart_ms(&h, &rule, &s, false), INT64_MAX);
 
-	s.probe.is_written = true; /* restart: true */
+	s.probe.is_written = s.probe.is_restarted = true; /* restart: true */
 	JT_EQ(health_restart_ms(&h, &rule, &s, false), 0);
-	s.probe.is_written = false;
+	s.probe.is_written = s.probe.is_restarted = false;
+	s.is_routed = true;
 	s.healthcheck = (struct jaco_healthcheck){.is_set = true, .kind = JACO_HEALTHCHECK_CMD};
 	health_rule_of(&s, false, &rule);
 	JT_EQ(health_restart_ms(&h, &rule, &s, false), 0);
+}
+
+JT_CASE(written_check_restarts_a_database_only_on_request)
+{
+	struct jaco_service s = service_with(JACO_PROBE_TCP, 80);
+	struct health h = {.verdict = HEALTH_BAD};
+	struct health_rule rule;
+
+	s.probe.is_written = true;
+	health_rule_of(&s, false, &rule);
+	JT_EQ(health_restart_ms(&h, &rule, &s, false), 0);
+	JT_EQ(health_restart_ms(&h, &rule, &s, true), INT64_MAX);
+	s.is_stateful = true;
+	JT_EQ(health_restart_ms(&h, &rule, &s, false), INT64_MAX);
+	s.is_routed = true; /* a site with uploads */
+	JT_EQ(health_restart_ms(&h, &rule, &s, false), 0);
+	s.is_stateful = false;
+	s.image = "redis:7";
+	JT_EQ(health_restart_ms(&h, &rule, &s, false), INT64_MAX);
+	s.probe.is_restarted = true;
+	JT_EQ(health_restart_ms(&h, &rule, &s, false), 0);
+}
+
+JT_CASE(timeouts_restart_only_after_a_whole_check_on_a_calm_node)
+{
+	struct health_rule rule = {.kind = HEALTH_HTTP, .interval_ms = 2000, .timeout_ms = 5000};
+	struct health h = {.verdict = HEALTH_BAD};
+
+	JT_FALSE(health_is_slowed(&h, &rule, 1000)); /* it has answered with an error */
+	h.is_late = true;
+	JT_TRUE(health_is_slowed(&h, &rule, 1000));
+	health_on_load(&h, false, 4000);
+	JT_FALSE(health_is_slowed(&h, &rule, 4000));
+	health_on_load(&h, true, 900000);
+	health_on_load(&h, false, 903000);
+	JT_TRUE(health_is_slowed(&h, &rule, 959999));
+	JT_FALSE(health_is_slowed(&h, &rule, 960000));
+	rule.interval_ms = 300000;
+	JT_TRUE(health_is_slowed(&h, &rule, 1209999));
+	health_on_probe(&h, &rule, HEALTH_PASSED, NULL, 1000000);
+	JT_FALSE(health_awaits_load(&h));
 }
 
 static void begin_exposed(const struct jaco_service *s, struct health_image_port before,
@@ -452,6 +494,8 @@ JT_CASE(ports_of_the_image_yield_to_the_file)
 
 JT_MAIN(JT_RUN(changed_check_restarts_no_container_that_was_healthy),
 	JT_RUN(inferred_check_restarts_late_and_never_with_data),
+	JT_RUN(written_check_restarts_a_database_only_on_request),
+	JT_RUN(timeouts_restart_only_after_a_whole_check_on_a_calm_node),
 	JT_RUN(closed_port_of_the_image_delays_but_never_blocks_a_release),
 	JT_RUN(port_of_the_image_is_checked_once_it_has_opened),
 	JT_RUN(ports_of_the_image_yield_to_the_file),

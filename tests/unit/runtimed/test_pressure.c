@@ -23,4 +23,12 @@ JT_CASE(total_stall_time_is_parsed)
 	JT_EQ(pressure_parse_total(""), 0);
 }
 
-JT_MAIN(JT_RUN(pressure_avg10_is_parsed), JT_RUN(total_stall_time_is_parsed))
+JT_CASE(steal_time_is_parsed)
+{
+	JT_EQ(pressure_parse_steal("cpu  10 0 20 300 4 0 5 678 0 0\ncpu0 1 0 2"), 678);
+	JT_EQ(pressure_parse_steal("cpu  10 0 20 300\n"), 0);
+	JT_EQ(pressure_parse_steal(""), 0);
+}
+
+JT_MAIN(JT_RUN(steal_time_is_parsed), JT_RUN(pressure_avg10_is_parsed),
+	JT_RUN(total_stall_time_is_parsed))

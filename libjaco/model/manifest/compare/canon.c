@@ -393,8 +393,8 @@ static void add_probe(struct canon *canon, const struct jaco_probe *probe)
 {
 	static const char *const kinds[] = {"", "http", "tcp", "cmd"};
 
-	if (probe->is_left_running)
-		add(canon, "health.restart", "false");
+	if (probe->is_left_running || probe->is_restarted)
+		add(canon, "health.restart", probe->is_restarted ? "true" : "false");
 	if (probe->kind == JACO_PROBE_NONE)
 		return;
 	add(canon, "health",

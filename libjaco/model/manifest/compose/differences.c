@@ -2,6 +2,7 @@
 #include "libjaco/model/manifest/compose/differences.h"
 
 #include "libjaco/base/str.h"
+#include "libjaco/model/recipe/recipe.h"
 
 typedef bool difference_fn(const struct jaco_manifest *manifest, const struct jaco_service *s);
 
@@ -74,7 +75,8 @@ static bool difference_has_networks(const struct jaco_manifest *manifest,
 static bool difference_has_healthcheck(const struct jaco_manifest *manifest,
 				       const struct jaco_service *s)
 {
-	return s->healthcheck.test.n > 0 && !s->probe.is_left_running;
+	return s->healthcheck.test.n > 0 && !s->probe.is_left_running &&
+	       (s->probe.is_restarted || !jaco_recipe_may_be_database(s, false));
 }
 
 static const struct {

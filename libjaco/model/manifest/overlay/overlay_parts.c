@@ -142,6 +142,7 @@ void jaco_overlay_read_probe(struct jaco_read *read, const struct jaco_yaml_node
 	n_kinds = (jaco_yaml_get(node, "http") != NULL) + (jaco_yaml_get(node, "tcp") != NULL) +
 		  (jaco_yaml_get(node, "cmd") != NULL) + (jaco_yaml_get(node, "path") != NULL);
 	probe->is_left_running = !form.restart;
+	probe->is_restarted = form.restart && jaco_yaml_get(node, "restart");
 	probe->is_written = true;
 	is_check = is_route || node->n != 1 || !jaco_yaml_get(node, "restart");
 	if (is_check && n_kinds != 1)
