@@ -79,6 +79,7 @@ bool jaco_volume_is_anonymous(const char *engine_name);
 /* Code of a replica that has all but its turn: image, network and container are there. */
 #define JACO_REPLICA_PREPARED "prepared"
 #define JACO_REPLICA_RESTARTING "restarting" /* JACO itself has stopped it */
+#define JACO_REPLICA_LEFT_STOPPED "left_stopped" /* after docker stop */
 
 /* A replica's own volume at a path of its containers, for which nobody has a name:
  * "jaco.<replica>.<digest>", with 12 hex digits of SHA-256 over deployment and path, as two

@@ -211,6 +211,12 @@ static void plan_exited(const struct replica *r, const struct plan_facts *f, int
 		plan_set(d, PLAN_NOTHING, JACO_REPLICA_COMPLETED);
 		return;
 	}
+	if (f->is_left_stopped) {
+		plan_set(d, PLAN_NOTHING, JACO_REPLICA_DEGRADED);
+		replica_reason_set(&d->reason, JACO_REPLICA_LEFT_STOPPED,
+				   "stopped by docker stop, and its policy is unless-stopped");
+		return;
+	}
 	if (now_ms < f->words_ms) {
 		plan_set(d, PLAN_NOTHING, r->state);
 		d->reason = r->reason;

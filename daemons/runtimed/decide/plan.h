@@ -97,6 +97,7 @@ struct plan_facts {
 	int exit_code;
 	bool oom_killed;
 	bool was_stopped; /* by this node */
+	bool is_left_stopped; /* by somebody else, slot/stopped.h */
 	bool has_lost_engine; /* the engine went away, and its run did not outlast that */
 	const char *container_error;
 	const char *last_words; /* what it wrote last, when it failed */

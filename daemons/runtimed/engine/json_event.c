@@ -52,7 +52,7 @@ static void event_parse_action(const struct json_cursor *at, const struct json_c
 		enum engine_event_what what;
 	} actions[] = {
 		{"create", ENGINE_EVENT_CREATE},   {"start", ENGINE_EVENT_START},
-		{"kill", ENGINE_EVENT_KILL},       {"stop", ENGINE_EVENT_KILL},
+		{"kill", ENGINE_EVENT_KILL},       {"stop", ENGINE_EVENT_STOP},
 		{"die", ENGINE_EVENT_DIE},         {"died", ENGINE_EVENT_DIE},
 		{"destroy", ENGINE_EVENT_DESTROY}, {"remove", ENGINE_EVENT_DESTROY},
 		{"pause", ENGINE_EVENT_PAUSE},     {"unpause", ENGINE_EVENT_PAUSE},

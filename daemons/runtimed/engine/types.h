@@ -168,6 +168,7 @@ enum engine_event_what {
 	ENGINE_EVENT_CREATE,
 	ENGINE_EVENT_START,
 	ENGINE_EVENT_KILL,
+	ENGINE_EVENT_STOP, /* a stop has ended, also one of the engine's own shutdown */
 	ENGINE_EVENT_DIE,
 	ENGINE_EVENT_HEALTH,
 	ENGINE_EVENT_DESTROY,

@@ -7,6 +7,7 @@
 #include "daemons/runtimed/image/pull.h"
 #include "daemons/runtimed/slot/budget.h"
 #include "daemons/runtimed/slot/memory.h"
+#include "daemons/runtimed/slot/stopped.h"
 #include "libjaco/base/skew.h"
 #include "libjaco/base/str.h"
 #include "libjaco/wire/pins.h"
@@ -210,6 +211,8 @@ static void content_answer(struct slot *slot)
 		return;
 	if (slot->may_retry)
 		budget_renew(slot);
+	if (slot->may_retry && slot->is_asked_by_user) /* as docker compose up would */
+		stopped_forget(slot);
 	slot->answered = slot->asked;
 	memory_note(slot);
 }

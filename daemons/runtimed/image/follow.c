@@ -7,6 +7,7 @@
 #include "daemons/runtimed/image/pull.h"
 #include "daemons/runtimed/image/tag.h"
 #include "daemons/runtimed/slot/slot.h"
+#include "daemons/runtimed/slot/stopped.h"
 #include "libjaco/base/fault.h"
 #include "libjaco/base/hash.h"
 #include "libjaco/base/str.h"
@@ -26,7 +27,7 @@ static bool follow_is_responsible(const struct slot *slot)
 	char prefix[JACO_KEY_MAX];
 
 	if (!slot->service || !slot->service->follow_ms || slot->intent != PLAN_RUN ||
-	    slot->is_once || !slot->c.image_id[0] || !view->is_current)
+	    slot->is_once || !slot->c.image_id[0] || !view->is_current || stopped_blocks(slot))
 		return false;
 	(void)jaco_str_format(prefix, sizeof(prefix), "/replica/%s/%s/", slot->deployment,
 			      slot->service_name);

@@ -17,6 +17,7 @@
 #include "daemons/runtimed/reconcile/sockets.h"
 #include "daemons/runtimed/slot/run.h"
 #include "daemons/runtimed/slot/shortage.h"
+#include "daemons/runtimed/slot/stopped.h"
 #include "daemons/runtimed/volume/transfer.h"
 #include "daemons/runtimed/volume/volumes.h"
 #include "libjaco/base/assert.h"
@@ -55,6 +56,7 @@ static void connect_again(struct observation *o, const struct jaco_err *why)
 	bool was_up = rt->is_engine_up;
 
 	hang_up(o);
+	stopped_on_engine(rt, why);
 	rt->is_engine_up = false;
 	rt->is_engine_hung &= why->code == JACO_TIMEOUT;
 	rt->was_engine_down = true;
@@ -176,6 +178,7 @@ static void on_networks(void *ctx, const struct jaco_err *err)
 		rt->engine_lost_wall_ms = 0;
 		o->reconnect = BACKOFF_INIT;
 		publish_engine(rt);
+		stopped_on_engine(rt, NULL);
 		durable_on_engine_up(rt);
 		volumes_refresh(rt); /* and then with each listing to come */
 		runtimed_poke(rt);
@@ -237,7 +240,11 @@ static void on_event(void *ctx, const struct engine_event *event)
 			runtimed_poke_awake(rt);
 		return;
 	}
-	if (event->what == ENGINE_EVENT_KILL) {
+	if (event->what == ENGINE_EVENT_STOP)
+		stopped_note(slot);
+	if (event->what == ENGINE_EVENT_START)
+		stopped_forget(slot);
+	if (event->what == ENGINE_EVENT_KILL || event->what == ENGINE_EVENT_STOP) {
 		slot_was_killed(slot);
 		return;
 	}
@@ -285,6 +292,7 @@ static void on_event(void *ctx, const struct engine_event *event)
 		slot_inspect(slot);
 		return;
 	case ENGINE_EVENT_KILL:
+	case ENGINE_EVENT_STOP:
 	case ENGINE_EVENT_CREATE:
 	case ENGINE_EVENT_OTHER:
 		return;

@@ -47,6 +47,7 @@
 #include "daemons/runtimed/slot/memory.h"
 #include "daemons/runtimed/slot/oom.h"
 #include "daemons/runtimed/slot/probe.h"
+#include "daemons/runtimed/slot/stopped.h"
 #include "daemons/runtimed/slot/stray.h"
 #include "daemons/runtimed/slot/run.h"
 #include "daemons/runtimed/standby/pg_cleanup.h"
@@ -100,6 +101,7 @@ static void want(struct runtimed *rt, const struct wire_replica *replica,
 	content_set_apply(slot, applied);
 	is_kept = service && jaco_str_eq(service->spec_hash, gen->spec_hash) &&
 		  !jaco_data_is_replaced(rt->view, record, service, gen);
+	slot->is_asked_by_user = record && record->by_user;
 	slot->may_retry = is_kept && !replica->done && !service->job &&
 			  (record->by_user || !service->one_shot);
 	slot->is_behind = is_kept && (gen->revision != record->revision ||
@@ -410,6 +412,7 @@ static void add_container_facts(const struct slot *slot, struct plan_facts *f)
 	f->is_inspected = slot->c.is_inspected;
 	f->exit_code = slot->c.exit_code;
 	f->was_stopped = slot->is_exit_expected && slot->r.restart.count == 0;
+	f->is_left_stopped = stopped_blocks(slot);
 	f->oom_killed = slot->c.oom_killed;
 	f->has_lost_engine = slot->has_lost_engine && !slot->is_watched;
 	f->container_error = slot->c.error;

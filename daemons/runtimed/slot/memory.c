@@ -50,6 +50,7 @@ static bool read_item(const json_t *entry, struct memory_item *out)
 		.is_exhausted = json_is_true(json_object_get(entry, "exhausted")),
 		.has_ended = json_is_true(json_object_get(entry, "ended")),
 		.is_cut_short = json_is_true(json_object_get(entry, "cut")),
+		.has_stop = json_is_true(json_object_get(entry, "stopped")),
 		.restarts = (uint32_t)json_integer_value(json_object_get(entry, "restarts")),
 		.backoff_count = (uint32_t)json_integer_value(json_object_get(entry, "backoff")),
 		.answered = json_is_integer(answered) ? (uint64_t)json_integer_value(answered)
@@ -139,13 +140,13 @@ static void load(struct memory *memory)
 
 static json_t *item_json(const struct memory_item *item)
 {
-	return json_pack("{s:s, s:I, s:s, s:s, s:I, s:b, s:b, s:b, s:b, s:I, s:I, s:I, s:I}", "id",
-			 item->id, "generation", (json_int_t)item->generation, "container",
+	return json_pack("{s:s, s:I, s:s, s:s, s:I, s:b, s:b, s:b, s:b, s:b, s:I, s:I, s:I, s:I}",
+			 "id", item->id, "generation", (json_int_t)item->generation, "container",
 			 item->container, "group", item->group, "started_ms",
 			 (json_int_t)item->started_ms, "good", item->is_good, "exhausted",
 			 item->is_exhausted, "ended", item->has_ended, "cut", item->is_cut_short,
-			 "restarts", (json_int_t)item->restarts, "backoff",
-			 (json_int_t)item->backoff_count, "answered",
+			 "stopped", item->has_stop, "restarts", (json_int_t)item->restarts,
+			 "backoff", (json_int_t)item->backoff_count, "answered",
 			 (json_int_t)item->answered, /* unknown: -1 */
 			 "logged_ns", (json_int_t)item->logged_ns);
 }
@@ -163,6 +164,7 @@ static struct memory_item memory_item_of(const struct slot *slot)
 				   .is_exhausted = slot->r.is_exhausted,
 				   .has_ended = slot->has_ended,
 				   .is_cut_short = slot->is_cut_short,
+				   .has_stop = slot->has_stop,
 				   .restarts = slot->r.restarts,
 				   .backoff_count = slot->r.restart.count,
 				   .logged_ns = slot->logged_ns,
@@ -184,6 +186,7 @@ static uint64_t memory_hash(const struct memory_item *item)
 				    item->is_exhausted,
 				    item->has_ended,
 				    item->is_cut_short,
+				    item->has_stop,
 				    item->restarts,
 				    item->backoff_count,
 				    item->answered,

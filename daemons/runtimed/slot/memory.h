@@ -22,6 +22,7 @@ struct memory_item {
 	bool is_exhausted;
 	bool has_ended; /* that run, by itself */
 	bool is_cut_short; /* or it was stopped, and is to run again */
+	bool has_stop;     /* by somebody else, stopped.h */
 	uint32_t restarts, backoff_count;
 	uint64_t answered; /* the last apply that found no other image under the name */
 	uint64_t logged_ns; /* as in the slot */

@@ -15,6 +15,7 @@
 #include "daemons/runtimed/slot/port_watch.h"
 #include "daemons/runtimed/slot/pressure.h"
 #include "daemons/runtimed/slot/probe.h"
+#include "daemons/runtimed/slot/stopped.h"
 #include "daemons/runtimed/slot/stray.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
@@ -207,7 +208,8 @@ static void run_begin(struct slot *slot, const struct engine_container *c, bool 
 	slot->has_health_begun = false; /* reconcile() begins health once the rule is known */
 	slot->is_bad_counted = slot->is_exit_expected = slot->is_exit_counted = false;
 	slot->has_ended = slot->is_cut_short = slot->has_lost_engine = false;
-	slot->killed_ms = 0;
+	slot->has_stop = false;
+	slot->killed_ms = slot->load.ms = 0;
 	slot->r.health = (struct health){
 		.verdict = known && known->is_good ? HEALTH_GOOD : HEALTH_UNKNOWN};
 	slot->up_since_ms = runtimed_now(rt);
@@ -381,6 +383,8 @@ void slot_observe(struct slot *slot, const struct engine_container *c)
 		run_begin(slot, c, is_adopted);
 	if (is_up)
 		slot->is_watched = true;
+	if (run_has_ended(c) && is_adopted)
+		stopped_recall(slot, c, run_find_saved(slot, c));
 	if (run_has_ended(c))
 		run_end(slot, c);
 	slot->c = *c;
@@ -398,7 +402,7 @@ void slot_lost(struct slot *slot)
 	probe_cancel(slot);
 	slot_cancel_inspect(slot);
 	slot->has_container = slot->is_listed = slot->has_health_begun = slot->is_made_here = false;
-	slot->is_misplaced = false;
+	slot->is_misplaced = slot->has_stop = false;
 	slot->c = (struct engine_container){.state = ENGINE_DEAD};
 	if (was_up && slot->intent == PLAN_RUN && !slot->is_exit_expected)
 		run_count_failure(slot, 0); /* removed externally: recreate it, with backoff */

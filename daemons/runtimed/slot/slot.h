@@ -133,6 +133,7 @@ struct slot {
 	char image[JACO_IMAGE_MAX + 1];
 	char content[JACO_IMAGE_MAX + 1]; /* image of its peers, image/content.h; or "" */
 	uint64_t asked;                   /* wall time of the last apply */
+	bool is_asked_by_user;            /* that apply is not an automatic one */
 	bool may_retry;                   /* that apply starts it again if it has failed */
 	/* a new revision keeps this container, but schedd or its dependencies lag behind that */
 	bool is_behind;
@@ -176,6 +177,7 @@ struct slot {
 	bool has_health_begun; /* health checking has begun for the current run */
 	bool is_bad_counted;   /* the current health failure was charged to the budget */
 	bool is_exit_expected; /* we stopped it */
+	bool has_stop;         /* somebody else did, stopped.h */
 	bool is_name_taken;    /* the plain name is in use: append the generation */
 	bool is_exit_counted;  /* the current exit has been processed */
 	bool is_watched;       /* the event stream covers the current run */

@@ -82,7 +82,8 @@ static enum verdict_state facts_read_state(const struct plan_pass *pass,
 		return VERDICT_LACKING;
 	if (!seen)
 		return facts_is_starting(pass, replica) ? VERDICT_STARTING : VERDICT_ABSENT;
-	if (pass->service->awaits_job && jaco_str_eq(seen->code, "depends_on_unmet"))
+	if ((pass->service->awaits_job && jaco_str_eq(seen->code, "depends_on_unmet")) ||
+	    jaco_str_eq(seen->code, JACO_REPLICA_LEFT_STOPPED))
 		return VERDICT_EXCUSED;
 	switch (seen->state) {
 	case JACO_REPLICA_RUNNING:
@@ -134,6 +135,7 @@ static void facts_add_container(const struct plan_pass *pass, const struct world
 	facts->timeout_ms = serving_limit_ms(pass, seen);
 	facts->has_relapsed = (facts->stage != VERDICT_START || replica->is_compared) &&
 			      (is_down || seen->state == JACO_REPLICA_STARTING) &&
+			      !jaco_str_eq(seen->code, JACO_REPLICA_LEFT_STOPPED) &&
 			      !jaco_str_eq(seen->code, jaco_code_name(JACO_QUORUM_LOST));
 	facts->is_own_fault = seen->failures > 0;
 	facts->is_crashing = seen->is_crashing;

@@ -284,6 +284,7 @@ enum jaco_restart_kind {
 struct jaco_restart {
 	enum jaco_restart_kind kind;
 	bool is_set;           /* written in compose */
+	bool obeys_stop;       /* unless-stopped */
 	uint32_t max_attempts; /* 0: without end */
 };
 

@@ -225,8 +225,9 @@ static bool chain_never_listens(const struct chain *chain, const struct wire_rep
 /* A shutdown stops the containers that have stayed, and they start again after it. */
 static bool chain_planned_stop(struct chain *chain, const struct wire_replica_row *row)
 {
-	if (!jaco_str_eq(row->code, "container_exited") || row->failures > 1 ||
-	    row->state != JACO_REPLICA_DEGRADED ||
+	if ((!jaco_str_eq(row->code, "container_exited") &&
+	     !jaco_str_eq(row->code, JACO_REPLICA_LEFT_STOPPED)) ||
+	    row->failures > 1 || row->state != JACO_REPLICA_DEGRADED ||
 	    !jaco_planned_is_rebooting(chain->view, row->node))
 		return false;
 	chain_add(chain, 0, "it stopped for the planned absence of %s", row->node);
@@ -287,6 +288,8 @@ static const char *chain_replica_cause(struct chain *chain, const struct wire_re
 		return NULL;
 	if (jaco_str_eq(row->code, "depends_on_unmet"))
 		return chain_follow_dependency(chain, row);
+	if (jaco_str_eq(row->code, JACO_REPLICA_LEFT_STOPPED))
+		return NULL;
 	if ((row->failures || row->state == JACO_REPLICA_DEGRADED ||
 	     chain_never_listens(chain, row)) &&
 	    jaco_needs_explain_queries(chain, row))

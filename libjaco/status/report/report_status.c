@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "libjaco/base/str.h"
+#include "libjaco/model/ids.h"
 #include "libjaco/status/conditions/kinship.h"
 #include "libjaco/status/report/report.h"
 #include "libjaco/status/report/standby.h"
@@ -21,13 +22,14 @@ static const char *status_fit(const char *text, struct jaco_arena *arena)
 }
 
 /* A deployment's faults appear in its own row instead, except for failing requests, ports and
- * names, missing data, lost writes and standbys. */
+ * names, missing data, lost writes, standbys and containers that are left stopped. */
 static bool status_is_alarm(const struct jaco_conditions_item *one)
 {
 	return jaco_conditions_item_needs_action(one) &&
 	       (!one->deployment || one->id == JACO_CONDITIONS_REQUESTS ||
 		one->id == JACO_CONDITIONS_DATA_MISSING || one->id == JACO_CONDITIONS_PORT_SILENT ||
 		one->id == JACO_CONDITIONS_NAME_LOST || one->id == JACO_CONDITIONS_WRITES_LOST ||
+		jaco_str_eq(one->code, JACO_REPLICA_LEFT_STOPPED) ||
 		(one->id != JACO_CONDITIONS_DEPLOYMENT && jaco_str_starts(one->code, "standby_")));
 }
 

@@ -267,6 +267,21 @@ def test_advice_fixes_a_paused_container(host):
     Advice(host, "missing", "paused", "docker pause").follow().has_helped()
 
 
+def test_advice_starts_a_container_that_a_tool_has_left_stopped(host):
+    path = manifest(host, "cold", WEB + "    restart: unless-stopped\n    volumes: [/data]\n")
+    host.apply(path)
+    row, = host.running("cold/web", 1)
+    docker(host, "stop", row["container"])
+    advice = Advice(host, "cold", what="docker stop", code="left_stopped")
+    wait_for("its line", lambda: "docker start " + row["container"][:12] in host.jaco("status", "cold").stdout)
+    advice.follow().has_helped()
+    docker(host, "stop", row["container"])
+    Advice(host, "cold", code="left_stopped")
+    host.apply(path)
+    assert wait_for("the start", lambda: host.running("cold/web", 1))[0]["container"] == row["container"]
+    host.delete("cold")
+
+
 def test_advice_restarts_a_service_whose_cause_was_outside_its_files(host):
     folder = host.dir + "/share"
     os.mkdir(folder)

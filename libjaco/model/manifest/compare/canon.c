@@ -520,7 +520,8 @@ struct jaco_pairs jaco_service_canon_place(const struct jaco_service *s, struct 
 		add_number(&canon, "standby.max_loss_ms", s->standby->max_loss_ms);
 	add_flag(&canon, "proxy_protocol", s->proxy_protocol);
 	add_reload(&canon, s);
-	add(&canon, "restart", restarts[s->restart.kind]);
+	add(&canon, "restart",
+	    s->restart.obeys_stop ? "unless-stopped" : restarts[s->restart.kind]);
 	if (s->restart.max_attempts)
 		add_number(&canon, "restart.max_attempts", s->restart.max_attempts);
 	add_flag(&canon, "one_shot", s->is_one_shot);

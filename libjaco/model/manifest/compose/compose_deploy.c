@@ -326,8 +326,8 @@ static void fill_condition(struct jaco_read *read, const struct jaco_yaml_node *
 	if (!jaco_read_text(read, node, &text) || !text || !*text)
 		return;
 	restart->is_set = true;
-	if (strcmp(text, "any") == 0 || strcmp(text, "always") == 0 ||
-	    strcmp(text, "unless-stopped") == 0)
+	restart->obeys_stop = strcmp(text, "unless-stopped") == 0;
+	if (strcmp(text, "any") == 0 || strcmp(text, "always") == 0 || restart->obeys_stop)
 		restart->kind = JACO_RESTART_ALWAYS;
 	else if (strcmp(text, "on-failure") == 0)
 		restart->kind = JACO_RESTART_ON_FAILURE;

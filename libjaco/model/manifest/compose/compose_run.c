@@ -173,7 +173,8 @@ void jaco_compose_fill_restart(struct jaco_read *read, const struct jaco_yaml_no
 	if (!jaco_read_text(read, node, &text) || !text || !*text)
 		return;
 	restart->is_set = true;
-	if (strcmp(text, "always") == 0 || strcmp(text, "unless-stopped") == 0) {
+	restart->obeys_stop = strcmp(text, "unless-stopped") == 0;
+	if (strcmp(text, "always") == 0 || restart->obeys_stop) {
 		restart->kind = JACO_RESTART_ALWAYS;
 	} else if (strcmp(text, "no") == 0 || strcmp(text, "false") == 0) {
 		restart->kind = JACO_RESTART_NO;
