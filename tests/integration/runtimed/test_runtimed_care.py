@@ -221,14 +221,14 @@ def test_volume_copy_is_refused_while_a_one_off_command_runs(lab):
     assert rpc.receive()[2][0]["event"] == {"status": 3}
 
 
-def put_between(lab, tmp_path):
+def put_between(lab, tmp_path, **more):
     """Restarts runtimed behind a relay, and waits until it has found its containers again."""
     relay = Relay(tmp_path / "e.sock", lab.engine.socket)
     lab.runtimed.stop()
     records = {key: lab.store.get(key) for key in lab.store.keys("/obs/replica/")}
     for key in records:
         lab.store.delete(key)
-    lab.runtimed = Daemon("runtimed", lab.root, CONFIG % relay.path, netns=lab.engine.name).start()
+    lab.runtimed = Daemon("runtimed", lab.root, CONFIG % relay.path, netns=lab.engine.name, **more).start()
     wait_engine(lab)
     for record in records.values():
         lab.wait_healthy(record["id"])
@@ -507,6 +507,93 @@ def test_health_check_timeouts_are_ignored_on_an_overloaded_node(lab):
     assert all(r["generations"][0].get("healthy") for r in lab.history(rid)[told:])
     restart(lab, "set0:pressure_percent")
     lab.wait_told(rid, lambda g: not g.get("healthy"), "counts on a node that has time", since=told)
+
+
+def await_checks(lab, rid, count):
+    """Until the engine has run as many more."""
+    for _ in range(count):
+        last = lab.api.inspect(rid)["State"]["Health"]["Log"][-1]
+        lab.wait(lambda: lab.api.inspect(rid)["State"]["Health"]["Log"][-1] != last, "another check")
+
+
+def test_timeouts_restart_a_site_only_on_a_calm_node_and_a_database_never(lab):
+    restart(lab, "set50:pressure_percent")
+    checked = CHECKED % "test -e /tmp/slow && sleep 5; true"
+    lab.apply(checked + checked.partition("services:")[2].replace("web:", "db:") + "    volumes: [/data]\n",
+              jaco="services: [{name: web, rollout: {timeout: 1s}}]\n")
+    started = {rid: lab.wait_healthy(rid)["started"] for rid in (lab.want("web"), lab.want("web", 1), lab.want("db"))}
+    for rid in "shop-web-0", "shop-db-0":
+        sh(lab, rid, "touch /tmp/slow")
+    for rid in "shop-web-0", "shop-db-0":
+        lab.wait(lambda: lab.seen(rid).get("fault", {}).get("code") == "check_slow", "the alarm")
+    await_checks(lab, "shop-web-0", 3)
+    assert all(lab.seen(rid)["started"] == time for rid, time in started.items())
+    assert not lab.seen("shop-web-0").get("failures")
+    restart(lab, "set0:pressure_percent")
+    lab.wait(lambda: lab.seen("shop-web-0").get("restarts"), "the restart on a calm node")
+    db = lab.seen("shop-db-0")
+    assert db["started"] == started["shop-db-0"] and not db.get("failures") and not db.get("waits_for")
+
+
+def test_docker_stop_lasts_for_data_with_unless_stopped(lab):
+    lab.apply("""services:
+  db: &db {image: jaco/test:1, network_mode: none, restart: unless-stopped, volumes: [/data]}
+  always: {<<: *db, restart: always}
+  plain: {<<: *db, volumes: []}
+""")
+    db, *others = [lab.want(name) for name in ("db", "always", "plain")]
+
+    def disturb(rid, verb):
+        before = lab.wait_healthy(rid)
+        lab.api.call("POST", "/containers/%s/%s" % (rid, verb))
+        return before
+
+    def await_return(rid, before):
+        lab.wait(lambda: lab.seen(rid).get("healthy") and lab.seen(rid)["started"] != before["started"], "it returns")
+
+    def stop_db(witness):
+        """The witness is stopped later, so its return shows that db is left alone."""
+        before = disturb(db, "stop?t=1")
+        await_return(witness, disturb(witness, "stop?t=1"))
+        lab.wait(lambda: lab.seen(db).get("code") == "left_stopped", "it is left stopped")
+        assert not lab.api.inspect(db)["State"]["Running"]
+        return before
+    before = stop_db(others[0])
+    lab.runtimed.kill()
+    lab.runtimed.start()
+    await_return(others[1], disturb(others[1], "kill"))
+    await_return(others[1], disturb(others[1], "stop?t=1"))
+    assert lab.seen(db)["code"] == "left_stopped" and not lab.api.inspect(db)["State"]["Running"]
+    lab.api.call("POST", "/containers/%s/start" % db)
+    await_return(db, before)
+    assert lab.seen(db)["container_id"] == before["container_id"] and not lab.seen(db).get("failures")
+    await_return(db, disturb(db, "kill"))
+
+    for rid in others:
+        lab.unwant(rid.split("-")[1])
+    before = lab.wait_healthy(db)
+    lab.engine.stop()       # it reports a stop of each container
+    lab.engine.start()
+    await_return(db, before)
+    before = disturb(db, "stop?t=1")
+    lab.wait(lambda: lab.seen(db).get("code") == "left_stopped", "it is left stopped")
+    lab.runtimed.stop()
+    lab.engine.stop()
+    lab.engine.start()
+    lab.runtimed.start()
+    await_return(db, before)
+
+
+def test_source_of_an_image_reports_that_its_engine_is_still_at_work(lab, tmp_path):
+    relay = put_between(lab, tmp_path, env={"JACO_FAULT": "set100:keepalive_ms"})
+    relay.hold("/images/get")
+    rpc = lab.runtimed.rpc()
+    rpc.send("image.get", node="n1", image="jaco/test:1")
+    assert [rpc.receive()[2][0]["event"].get("data", b"") for _ in range(3)] == [b""] * 3
+    relay.release()
+    lab.wait(lambda: rpc.receive()[2][0]["event"].get("data"), "the archive")
+    rpc.close()
+    relay.close()
 
 
 def test_long_log_line_arrives_intact(lab):
