@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "daemons/runtimed/copy/differ.h"
 
+#include <fcntl.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -11,6 +12,7 @@
 #include "libjaco/base/arena.h"
 #include "libjaco/base/le.h"
 #include "libjaco/base/mem.h"
+#include "libjaco/base/path.h"
 #include "libjaco/base/random.h"
 #include "libjaco/base/str.h"
 #include "libjaco/base/strmap.h"
@@ -29,6 +31,7 @@ struct digest {
 struct differ_parent {
 	struct stat st;
 	size_t path_bytes;
+	bool is_engine; /* it has the files of a database's engine */
 	bool is_put[2]; /* into the archive, by is_changed */
 };
 
@@ -252,10 +255,38 @@ static int differ_on_record(void *ctx, const struct record *record, const void *
 	return 0;
 }
 
+static bool differ_is_engine_directory(const struct visit *directory)
+{
+	static const char *const marks[] = {"PG_VERSION", "ibdata1", "aria_log_control",
+					    "WiredTiger"};
+	struct stat st;
+
+	for (size_t i = 0; i < JACO_ARRAY_SIZE(marks); i++)
+		if (fstatat(directory->fd, marks[i], &st, AT_SYMLINK_NOFOLLOW) == 0)
+			return true;
+	return jaco_str_eq(jaco_path_name(directory->path), "appendonlydir");
+}
+
+/* An engine creates and removes files of its own all the time, and nobody can use one alone. */
+static bool differ_is_engine_file(const struct differ *differ, const struct visit *file)
+{
+	const char *name = jaco_path_name(file->path);
+
+	if (differ->n_parents > 0 && differ->parents[differ->n_parents - 1].is_engine)
+		return true;
+	return S_ISREG(file->st.st_mode) &&
+	       (jaco_str_ends(name, "-wal") || jaco_str_ends(name, "-shm") ||
+		jaco_str_ends(name, "-journal") || jaco_str_ends(name, ".rdb"));
+}
+
 /* A name must not start a line of its own. */
 static int differ_count_missing(struct differ *differ, const struct visit *file,
 				struct jaco_err *err)
 {
+	if (differ_is_engine_file(differ, file)) {
+		differ->changed += !file->has_children;
+		return 0;
+	}
 	if (file->has_children || ++differ->missing > NAMES_MAX ||
 	    dprintf(STDOUT_FILENO, "name %.*s\n", (int)strcspn(file->path, "\n"), file->path) >= 0)
 		return 0;
@@ -268,11 +299,15 @@ static int differ_on_former(void *ctx, const struct visit *file, struct jaco_err
 	const struct digest *current = jaco_strmap_find(&differ->digests, file->path);
 	uint64_t hash = 0;
 
-	if (file->is_left)
+	if (file->is_left) {
 		differ->n_parents--;
-	else if (S_ISDIR(file->st.st_mode))
+	} else if (S_ISDIR(file->st.st_mode)) {
+		bool is_engine =
+			differ_is_engine_file(differ, file) || differ_is_engine_directory(file);
+
 		*JACO_APPEND(differ->parents, differ->n_parents, differ->cap_parents) =
-			(struct differ_parent){file->st, strlen(file->path)};
+			(struct differ_parent){file->st, strlen(file->path), is_engine};
+	}
 	if (differ_skips(file))
 		return 0;
 	if (!current)

@@ -17,7 +17,8 @@ int differ_list(int base, char **args, size_t n, struct jaco_err *err);
 
 /* Read such digests from stdin.  Print "name PATH" for the first files that they lack, and then
  * "compared MISSING CHANGED DELETED".  A file that only the digests have counts as deleted, unless
- * it was written after @switched_ms. */
+ * it was written after @switched_ms.  The files of a database's engine are never named or missing:
+ * they count as changed. */
 int differ_compare(int base, char **args, size_t n, uint64_t switched_ms, struct jaco_err *err);
 
 /* Instead, write these files to stdout as a tar archive, below missing/ and changed/. */

@@ -90,6 +90,9 @@ static const char *loss_describe_difference(const struct loss *loss)
 	if (!found->missing && !found->changed)
 		return jaco_arena_printf(loss->arena, "; deleted files that are back: %" PRIu64,
 					 found->deleted);
+	if (!found->missing)
+		return jaco_arena_printf(loss->arena, "; changed files on %s: %" PRIu64,
+					 loss->operation->from_node, found->changed);
 	for (size_t i = 0; i < found->names.n; i++)
 		names = jaco_arena_printf(loss->arena, "%s%s%.60s", names, i ? ", " : " (",
 					  found->names.v[i]);

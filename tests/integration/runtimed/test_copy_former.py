@@ -46,6 +46,16 @@ def test_differences_are_counted(old, new, script, counts):
     assert [line for line in compare(old, new) if not line.startswith("name ")] == ["compared " + counts]
 
 
+@pytest.mark.parametrize("mark, own", [
+    ("ibdata1", "#innodb_redo/#ib_redo84_tmp"), ("aria_log_control", "ib_buffer_pool"), ("PG_VERSION", "pg_wal/01"),
+    ("WiredTiger", "journal/log.2"), ("app.db", "app.db-wal"), ("dump.rdb", "appendonlydir/a.2.incr.aof")])
+def test_files_of_an_engine_differ_without_being_listed(old, new, mark, own):
+    for path in old / "db" / mark, new / "db" / mark, old / "db" / own, old / "sub/upload":
+        path.parent.mkdir(exist_ok=True)
+        path.touch()
+    assert compare(old, new) == ["name files/sub/upload", "compared 1 1 0"]
+
+
 def test_list_that_is_cut_off_gives_no_result(old, new):
     with pytest.raises(subprocess.CalledProcessError) as failure:
         run("compare", old, "0", given=run("digests", new)[:-1])
