@@ -1,11 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * loss.c - jaco loss export, open and dismiss: recovers what a takeover has left on the old node,
- * and ends the alarm about lost writes. */
+ * and the files of removed containers, and ends the alarm about lost writes. */
 #include <inttypes.h>
 #include <unistd.h>
 
 #include "cli/backup/clone.h"
+#include "cli/backup/kept_export.h"
 #include "cli/command/deployment_view.h"
 #include "cli/commands.h"
 #include "cli/follow/revision.h"
@@ -16,6 +17,7 @@
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/keys.h"
 #include "libjaco/io/sock.h"
+#include "libjaco/rules/kept_files.h"
 #include "libjaco/rules/operation.h"
 
 struct losses {
@@ -136,30 +138,52 @@ static int loss_copy_archive(struct cli *cli, const struct wire_operation *takeo
 	return rc < 0 ? rc : tar_finish(loss_write, &fd, err);
 }
 
+/* An alarm comes first, unless --id has chosen. */
+static bool loss_prefers_kept(const struct wire_operation *takeover,
+			      const struct jaco_kept_files *kept)
+{
+	return kept->n > 0 && (!takeover || (!jaco_operation_has_open_loss(takeover) &&
+					     takeover->started < kept->v[kept->n - 1].record->id));
+}
+
 int loss_export(struct cli *cli, struct jaco_err *err)
 {
 	const char *path = cli_opt_of(cli, "output", true);
+	jaco_auto(jaco_view) struct jaco_view view = {.n = 0};
 	const struct wire_operation *takeover;
+	struct jaco_kept_files kept;
+	bool is_file, is_kept;
 	int fd, rc;
 
 	if (!path)
 		return jaco_err_set(err, JACO_VALIDATION_FAILED, "add --output FILE.tar");
-	takeover = loss_find_takeover(cli, err);
-	if (!takeover)
+	if (kept_export_list(cli, &view, &kept, err) < 0)
 		return jaco_err_pass(err);
-	if (jaco_str_eq(path, "-"))
-		return loss_copy_archive(cli, takeover, STDOUT_FILENO, err);
-	fd = stream_create_output(path, err);
+	takeover = loss_find_takeover(cli, err);
+	is_kept = loss_prefers_kept(takeover, &kept);
+	if (!takeover && !is_kept)
+		return jaco_err_pass(err);
+	jaco_err_clear(err);
+	is_file = !jaco_str_eq(path, "-");
+	fd = is_file ? stream_create_output(path, err) : STDOUT_FILENO;
 	if (fd < 0)
 		return fd;
-	rc = stream_close_output(fd, path, loss_copy_archive(cli, takeover, fd, err), err);
-	if (rc >= 0)
+	rc = is_kept ? kept_export_write(cli, &kept, loss_write, &fd, err)
+		     : loss_copy_archive(cli, takeover, fd, err);
+	if (!is_file || stream_close_output(fd, path, rc, err) < 0)
+		return is_file ? jaco_err_pass(err) : rc;
+	if (is_kept)
+		out_say(cli,
+			"wrote %s, with a directory for each removed container. "
+			"Unpack it as root, to keep the owners",
+			path);
+	else
 		out_say(cli,
 			"wrote %s. missing/ has the files that only %s has. changed/ has its "
 			"versions of others, which may be older than those in use. "
 			"Unpack it as root, to keep the owners",
 			path, takeover->from_node);
-	return rc;
+	return 0;
 }
 
 /* --- open --- */

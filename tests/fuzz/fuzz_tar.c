@@ -7,6 +7,8 @@
 #include "daemons/runtimed/engine/owners.h"
 #include "daemons/runtimed/image/inventory.h"
 #include "daemons/runtimed/image/splice.h"
+#include "daemons/runtimed/outside/sieve.h"
+#include "daemons/runtimed/outside/written.h"
 #include "libjaco/base/assert.h"
 #include "libjaco/model/image_filter.h"
 
@@ -121,6 +123,29 @@ static bool find_damage(struct input in, size_t step, struct jaco_buf *out)
 	return is_intact;
 }
 
+static bool admit_data(void *ctx, const struct sieve_entry *entry)
+{
+	written_add(ctx, entry->path, entry->kind != SIEVE_DIRECTORY);
+	return written_is_data(entry->path);
+}
+
+/* Its names also serve as the engine's list of changes. */
+static bool sift_data(struct input in, size_t step, struct jaco_buf *out)
+{
+	struct written written = {.n = 0};
+	struct sieve sieve = {.base = "", .admit = admit_data, .ctx = &written};
+	struct jaco_err err = JACO_ERR_INIT;
+
+	for (size_t at = 0; at < in.n && !err.code; at += step)
+		(void)sieve_feed(&sieve, in.data + at, JACO_MIN(step, in.n - at), out, &err);
+	JACO_ASSERT(out->n <= in.n && out->n == sieve.n_passed);
+	JACO_ASSERT(sieve.n_whole <= out->n && sieve.n_whole % JACO_TAR_BLOCK == 0);
+	written_select(&written, &(struct jaco_strings){.n = 0});
+	written_fini(&written);
+	sieve_fini(&sieve);
+	return !err.code;
+}
+
 /* The id is that of the first file.  The index has no tag, and a reader that knows pax and long
  * names finds a complete archive. */
 static bool verify_image(struct input in, size_t step, struct jaco_buf *out)
@@ -149,8 +174,8 @@ static bool verify_image(struct input in, size_t step, struct jaco_buf *out)
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t n)
 {
-	static filter_fn *const filters[] = {map_owners, drop_layers, splice_halves, verify_image,
-					     find_damage};
+	static filter_fn *const filters[] = {map_owners,   drop_layers, splice_halves,
+					     verify_image, find_damage, sift_data};
 	struct input in = {.data = data, .n = n};
 
 	(void)read_entries(in);

@@ -246,6 +246,7 @@ void redact_obs_replica(void *record, struct jaco_arena *arena)
 		gen->fault = NULL;
 		gen->diagnosis = NULL;
 		gen->look = NULL;
+		gen->outside.n = 0;
 		hide_words(&gen->not_followed);
 		redact_image(&gen->image);
 		hide_words(&gen->content);

@@ -6,6 +6,7 @@
 
 #include <string.h>
 
+#include "libjaco/base/path.h"
 #include "libjaco/daemon/keys.h"
 #include "libjaco/model/manifest/data/mounts.h"
 #include "libjaco/model/manifest/data/pieces.h"
@@ -159,6 +160,26 @@ static bool mounts_is_unseen_part(const struct mount_plan *plan, const struct ja
 	       !jaco_copies_locate(plan->copies, NULL, use->place);
 }
 
+/* Has a node reported files of the running service where it gets the volume? */
+static bool mounts_takes_files(const struct mount_plan *plan, const struct jaco_use *use)
+{
+	const char *name = plan->now->deployment, *service = use->service->name;
+	const char *prefix = jaco_keys_obs_replica(
+		plan->arena, jaco_arena_printf(plan->arena, "%s-%s-", name, service));
+
+	JACO_VIEW_FOREACH_RECORD(plan->apply->facts->view, prefix, wire_obs_replica, seen) {
+		const struct wire_obs_gen *gen =
+			seen->generations.n ? &seen->generations.v[seen->generations.n - 1] : NULL;
+
+		for (size_t i = 0; gen && i < gen->outside.n; i++)
+			if (jaco_str_eq(seen->deployment, name) &&
+			    jaco_str_eq(seen->service, service) &&
+			    jaco_path_is_below(gen->outside.v[i].path, use->mount->target))
+				return plan->now->is_protected;
+	}
+	return false;
+}
+
 static const char *mounts_describe_data(struct mount_plan *plan, const struct jaco_use *use)
 {
 	const struct jaco_volume *volume = mounts_find_declared(plan, use);
@@ -185,6 +206,8 @@ static const char *mounts_describe_data(struct mount_plan *plan, const struct ja
 		state = "used as it is";
 	else if (use->mount->directory && use->mount->directory->seed)
 		state = "starts with its files from Git";
+	else if (volume && mounts_takes_files(plan, use))
+		state = "starts with the files of the container";
 	if (!node)
 		node = mounts_describe_node(plan, user ? user : use->service);
 	return jaco_arena_printf(plan->arena, "data, %s %s", state,

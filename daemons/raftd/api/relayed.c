@@ -16,6 +16,7 @@
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/keys.h"
 #include "libjaco/model/ids.h"
+#include "libjaco/rules/kept_files.h"
 #include "libjaco/rules/operation.h"
 
 static void relayed_on_audited(struct raftd *raftd, struct jaco_call *call, uint64_t revision,
@@ -91,6 +92,26 @@ static int relayed_check_former(const struct api_facts *facts, const struct jaco
 	return node_path_check_volume(facts, call, data, err);
 }
 
+/* The files of a container need no more rights than a command in it. */
+static int relayed_audit_kept(struct raftd *raftd, struct jaco_call *call,
+			      const struct api_facts *facts, const struct wire_volume_former *req,
+			      struct jaco_err *err)
+{
+	struct jaco_kept_files all = jaco_kept_files_list(
+		facts->view, jaco_keys_find_deployment(facts->view, req->deployment), NULL,
+		call->arena);
+
+	for (size_t i = 0; i < all.n; i++)
+		if (all.v[i].record->id == req->id && jaco_str_eq(all.v[i].node, req->node))
+			return relayed_audit(raftd, call, JACO_AUDIT_EXEC,
+					     (const char *const[]){"deployment", req->deployment,
+								   "node", req->node,
+								   "read_old_copy",
+								   all.v[i].record->service, NULL},
+					     err);
+	return jaco_err_set(err, JACO_PATH_NOT_FOUND, "there is no such loss");
+}
+
 static int relayed_audit_former(struct raftd *raftd, struct jaco_call *call, const void *request,
 				struct jaco_err *err)
 {
@@ -103,7 +124,7 @@ static int relayed_audit_former(struct raftd *raftd, struct jaco_call *call, con
 	takeover = jaco_view_get(facts->view,
 				 jaco_operation_key(req->deployment, req->id, call->arena));
 	if (!takeover)
-		return jaco_err_set(err, JACO_PATH_NOT_FOUND, "there is no such loss");
+		return relayed_audit_kept(raftd, call, facts, req, err);
 	for (size_t i = 0; i < takeover->volumes.n; i++)
 		if (relayed_check_former(facts, call, req->deployment, takeover->volumes.v[i].from,
 					 err) < 0)

@@ -61,6 +61,8 @@ struct engine_call {
 		void (*container)(void *ctx, const struct engine_container *c);
 		void (*network)(void *ctx, const struct engine_network *net);
 		engine_volume_fn *volume;
+		engine_change_fn *change;
+		void (*time)(void *ctx, int64_t ms);
 		void (*compose)(void *ctx, const char *name, const char *project,
 				const char *volume, bool is_stack, const char *device);
 		void (*user)(void *ctx, const char *volume, const char *container);

@@ -116,6 +116,18 @@ struct engine_call *engine_container_export(struct engine *engine, const char *i
 					    void (*on_data)(void *ctx, const void *data, size_t n),
 					    engine_done_fn *done, void *ctx);
 
+/* List the files and directories that the container has added or modified outside its mounts
+ * (docker diff).  The engine may compare all files of the image for that. */
+typedef void engine_change_fn(void *ctx, const char *path, bool is_added);
+struct engine_call *engine_container_changes(struct engine *engine, const char *id,
+					     engine_change_fn *each, engine_done_fn *done,
+					     void *ctx);
+
+/* Call @each if @path is a regular file.  Errors: PATH_NOT_FOUND. */
+struct engine_call *engine_container_stat(struct engine *engine, const char *id, const char *path,
+					  void (*each)(void *ctx, int64_t modified_ms),
+					  engine_done_fn *done, void *ctx);
+
 /* The desired configuration of a JACO network in the engine. */
 struct engine_network_spec {
 	const char *cluster_id, *deployment, *network;
@@ -301,6 +313,10 @@ struct engine_call *engine_flush(struct engine *engine, engine_done_fn *done, vo
 
 /* The same without a separate disk of volumes, whose failure must not block any image. */
 struct engine_call *engine_flush_images(struct engine *engine, engine_done_fn *done, void *ctx);
+
+/* Write the content of the file at @path to disk. */
+struct engine_call *engine_flush_content(struct engine *engine, const char *path,
+					 engine_done_fn *done, void *ctx);
 
 /* jaco_fs_replace() for a private file, without blocking the loop. */
 struct engine_call *engine_flush_file(struct engine *engine, const char *path,

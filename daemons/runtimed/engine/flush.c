@@ -55,6 +55,14 @@ static int flush_file(const struct flush *flush, struct jaco_err *err)
 	return jaco_fs_replace(flush->path, flush->text.data, flush->text.n, 0600, err);
 }
 
+static int flush_content(const struct flush *flush, struct jaco_err *err)
+{
+	jaco_auto(jaco_fd) int fd = open(flush->path, O_RDONLY | O_CLOEXEC);
+
+	return fd < 0 || fsync(fd) < 0 ? jaco_err_errno(err, "cannot flush %s to disk", flush->path)
+				       : 0;
+}
+
 static void flush_release(struct flush *flush)
 {
 	if (atomic_fetch_sub(&flush->n_owners, 1) > 1)
@@ -141,6 +149,16 @@ struct engine_call *engine_flush(struct engine *engine, engine_done_fn *done, vo
 struct engine_call *engine_flush_images(struct engine *engine, engine_done_fn *done, void *ctx)
 {
 	return flush_begin(engine, flush_new_for_disks(engine, NULL), done, ctx);
+}
+
+struct engine_call *engine_flush_content(struct engine *engine, const char *path,
+					 engine_done_fn *done, void *ctx)
+{
+	struct flush *flush = jaco_alloc(sizeof(*flush));
+
+	flush->work = flush_content;
+	(void)jaco_str_copy(flush->path, sizeof(flush->path), path);
+	return flush_begin(engine, flush, done, ctx);
 }
 
 struct engine_call *engine_flush_file(struct engine *engine, const char *path,

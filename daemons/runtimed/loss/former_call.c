@@ -1,17 +1,23 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "daemons/runtimed/loss/former_call.h"
 
+#include <unistd.h>
+
 #include "daemons/runtimed/image/disk.h"
 #include "daemons/runtimed/loss/comparison.h"
 #include "daemons/runtimed/operation/relay.h"
+#include "daemons/runtimed/outside/kept.h"
 #include "daemons/runtimed/volume/transfer.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/keys.h"
+#include "libjaco/io/sock.h"
 #include "libjaco/model/name.h"
 #include "libjaco/rules/operation.h"
 
-#define CALLS_MAX 16
+#define CALLS_MAX   16
+#define PIECE_BYTES 65536
+#define QUEUED_MAX  (512u << 10)
 
 struct former_call {
 	struct jaco_life life;
@@ -26,6 +32,9 @@ struct former_call {
 	const char *volume;
 	struct transfer *transfer;
 	struct jaco_timer room;
+
+	int fd; /* of kept files, or -1 */
+	struct jaco_timer read;
 };
 
 static const struct wire_operation *former_call_find(const struct runtimed *rt,
@@ -43,6 +52,7 @@ static void former_call_end(void *ctx, const struct jaco_err *err)
 	relay_out_finish(&own->out, err);
 	comparison_end(&own->comparison);
 	copier_end(own->copier);
+	jaco_fd_close(&own->fd);
 	transfer_end(own->transfer, false, NULL, NULL);
 	LIST_REMOVE(own, link);
 	jaco_life_end(&own->life);
@@ -84,6 +94,7 @@ static struct former_call *former_call_new(struct runtimed *rt, struct jaco_call
 	}
 	own = jaco_alloc(sizeof(*own));
 	own->rt = rt;
+	own->fd = -1;
 	jaco_life_begin(&own->life, rt->loop, jaco_life_free);
 	relay_out_init(&own->out, &own->life);
 	own->out.call = call;
@@ -183,14 +194,56 @@ static int former_call_duplicate(struct runtimed *rt, struct jaco_call *call,
 	return 0;
 }
 
+/* --- the files of a removed container --- */
+
+static void former_call_on_read(struct jaco_timer *timer, void *ctx)
+{
+	struct former_call *own = ctx;
+	struct jaco_err err = JACO_ERR_INIT;
+	char data[PIECE_BYTES];
+
+	for (size_t sent = 0; sent < QUEUED_MAX && jaco_call_queued(own->out.call) < QUEUED_MAX;) {
+		ssize_t n = read(own->fd, data, sizeof(data));
+
+		if (n < 0)
+			(void)jaco_err_errno(&err, "cannot read the kept files");
+		if (n <= 0 || relay_out_send(&own->out, data, (size_t)n, &err) < 0) {
+			former_call_end(own, n ? &err : NULL);
+			return;
+		}
+		sent += (size_t)n;
+	}
+	jaco_timer_arm(timer, 2);
+}
+
+static int former_call_send_kept(struct runtimed *rt, struct jaco_call *call, int take_fd,
+				 struct jaco_err *err)
+{
+	struct former_call *own = former_call_new(rt, call, err);
+
+	if (!own) {
+		jaco_fd_close(&take_fd);
+		return jaco_err_pass(err);
+	}
+	own->fd = take_fd;
+	jaco_life_timer(&own->life, &own->read, former_call_on_read, own);
+	jaco_timer_arm(&own->read, 0);
+	return 0;
+}
+
 int runtimed_on_volume_former(struct runtimed *rt, struct jaco_call *call,
 			      const struct wire_volume_former *req, struct jaco_err *err)
 {
 	const struct wire_operation *takeover =
 		former_call_find(rt, call, req->deployment, req->id);
 	struct former_call *own;
+	int fd = takeover || req->owner
+			 ? -1
+			 : kept_open_archive(rt, req->deployment, req->id, &JACO_ERR_INIT);
 	const char *node;
 
+	if (fd >= 0)
+		return former_call_send_kept(rt, call, fd, err);
 	if (former_check(rt, takeover, err) < 0)
 		return jaco_err_pass(err);
 	if (req->index >= takeover->volumes.n)

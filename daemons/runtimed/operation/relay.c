@@ -40,7 +40,7 @@ int relay_out_send(struct relay_out *out, const void *data, size_t n, struct jac
 	JACO_SET(&piece, volume_piece, frozen_ms, (uint32_t)out->frozen_ms);
 	if (jaco_call_event(out->call, runtimed_volume_send, &piece, err) < 0)
 		return jaco_err_pass(err);
-	if (jaco_call_queued(out->call) > WATER_HIGH) {
+	if (out->copier && jaco_call_queued(out->call) > WATER_HIGH) {
 		copier_pause(out->copier, true);
 		jaco_timer_arm_if_idle(&out->poll, OUT_POLL_MS);
 	}

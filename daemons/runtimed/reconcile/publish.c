@@ -11,6 +11,8 @@
 #include "daemons/runtimed/image/content.h"
 #include "daemons/runtimed/image/disk.h"
 #include "daemons/runtimed/image/follow.h"
+#include "daemons/runtimed/outside/kept.h"
+#include "daemons/runtimed/outside/look.h"
 #include "daemons/runtimed/slot/budget.h"
 #include "daemons/runtimed/slot/cgroup.h"
 #include "daemons/runtimed/slot/diagnose.h"
@@ -147,6 +149,7 @@ static void fill_gen(const struct slot *slot, struct addresses *a, struct wire_o
 	gen->stray = is_up && slot->stray.is_found;
 	content_fill(slot, gen);
 	follow_fill(slot, gen);
+	look_fill(slot, gen);
 	if (is_up && slot->c.is_inspected)
 		gen->started = (uint64_t)slot->c.started_ms;
 	if (!is_up && slot->c.is_inspected && slot->c.finished_ms > 0) {
@@ -228,6 +231,7 @@ void publish_engine(struct runtimed *rt)
 	}
 	record.logs = jaco_faults_export(log_export_problem(rt), &record.logs_fault, &arena);
 	unsaved_fill(rt, &record, &arena);
+	kept_fill(rt, &record, &arena);
 	record.image_came = (uint64_t)rt->last_upload_ms;
 	record.since = rt->is_engine_up ? 0 : (uint64_t)rt->engine_lost_wall_ms;
 	if (record.message && !record.message[0])

@@ -29,6 +29,8 @@
 #include "daemons/runtimed/oneoff/once.h"
 #include "daemons/runtimed/operation/move_send.h"
 #include "daemons/runtimed/operation/operation.h"
+#include "daemons/runtimed/outside/kept.h"
+#include "daemons/runtimed/outside/look.h"
 #include "daemons/runtimed/prepare/files.h"
 #include "daemons/runtimed/prepare/gate.h"
 #include "daemons/runtimed/prepare/namespace.h"
@@ -697,6 +699,8 @@ static void reconcile_visit(struct slot *slot, const struct gate_state *gate, in
 	wake = JACO_MIN(wake, follow_check(slot, now));
 	due = stray_check(slot, now);
 	wake = JACO_MIN(wake, due);
+	due = look_check(slot, now);
+	wake = JACO_MIN(wake, due);
 	due = change_check(slot, now);
 	wake = JACO_MIN(wake, due);
 	if (slot->has_health_begun && !slot->probe && slot->r.health.next_ms > now)
@@ -774,6 +778,8 @@ void reconcile(struct runtimed *rt)
 	due = volumes_sweep(rt, now);
 	wake = JACO_MIN(wake, due);
 	due = sent_keep_copies(rt, !jaco_changes_is_empty(&changes));
+	wake = JACO_MIN(wake, due);
+	due = kept_sweep(rt, now);
 	wake = JACO_MIN(wake, due);
 	update_sweep(rt);
 	seed_sweep(rt, false);

@@ -23,6 +23,7 @@
 #include "daemons/runtimed/image/put.h"
 #include "daemons/runtimed/operation/move_send.h"
 #include "daemons/runtimed/operation/operation.h"
+#include "daemons/runtimed/outside/kept.h"
 #include "daemons/runtimed/prepare/gate.h"
 #include "daemons/runtimed/prepare/net.h"
 #include "daemons/runtimed/reconcile/observe.h"
@@ -172,6 +173,7 @@ int runtimed_open(struct runtimed *rt, struct jaco_daemon *daemon, struct jaco_e
 	jaco_client_open(&rt->ipamd, rt->loop, path, NULL, NULL);
 	rt->has_ipamd = true;
 	memory_open(rt);
+	kept_open(rt);
 	stale_open(rt);
 	resume_open(rt);
 	standby_open(rt);
@@ -208,6 +210,7 @@ void runtimed_cleanup(struct runtimed *rt)
 	observe_stop(rt);
 	while (!TAILQ_EMPTY(&rt->slots))
 		slot_end(TAILQ_FIRST(&rt->slots));
+	kept_close(rt);
 	net_fini(rt);
 	image_fini(rt);
 	layers_fini(rt);

@@ -11,6 +11,8 @@
 #include "daemons/runtimed/image/disk.h"
 #include "daemons/runtimed/image/pull.h"
 #include "daemons/runtimed/oneoff/once.h"
+#include "daemons/runtimed/outside/carry.h"
+#include "daemons/runtimed/outside/keep.h"
 #include "daemons/runtimed/prepare/files.h"
 #include "daemons/runtimed/prepare/net.h"
 #include "daemons/runtimed/reconcile/container.h"
@@ -243,14 +245,21 @@ static void step_on_inspected(void *ctx, const struct engine_container *c,
 		outcome_none(slot);
 }
 
-static void step_start(struct slot *slot)
+static void step_on_carried(struct slot *slot)
 {
-	CHAOS(container_start);
-	if (change_is_first_start(slot))
+	if (slot->intent != PLAN_RUN || !slot->has_container || !slot->service)
+		outcome_none(slot);
+	else if (change_is_first_start(slot))
 		slot->call = engine_container_inspect(slot->rt->engine, slot->c.id,
 						      step_on_inspected, slot);
 	else
 		step_fetch_and_start(slot);
+}
+
+static void step_start(struct slot *slot)
+{
+	CHAOS(container_start);
+	carry_begin(slot, step_on_carried);
 }
 
 /* --- new secrets --- */
@@ -341,6 +350,14 @@ static void step_send_delete(struct slot *slot)
 	slot->call = engine_container_remove(slot->rt->engine, slot->c.id, step_on_deleted, slot);
 }
 
+static void step_on_kept(struct slot *slot, bool is_done)
+{
+	if (is_done)
+		log_archive_save(slot, step_send_delete);
+	else
+		outcome_none(slot);
+}
+
 static void step_on_released(void *ctx, const void *reply, const struct jaco_err *err)
 {
 	/* If the release is lost, ipamd's own sweep frees the leases of removed replicas. */
@@ -373,6 +390,8 @@ bool steps_begin(struct slot *slot, enum plan_step step)
 	if ((step == PLAN_CREATE || step == PLAN_START) && disk_is_info_pending(rt))
 		return false;
 	if (step == PLAN_START && !watchdog_allows_start(slot))
+		return false;
+	if (step == PLAN_DELETE && carry_needs(slot))
 		return false;
 	if (!slot_step_begins(slot, step))
 		return false;
@@ -423,7 +442,7 @@ bool steps_begin(struct slot *slot, enum plan_step step)
 		step_stop(slot);
 		break;
 	case PLAN_DELETE:
-		log_archive_save(slot, step_send_delete);
+		keep_begin(slot, step_on_kept);
 		break;
 	case PLAN_FORGET:
 		slot->busy = PLAN_NOTHING;

@@ -46,6 +46,7 @@ static bool read_item(const json_t *entry, struct memory_item *out)
 	*out = (struct memory_item){
 		.generation = (uint32_t)json_integer_value(json_object_get(entry, "generation")),
 		.started_ms = json_integer_value(json_object_get(entry, "started_ms")),
+		.ready_ms = json_integer_value(json_object_get(entry, "ready_ms")),
 		.is_good = json_is_true(json_object_get(entry, "good")),
 		.is_exhausted = json_is_true(json_object_get(entry, "exhausted")),
 		.has_ended = json_is_true(json_object_get(entry, "ended")),
@@ -140,15 +141,15 @@ static void load(struct memory *memory)
 
 static json_t *item_json(const struct memory_item *item)
 {
-	return json_pack("{s:s, s:I, s:s, s:s, s:I, s:b, s:b, s:b, s:b, s:b, s:I, s:I, s:I, s:I}",
-			 "id", item->id, "generation", (json_int_t)item->generation, "container",
-			 item->container, "group", item->group, "started_ms",
-			 (json_int_t)item->started_ms, "good", item->is_good, "exhausted",
-			 item->is_exhausted, "ended", item->has_ended, "cut", item->is_cut_short,
-			 "stopped", item->has_stop, "restarts", (json_int_t)item->restarts,
-			 "backoff", (json_int_t)item->backoff_count, "answered",
-			 (json_int_t)item->answered, /* unknown: -1 */
-			 "logged_ns", (json_int_t)item->logged_ns);
+	return json_pack(
+		"{s:s, s:I, s:s, s:s, s:I, s:b, s:b, s:b, s:b, s:b, s:I, s:I, s:I, s:I, s:I}", "id",
+		item->id, "generation", (json_int_t)item->generation, "container", item->container,
+		"group", item->group, "started_ms", (json_int_t)item->started_ms, "good",
+		item->is_good, "exhausted", item->is_exhausted, "ended", item->has_ended, "cut",
+		item->is_cut_short, "stopped", item->has_stop, "restarts",
+		(json_int_t)item->restarts, "backoff", (json_int_t)item->backoff_count, "answered",
+		(json_int_t)item->answered, /* unknown: -1 */
+		"logged_ns", (json_int_t)item->logged_ns, "ready_ms", (json_int_t)item->ready_ms);
 }
 
 /* Of a container that the engine has not described to us yet we know what an earlier life knew:
@@ -159,6 +160,7 @@ static struct memory_item memory_item_of(const struct slot *slot)
 		slot->is_listed ? memory_find(slot->rt, slot->id, slot->generation) : NULL;
 	struct memory_item item = {.generation = slot->generation,
 				   .started_ms = slot->c.started_ms,
+				   .ready_ms = slot->ready_ms,
 				   .is_good = slot->r.health.verdict == HEALTH_GOOD &&
 					      slot->has_container && slot->c.is_inspected,
 				   .is_exhausted = slot->r.is_exhausted,
@@ -182,6 +184,7 @@ static struct memory_item memory_item_of(const struct slot *slot)
 static uint64_t memory_hash(const struct memory_item *item)
 {
 	const uint64_t numbers[] = {(uint64_t)item->started_ms,
+				    (uint64_t)item->ready_ms,
 				    item->is_good,
 				    item->is_exhausted,
 				    item->has_ended,

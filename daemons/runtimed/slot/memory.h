@@ -25,6 +25,7 @@ struct memory_item {
 	bool has_stop;     /* by somebody else, stopped.h */
 	uint32_t restarts, backoff_count;
 	uint64_t answered; /* the last apply that found no other image under the name */
+	int64_t ready_ms;
 	uint64_t logged_ns; /* as in the slot */
 };
 

@@ -67,6 +67,8 @@ static void slot_cancel_all(struct slot *slot)
 	diagnose_end(slot);
 	stray_end(slot);
 	port_watch_end(slot);
+	if (slot->end_outside)
+		slot->end_outside(slot);
 	engine_cancel(slot->call);
 	engine_cancel(slot->inspect);
 	engine_cancel(slot->output_call);

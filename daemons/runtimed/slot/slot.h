@@ -206,6 +206,9 @@ struct slot {
 	uint64_t logged_ns; /* wall: log lines up to here were sent to otlp_endpoint; 0: disabled */
 	struct slot_hooks hooks;
 	struct slot_expected expected;
+	struct outside *outside; /* outside/outside.h; NULL before its first visit */
+	void (*end_outside)(struct slot *slot);
+	int64_t ready_ms; /* wall: when its container was first healthy; 0: not known */
 
 	/* work in progress */
 	enum plan_step busy;

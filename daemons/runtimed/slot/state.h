@@ -135,6 +135,8 @@ struct runtimed {
 	TAILQ_HEAD(, change) changes;
 	TAILQ_HEAD(, unpack) unpacks;
 	TAILQ_HEAD(, seed) seeds;
+	struct kept *kept;       /* outside/kept.h */
+	bool is_looking_outside; /* outside/look.h */
 	TAILQ_HEAD(, move_send) move_sends;
 	struct stale stale;
 	struct resume *resume; /* NULL: this node obeys its fences */

@@ -166,6 +166,8 @@ void jaco_conditions_deployment_add(struct jaco_conditions *list,
 void jaco_conditions_operation_add(struct jaco_conditions *list,
 				   const struct wire_deployment *record);
 void jaco_conditions_loss_add(struct jaco_conditions *list, const struct wire_deployment *record);
+void jaco_conditions_outside_add(struct jaco_conditions *list,
+				 const struct wire_deployment *record);
 void jaco_conditions_spread_add(struct jaco_conditions *list, const struct wire_deployment *record);
 void jaco_conditions_certificate_add(struct jaco_conditions *list, const char *deployment);
 void jaco_conditions_dashboard_add(struct jaco_conditions *list);

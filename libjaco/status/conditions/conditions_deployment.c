@@ -46,6 +46,7 @@ void jaco_conditions_deployment_add(struct jaco_conditions *list,
 	jaco_conditions_slow_add(list, record->name);
 	jaco_conditions_operation_add(list, record);
 	jaco_conditions_loss_add(list, record);
+	jaco_conditions_outside_add(list, record);
 	jaco_conditions_spread_add(list, record);
 	if (record->stopped)
 		jaco_conditions_item_add(list, JACO_CONDITIONS_STOPPED, NULL, record->name, "", 0)

@@ -39,6 +39,8 @@ def lose_writes(c):
     for name in "shop", "idle":
         wait_for("a copy", lambda: datetime.datetime.fromisoformat(standby(c.n1, name)["copied"]).timestamp() > written)
     container = c.n3.containers(jaco__replica_id="shop-web-0")[0]["Id"]
+    wait_for("the next second", lambda: time.time() > written + 1.1)     # archives have times in whole seconds
+    assert c.n3.exec(container, "sh", "-c", "busybox mkdir /stash; echo stray >/stash/upload")[0] == 0
     for host in c.n1, c.n2:
         host.pause("runtimed")
     assert c.n3.exec(container, "sh", "-c", "echo new | busybox tee /uploads/late /uploads/edited /pages/late")[0] == 0
@@ -104,6 +106,14 @@ def test_export_brings_the_lost_files_back(cluster):
     sh("sh", "-c", 'tar -C "$0" -c . | "$@"', host.dir + "/missing/uploads",
        *host.enter(JACO, "--root", host.root, "cp", "-", "shop/web:/uploads"))
     assert inside(host, "shop", "cd /uploads; cat late; busybox stat -c %u . late").split() == ["new", "70", "71"]
+
+
+def test_files_outside_the_volumes_are_kept_once_the_node_is_back(cluster):
+    host = cluster.n1
+    note = wait_for("the note", lambda: host.condition("container_files_kept", "shop"))
+    *command, name = advised(note, "jaco loss export")[1:]
+    host.do(*command, host.dir + "/" + name)
+    assert sh("tar", "-xOf", host.dir + "/" + name).split() == ["stray"]
 
 
 def test_removal_is_advised_only_after_the_dismissal(cluster):

@@ -413,6 +413,14 @@ struct engine_call *engine_volume_remove(struct engine *engine, const char *name
 	return call;
 }
 
+/* Its containers write only to their mounts. */
+struct engine_call *engine_container_changes(struct engine *engine, const char *id,
+					     engine_change_fn *each, engine_done_fn *done,
+					     void *ctx)
+{
+	return request_plain(engine, 0, request_succeed, id, done, ctx);
+}
+
 /* The model has marks instead of files, so a command cannot look into a container. */
 int channel_open_separate(struct channel *channel, struct cli *cli,
 			  const struct wire_exec_open *open, struct jaco_err *err)

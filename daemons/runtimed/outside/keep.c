@@ -1,0 +1,323 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * The files come from an export of the whole container.  To read single paths, the engine would
+ * mount its volumes and files again, and create those that a switch or a reboot has removed. */
+#include "daemons/runtimed/outside/keep.h"
+
+#include <unistd.h>
+
+#include "daemons/runtimed/outside/kept.h"
+#include "daemons/runtimed/outside/outside.h"
+#include "libjaco/base/mem.h"
+#include "libjaco/base/str.h"
+#include "libjaco/daemon/keys.h"
+#include "libjaco/io/sock.h"
+#include "libjaco/wire/records.h"
+
+#define TURN_MS      100
+#define PATIENCE_MS  30000
+#define RETRY_MS     5000
+#define SILENCE_MS   600000 /* Podman packs the whole export before it sends it */
+#define ATTEMPTS_MAX 4
+#define PROBLEM_MAX  200 /* as in kept_files */
+
+struct keep {
+	struct written written; /* first, for outside_on_change() */
+	struct jaco_life life;
+	struct outside *outside;
+	struct runtimed *rt;
+	void (*then)(struct slot *slot, bool is_done);
+	struct engine_call *call;
+	struct jaco_timer turn, retry, silence;
+	bool is_unlisted; /* the engine gave no list, so only names and times decide */
+	bool is_writing;
+	int64_t patient_ms; /* monotonic: until then, a successor may start first */
+	int fd;
+	struct sieve sieve;
+	uint64_t n_files, n_dropped, n_late;
+};
+
+static void keep_on_over(struct jaco_life *life)
+{
+	struct keep *keep = JACO_CONTAINER_OF(life, struct keep, life);
+
+	written_fini(&keep->written);
+	sieve_fini(&keep->sieve);
+	jaco_free(keep);
+}
+
+static void keep_stop(struct keep *keep)
+{
+	engine_cancel(keep->call);
+	keep->call = NULL;
+	jaco_timer_disarm(&keep->silence);
+	jaco_fd_close(&keep->fd);
+	if (keep->is_writing)
+		kept_end(keep->rt);
+	keep->is_writing = false;
+}
+
+static void keep_free(void *task)
+{
+	struct keep *keep = task;
+
+	keep_stop(keep);
+	jaco_life_end(&keep->life);
+}
+
+static void keep_finish(struct keep *keep, bool is_done)
+{
+	keep->outside->is_kept = is_done;
+	outside_end_task(keep->outside);
+	keep->then(keep->outside->slot, is_done);
+}
+
+static void keep_on_retry(struct jaco_timer *timer, void *ctx)
+{
+	keep_finish(ctx, false);
+}
+
+/* True if another attempt follows.  An engine that is away uses none up: it removes nothing. */
+static bool keep_retries(struct keep *keep, const struct jaco_err *err)
+{
+	struct outside *outside = keep->outside;
+
+	if (!outside->slot->has_container ||
+	    (keep->rt->is_engine_up && ++outside->n_failures >= ATTEMPTS_MAX))
+		return false;
+	JACO_LOG_FAILURE(JACO_LOG_WARNING, "cannot keep the files of a container, trying again",
+			 err, KV_STR(replica, outside->slot->id));
+	keep_stop(keep);
+	jaco_timer_arm(&keep->retry, RETRY_MS);
+	return true;
+}
+
+static void keep_on_committed(void *ctx, const struct jaco_err *err)
+{
+	struct keep *keep = ctx;
+	const char *replica = keep->outside->slot->id;
+
+	if (err && keep_retries(keep, err))
+		return;
+	if (err)
+		JACO_LOG_FAILURE(JACO_LOG_ERR, "cannot keep the files of a container", err,
+				 KV_STR(replica, replica));
+	else
+		jaco_log_notice("kept the files outside the volumes of a container for a week",
+				KV_STR(replica, replica), KV_INT(count, keep->n_files));
+	keep_finish(keep, true);
+}
+
+/* End the archive after its last complete entry.  @why: there would have been more. */
+static void keep_commit(struct keep *keep, const struct jaco_err *why)
+{
+	const struct slot *slot = keep->outside->slot;
+	const struct wire_deployment *owner =
+		jaco_keys_find_deployment(keep->rt->view, slot->deployment);
+	struct wire_outside_directory directories[WRITTEN_NAMED];
+	char problem[PROBLEM_MAX + 1];
+	struct jaco_err err = JACO_ERR_INIT;
+	struct wire_kept_files record = {
+		.deployment = slot->deployment,
+		.created = owner ? owner->created : 0,
+		.service = slot->service_name,
+		.files = keep->n_files -
+			 (keep->n_files && keep->sieve.n_passed > keep->sieve.n_whole),
+		.bytes = keep->sieve.n_whole + 2 * JACO_TAR_BLOCK,
+		.directories = {directories,
+				JACO_MIN(keep->written.n_directories, (size_t)WRITTEN_NAMED)},
+		.dropped = keep->n_dropped,
+		.problem = why ? problem : NULL};
+
+	for (size_t i = 0; i < record.directories.n; i++)
+		directories[i] = (struct wire_outside_directory){
+			.path = keep->written.directories[i].path,
+			.files = keep->written.directories[i].n_files};
+	(void)jaco_str_copy(problem, sizeof(problem), why ? why->text : "");
+	last_output_sanitize(problem);
+	if (ftruncate(keep->fd, (off_t)keep->sieve.n_whole) < 0 ||
+	    ftruncate(keep->fd, (off_t)record.bytes) < 0) {
+		(void)jaco_err_errno(&err, "cannot write the archive");
+		keep_on_committed(keep, &err);
+		return;
+	}
+	kept_commit(keep->rt, &record, keep_on_committed, keep);
+}
+
+static void keep_on_exported(void *ctx, const struct jaco_err *why)
+{
+	struct keep *keep = ctx;
+	struct jaco_err err = JACO_ERR_INIT;
+
+	engine_cancel(keep->call);
+	keep->call = NULL;
+	jaco_timer_disarm(&keep->silence);
+	if (!why && !keep->sieve.is_complete) {
+		jaco_err_set(&err, JACO_DOCKER_ERROR, "the engine's export is incomplete");
+		why = &err;
+	}
+	/* An engine that refuses both the list and the export has lost the container's files. */
+	if (!keep->n_late && (!why || (keep->is_unlisted && why->code == JACO_DOCKER_ERROR)))
+		keep_finish(keep, true);
+	else if (!why || !keep_retries(keep, why))
+		keep_commit(keep, why);
+}
+
+static void keep_on_silence(struct jaco_timer *timer, void *ctx)
+{
+	struct jaco_err err = JACO_ERR_INIT;
+
+	jaco_err_set(&err, JACO_TIMEOUT, "the engine's export has stalled");
+	keep_on_exported(ctx, &err);
+}
+
+static bool keep_wants(const struct keep *keep, const char *path, bool is_late)
+{
+	const struct written_path *known = written_find(&keep->written, path);
+
+	return keep->is_unlisted ? is_late && written_is_data(path) : known && known->is_wanted;
+}
+
+/* One late file keeps all: what the entrypoint wrote may be the key to it. */
+static bool keep_admits(void *ctx, const struct sieve_entry *entry)
+{
+	struct keep *keep = ctx;
+	struct written_starts starts = {.ready_ms = keep->outside->slot->ready_ms};
+	bool is_late = written_is_late(&starts, entry->modified_ms);
+	bool is_file = entry->kind != SIEVE_DIRECTORY, fits;
+
+	if (!keep_wants(keep, entry->path, is_late) ||
+	    (entry->link && !keep_wants(keep, entry->link, is_late)))
+		return false;
+	fits = kept_has_room(keep->rt, keep->sieve.n_passed, keep->sieve.n_passed + entry->bytes);
+	keep->n_late += is_late && entry->kind == SIEVE_FILE;
+	keep->n_files += is_file && fits;
+	keep->n_dropped += is_file && !fits;
+	return fits;
+}
+
+static void keep_on_data(void *ctx, const void *data, size_t n)
+{
+	jaco_auto(jaco_buf) struct jaco_buf out = JACO_BUF_INIT;
+	struct jaco_err err = JACO_ERR_INIT;
+	struct keep *keep = ctx;
+	uint64_t n_whole = keep->sieve.n_whole;
+
+	jaco_timer_arm(&keep->silence, SILENCE_MS);
+	if (sieve_feed(&keep->sieve, data, n, &out, &err) >= 0 &&
+	    (out.n == 0 || jaco_fd_write(keep->fd, out.data, out.n, 0) >= 0))
+		return;
+	if (!err.code)
+		(void)jaco_err_errno(&err, "cannot write the archive");
+	keep->sieve.n_whole = n_whole;
+	keep_on_exported(keep, &err);
+}
+
+/* The export would compete with that start for the disk. */
+static bool keep_has_starting_successor(const struct slot *slot)
+{
+	for (const struct slot *other = slot_first(slot->rt, slot->id); other;
+	     other = other->sibling)
+		if (other != slot && other->intent == PLAN_RUN &&
+		    (other->r.state == JACO_REPLICA_PENDING ||
+		     other->r.state == JACO_REPLICA_STARTING))
+			return true;
+	return false;
+}
+
+static void keep_on_turn(struct jaco_timer *timer, void *ctx)
+{
+	struct jaco_err err = JACO_ERR_INIT;
+	struct keep *keep = ctx;
+
+	if (kept_is_writing(keep->rt) || (runtimed_now(keep->rt) < keep->patient_ms &&
+					  keep_has_starting_successor(keep->outside->slot))) {
+		jaco_timer_arm(timer, TURN_MS);
+		return;
+	}
+	keep->is_writing = true;
+	keep->fd = kept_begin(keep->rt, &err);
+	if (keep->fd < 0) {
+		keep->fd = -1;
+		keep_on_committed(keep, &err);
+		return;
+	}
+	keep->sieve = (struct sieve){.base = "", .admit = keep_admits, .ctx = keep};
+	keep->call = engine_container_export(keep->rt->engine, keep->outside->container,
+					     keep_on_data, keep_on_exported, keep);
+	jaco_timer_arm(&keep->silence, SILENCE_MS);
+}
+
+/* The next step reports it as stopped, which its successor may be waiting for. */
+static void keep_on_killed(void *ctx, const struct jaco_err *err)
+{
+	struct keep *keep = ctx;
+
+	keep->call = NULL;
+	if (!err)
+		keep->outside->slot->c.state = ENGINE_EXITED;
+	keep_finish(keep, false);
+}
+
+static void keep_on_listed(void *ctx, const struct jaco_err *err)
+{
+	struct keep *keep = ctx;
+	struct outside *outside = keep->outside;
+	struct slot *slot = outside->slot;
+
+	keep->call = NULL;
+	if (err && (err->code == JACO_UNAVAILABLE || err->code == JACO_TIMEOUT) &&
+	    keep_retries(keep, err))
+		return;
+	keep->is_unlisted = err && slot->ready_ms;
+	if (!err)
+		outside_select(slot, &keep->written);
+	if (!keep->written.n_files && !keep->is_unlisted) {
+		keep_finish(keep, true);
+	} else if (engine_container_is_up(&slot->c) && !outside->is_killed) {
+		outside->is_killed = slot->is_exit_expected = true;
+		keep->call = engine_container_signal(keep->rt->engine, outside->container, "KILL",
+						     keep_on_killed, keep);
+	} else {
+		jaco_timer_arm(&keep->turn, 0);
+	}
+}
+
+/* Under docker compose, a release loses these files too. */
+static bool keep_is_due(const struct slot *slot)
+{
+	const struct wire_service *service = jaco_records_service(
+		jaco_keys_find_deployment(slot->rt->view, slot->deployment), slot->service_name);
+
+	return outside_is_service(slot) && slot->c.state != ENGINE_CREATED &&
+	       slot->c.state != ENGINE_DEAD &&
+	       (outside_is_protected(slot) ||
+		jaco_str_eq(service->spec_hash, slot->c.labels.spec_hash));
+}
+
+void keep_begin(struct slot *slot, void (*then)(struct slot *slot, bool is_done))
+{
+	struct outside *outside;
+	struct keep *keep;
+
+	outside_end_task(outside_get(slot));
+	outside = outside_get(slot);
+	if (outside->is_kept || !keep_is_due(slot)) {
+		then(slot, true);
+		return;
+	}
+	keep = jaco_alloc(sizeof(*keep));
+	keep->outside = outside;
+	keep->rt = slot->rt;
+	keep->then = then;
+	keep->fd = -1;
+	keep->patient_ms = runtimed_now(slot->rt) + PATIENCE_MS;
+	jaco_life_begin(&keep->life, slot->rt->loop, keep_on_over);
+	jaco_life_timer(&keep->life, &keep->turn, keep_on_turn, keep);
+	jaco_life_timer(&keep->life, &keep->retry, keep_on_retry, keep);
+	jaco_life_timer(&keep->life, &keep->silence, keep_on_silence, keep);
+	keep->call = engine_container_changes(slot->rt->engine, outside->container,
+					      outside_on_change, keep_on_listed, keep);
+	outside->task = keep;
+	outside->end_task = keep_free;
+}

@@ -1,0 +1,39 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * kept.h - stores the archives of removed containers for a week, in the state directory.
+ *
+ * They take at most a tenth of that disk, and never its reserve.  One is written at a time. */
+#pragma once
+
+#include "daemons/runtimed/slot/state.h"
+
+/* Read what earlier processes have kept. */
+void kept_open(struct runtimed *rt);
+void kept_close(struct runtimed *rt);
+
+/* Remove the archives that have expired, and those of deleted deployments.  Returns the next due
+ * time, or INT64_MAX. */
+int64_t kept_sweep(struct runtimed *rt, int64_t now_ms);
+
+void kept_fill(const struct runtimed *rt, struct wire_obs_engine *record, struct jaco_arena *arena);
+
+/* Returns a descriptor for reading.  Errors: PATH_NOT_FOUND. */
+int kept_open_archive(const struct runtimed *rt, const char *deployment, uint64_t id,
+		      struct jaco_err *err);
+
+/* --- a new archive --- */
+
+bool kept_is_writing(const struct runtimed *rt);
+
+/* Returns a descriptor for writing.  kept_end() must follow, also after an error. */
+int kept_begin(struct runtimed *rt, struct jaco_err *err);
+
+/* May it grow to @bytes, of which @written are on the disk already? */
+bool kept_has_room(const struct runtimed *rt, uint64_t written, uint64_t bytes);
+
+/* Flush it, and then the @record that makes it count, which gets its id here. */
+void kept_commit(struct runtimed *rt, const struct wire_kept_files *record, engine_done_fn *done,
+		 void *ctx);
+
+/* Remove it unless the commit has succeeded.  No callback follows. */
+void kept_end(struct runtimed *rt);

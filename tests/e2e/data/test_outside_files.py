@@ -1,0 +1,129 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Files that a container writes outside its volumes: status names them, a restart keeps them, and a new volume gets
+them.  The tests continue from each other."""
+import fcntl
+import json
+import os
+import re
+import tarfile
+import time
+
+import pytest
+
+import lab_cluster
+from conditions import advised
+from lab import Host, wait_for, write_manifest
+from lab_stores import PodmanHost
+
+LONG = "n" * 150
+ROOM = 200000
+START = ("busybox mkdir -p /srv/assets /srv/cache /srv/uploads; busybox chown 70 /srv/uploads; "
+         "busybox touch /srv/assets/a /srv/assets/b /srv/assets/c; exec kit http")
+SCRATCH = "cd /srv; busybox touch cache/a cache/b cache/c app.log app.pid"
+UPLOAD = "cd /srv/uploads; busybox mkdir 2027; for f in a b 2027/%s; do echo upload >$f; done" % LONG
+
+
+def write(host, *mounts):
+    web = {"image": "jaco/test:1", "entrypoint": ["sh", "-c", START], "expose": ["8080"], "stop_signal": "KILL",
+           "volumes": list(mounts)}
+    compose = {"services": {"web": web}, "volumes": {mount.split(":")[0]: {} for mount in mounts}}
+    overlay = {"deployment": "shop", "acme": "off", "protect": True,
+               "services": [{"name": "web", "rollout": {"monitor": "0s"}}]}
+    return write_manifest(host, "shop", json.dumps(compose), json.dumps(overlay))
+
+
+@pytest.fixture(scope="module", params=[Host, PodmanHost], ids=["docker", "podman"])
+def host(request):
+    if os.geteuid() != 0:
+        pytest.skip("needs root: network namespaces and an engine")
+    with open("/run/jaco-test-podman.lock", "w") as lock, pytest.MonkeyPatch.context() as patch:
+        if request.param is PodmanHost:
+            fcntl.flock(lock, fcntl.LOCK_EX)
+        patch.setattr(lab_cluster, "Host", request.param)
+        patch.setenv("JACO_FAULT", "set1000:outside_look_ms,set0:outside_look_cost,set%d:kept_files_bytes" % ROOM)
+        with lab_cluster.Cluster(1, config="") as c:
+            c.n1.apply(write(c.n1))
+            yield c.n1
+
+
+def inside(host, script):
+    return host.do("exec", "shop/web", "--", "sh", "-c", script)
+
+
+def write_late(host, script):
+    """Archives have times in whole seconds."""
+    wait_for("the container", lambda: host.running("shop/web", 1))
+    second = int(time.time())
+    wait_for("the next second", lambda: time.time() > second + 1.1)
+    inside(host, script)
+
+
+def replace(host, change):
+    old, = (row["Id"] for row in host.containers(jaco__replica_id="shop-web-0"))
+    change()
+    wait_for("the removal", lambda: old not in [row["Id"] for row in host.api.call("GET", "/containers/json?all=1")])
+    wait_for("the container", lambda: host.running("shop/web", 1))
+    host.settle()
+
+
+def export(host):
+    note = wait_for("the note", lambda: host.condition("container_files_kept", "shop"))
+    *command, name = advised(note, "jaco loss export")[1:]
+    host.do(*command, host.dir + "/" + name)
+    with tarfile.open(host.dir + "/" + name) as archive:
+        files = {one.name.partition("/")[2]: archive.extractfile(one).read() for one in archive if one.isfile()}
+    os.unlink(host.dir + "/" + name)
+    return files
+
+
+def test_caches_and_files_of_the_entrypoint_leave_nothing(host):
+    write_late(host, SCRATCH)
+    replace(host, lambda: host.do("restart", "shop/web"))
+    assert not host.condition("container_files_kept", "shop")
+    assert host.jaco("loss", "export", "shop/web", "--output", host.dir + "/none.tar").returncode != 0
+
+
+def test_restart_keeps_the_files_that_fit(host):
+    write_late(host, "%s; %s; busybox head -c %d /dev/zero >big" % (SCRATCH, UPLOAD, ROOM))
+    host.kill("runtimed")
+    replace(host, lambda: host.persist("restart", "shop/web"))
+    wait_for("the note", lambda: host.condition("container_files_kept", "shop"))
+    host.kill("runtimed")
+    wait_for("runtimed", lambda: host.jaco("exec", "shop/web", "--", "sh", "-c", ":").returncode == 0)
+    assert export(host) == {**{"srv/assets/" + name: b"" for name in "abc"},
+                            **{"srv/uploads/" + name: b"upload\n" for name in ("a", "b", "2027/" + LONG)}}
+    assert "no room for 1 more" in host.condition("container_files_kept", "shop")["cause"]
+
+
+def test_advice_makes_a_volume_with_the_files(host):
+    replace(host, lambda: host.do("restart", "shop/web"))
+    kept = host.condition("container_files_kept", "shop")["cause"]
+    write_late(host, "%s; %s" % (SCRATCH, UPLOAD))
+    note = wait_for("the note", lambda: host.condition("files_outside_volumes", "shop"))
+    assert [row["cause"] for row in host.get("status", "shop")["conditions"]
+            if row["code"] == note["code"]] == ["/srv/uploads has 3 files"]
+    line, = re.findall('"- ([^"]*)"', note["remedy"])
+    assert advised(note, "jaco apply") == ["jaco", "apply"]
+    assert "starts empty" not in host.do("apply", write(host, line), "--dry-run")
+    replace(host, lambda: host.apply(write(host, line)))
+    assert inside(host, "cd /srv/uploads; cat a b 2027/*; busybox stat -c %u .").split() == ["upload"] * 3 + ["70"]
+    assert not host.condition("files_outside_volumes", "shop")
+    assert host.condition("container_files_kept", "shop")["cause"] == kept
+
+
+def test_volume_that_exists_is_not_overwritten(host):
+    replace(host, lambda: host.apply(write(host, "web-uploads:/srv/former")))
+    write_late(host, "echo newer >/srv/uploads/a")
+    replace(host, lambda: host.apply(write(host, "web-uploads:/srv/uploads")))
+    assert inside(host, "cat /srv/uploads/a").split() == ["upload"]
+    wait_for("the newer file", lambda: export(host)["srv/uploads/a"] == b"newer\n")
+
+
+def test_kept_files_expire(host):
+    directory = host.root + "/lib/runtimed/kept/"
+    assert os.listdir(directory)
+    host.stop()
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setenv("JACO_FAULT", "set1:kept_files_ms")
+        host.start()
+    wait_for("their removal", lambda: not os.listdir(directory))
