@@ -227,3 +227,8 @@ bool jaco_imageref_is_same_content(const char *a, const char *b)
 	return a && b &&
 	       strncmp(jaco_imageref_content(a), jaco_imageref_content(b), JACO_SENT_DIGITS) == 0;
 }
+
+bool jaco_imageref_is_tag(const char *image)
+{
+	return !strchr(image, '@') && !jaco_str_starts(image, "sha256:");
+}

@@ -40,6 +40,9 @@ bool jaco_imageref_is_same_content(const char *a, const char *b);
 /* Could an engine accept @image? */
 bool jaco_imageref_is_valid(const char *image);
 
+/* True for a tag, as opposed to a digest or an id. */
+bool jaco_imageref_is_tag(const char *image);
+
 /* "docker.io/library/nginx" of "nginx:1.25": canonical host and path without tag and digest.  False
  * when it is no reference. */
 bool jaco_imageref_repository(const char *image, char out[static JACO_REGKEY_BYTES]);

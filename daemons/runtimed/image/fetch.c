@@ -377,6 +377,32 @@ static void fetch_on_layers(void *ctx, size_t n, const char *base)
 	fetch_next(fetch);
 }
 
+static void fetch_on_flushed(void *ctx, const struct jaco_err *err)
+{
+	struct image_fetch *fetch = ctx;
+
+	fetch->engine = NULL;
+	fetch_finish(fetch, fetch->loaded, err);
+}
+
+static void fetch_on_tagged(void *ctx, const struct jaco_err *err)
+{
+	struct image_fetch *fetch = ctx;
+
+	if (err)
+		fetch_on_flushed(fetch, err);
+	else
+		fetch->engine = engine_flush_images(fetch->rt->engine, fetch_on_flushed, fetch);
+}
+
+/* A load would add the tag too.  Without it, nobody finds the image once its source is lost. */
+static void fetch_tag(struct image_fetch *fetch, const char *id)
+{
+	(void)jaco_str_copy(fetch->loaded, sizeof(fetch->loaded), id);
+	fetch->engine =
+		engine_image_tag(fetch->rt->engine, id, fetch->image, fetch_on_tagged, fetch);
+}
+
 /* The image may be present under another name, so no transfer is needed. */
 static void fetch_on_local_inspected(void *ctx, const struct engine_image *image,
 				     const struct jaco_err *err)
@@ -393,6 +419,8 @@ static void fetch_on_local_inspected(void *ctx, const struct engine_image *image
 		fetch->scan = layers_scan_begin(fetch->rt, fetch->holders.layers,
 						fetch->holders.n_layers, NULL, fetch_on_layers,
 						fetch);
+	else if (jaco_imageref_is_tag(fetch->image))
+		fetch_tag(fetch, image->id);
 	else
 		fetch_finish(fetch, image->id, NULL);
 }

@@ -98,12 +98,6 @@ static void image_check_platform(struct image *image)
 				made, runs);
 }
 
-/* True for a tag, as opposed to a digest or an id. */
-static bool image_is_tag(const struct image *image)
-{
-	return !strchr(image->name, '@') && !jaco_str_starts(image->name, "sha256:");
-}
-
 void image_set_id(struct image *image, const char *id)
 {
 	if (!id || image->id[0] || image_is_busy(image))
@@ -181,7 +175,7 @@ static void image_on_inspected(void *ctx, const struct engine_image *info,
 /* Inspect by name: the tag may have moved since the image was copied from another node. */
 void image_inspect(struct image *image)
 {
-	bool is_by_name = image_is_tag(image) && !image->is_fresh;
+	bool is_by_name = jaco_imageref_is_tag(image->name) && !image->is_fresh;
 
 	if (!image_is_busy(image))
 		image->call =
@@ -318,8 +312,9 @@ static void pull_on_fetched(void *ctx, const char *id, const struct jaco_err *er
 	image->fetch = NULL;
 	if (!err)
 		jaco_str_copy(image->here, sizeof(image->here), id);
-	if (!err && image->done_bytes == 0)
-		image->was_absent = false; /* it was present under another name */
+	if (!err && image->done_bytes == 0 &&
+	    (image->is_by_id || !jaco_imageref_is_tag(image->name)))
+		image->was_absent = false; /* it was present under another name, and got no tag */
 	image->is_by_id = err && !id && !image->may_ask_registry && !image->is_by_id &&
 			  image->id[0] && !jaco_str_eq(image->id, image->name);
 	if (err && image->may_ask_registry)

@@ -184,6 +184,8 @@ def test_services_with_the_same_layers_fetch_them_once(cluster, tmp_path):
     taken = re.findall(r"copied from another member.* bytes=(\d+)", "\n".join(
         line for line in cluster.n3.log("runtimed").splitlines() if "twins/" in line))
     assert sum(int(size) > 1 << 20 for size in taken) == 1, taken
+    assert set(docker(cluster.n3, "images", "--format", "{{.Repository}}", "twins/*").split()) == {
+        "twins/" + name for name in services}
     cluster.n1.delete("twins")
 
 
