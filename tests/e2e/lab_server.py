@@ -82,8 +82,9 @@ def save_logs(servers):
     directory = tempfile.mkdtemp(prefix="jaco-server-logs-")
     for server in servers:
         with open("%s/%s" % (directory, server.name), "w") as f:
-            subprocess.run(["journalctl", "-o", "short-precise", "-D", server.disk + "/var/log/journal"], stdout=f,
-                           stderr=f)
+            journal = ["journalctl", "-o", "short-precise"]
+            subprocess.run(server.enter(*journal) if server.process else
+                           journal + ["-D", server.disk + "/var/log/journal"], stdout=f, stderr=f)
             if server.process:
                 subprocess.run(server.enter("timeout", "60", "sh", "-c", REPORT), stdout=f, stderr=f)
     return directory
