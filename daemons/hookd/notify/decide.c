@@ -103,6 +103,9 @@ bool decide_covers(const struct decide *decide, const struct decide_alert *root,
 		return false;
 	if (!root->sent_ms || root->is_over)
 		return root->is_queued && root->is_active;
+	if (root->is_outage && one->kin.is_apart &&
+	    one->last_ms - root->sent_ms >= UNNAMED * decide->settle_ms)
+		return false;
 	if (decide_shares(root, one, DECIDE_GROUPS - 1) && !one->kin.is_grave &&
 	    (root->kin.depth == one->kin.depth ||
 	     one->last_ms - one->first_ms < UNNAMED * decide->settle_ms))
@@ -136,6 +139,7 @@ static void decide_set_kin(struct decide_alert *alert, const struct decide_kin *
 {
 	alert->kin.depth = kin->depth;
 	alert->kin.is_grave = kin->is_grave;
+	alert->kin.is_apart = kin->is_apart;
 	for (size_t i = 0; i < DECIDE_GROUPS; i++)
 		if (is_new || kin->groups[i])
 			alert->kin.groups[i] = kin->groups[i];

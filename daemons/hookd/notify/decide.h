@@ -28,7 +28,7 @@
 struct decide_kin {
 	uint64_t groups[DECIDE_GROUPS]; /* its subjects, and last its kind */
 	unsigned depth;
-	bool is_grave;
+	bool is_grave, is_apart;
 };
 
 /* A current condition, or a one-time event (is_once). */

@@ -4,7 +4,6 @@
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/keys.h"
-#include "libjaco/rules/liveness.h"
 #include "libjaco/rules/operation.h"
 #include "libjaco/rules/standby.h"
 #include "libjaco/status/conditions/kinship.h"
@@ -116,8 +115,7 @@ static const char *outage_find_fate(struct outage_scan *scan, const struct wire_
 	for (const struct wire_replica_row *row = rows; row < rows + n; row++) {
 		bool has_moved = scan->has_majority && outage_has_moved(scan, row);
 
-		if (jaco_liveness_is_lost(scan->view, row->node) ||
-		    jaco_str_eq(row->code, "home_unreachable"))
+		if (jaco_kinship_is_away(scan->view, row))
 			is_away = true;
 		else if (jaco_str_eq(row->code, "quorum_lost"))
 			is_paused = true;
@@ -210,7 +208,7 @@ static const char *outage_describe_loss(const struct outage_scan *scan)
 	if (!names.n)
 		return has_switch ? ". No writes were lost" : "";
 	return jaco_arena_printf(
-		scan->arena, ". May be lost: the last %s%swrites of %s",
+		scan->arena, ". May be lost: about the last %s%swrites of %s",
 		is_known ? jaco_standby_format_span((int64_t)span_ms + JACO_TAKEOVER_PAUSE_MS,
 						    scan->arena)
 			 : "",

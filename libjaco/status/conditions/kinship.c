@@ -4,6 +4,8 @@
 #include "libjaco/base/hash.h"
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/keys.h"
+#include "libjaco/rules/liveness.h"
+#include "libjaco/status/report/report.h"
 
 #define OUTAGE 1 /* the group of all lost nodes, and of what follows from them */
 
@@ -111,6 +113,23 @@ static bool kinship_lacks_majority(const struct jaco_conditions *list)
 	return false;
 }
 
+static bool kinship_is_stranded(const struct jaco_conditions *list, const char *deployment)
+{
+	size_t n;
+	const struct wire_replica_row *replicas =
+		jaco_report_replicas(list->view, deployment, NULL, list->arena, &n);
+
+	for (size_t i = 0; i < n; i++)
+		if (jaco_kinship_is_away(list->view, &replicas[i]))
+			return true;
+	return false;
+}
+
+bool jaco_kinship_is_away(const struct jaco_view *view, const struct wire_replica_row *row)
+{
+	return jaco_liveness_is_lost(view, row->node) || jaco_str_eq(row->code, "home_unreachable");
+}
+
 /* Without a majority, anything may fail. */
 struct jaco_kinship jaco_kinship_of(const struct jaco_conditions *list,
 				    const struct jaco_conditions_item *one)
@@ -120,14 +139,18 @@ struct jaco_kinship jaco_kinship_of(const struct jaco_conditions *list,
 		one->deployment ? kinship_find_node(list, one) : one;
 	bool is_of_outage = kinship_lacks_majority(list) ||
 			    (node && node->id == JACO_CONDITIONS_NODE_UNREACHABLE);
+	bool is_apart = is_of_outage && one->deployment && !kinship_lacks_majority(list) &&
+			(row.depth == PROGRAM || row.depth == TRAFFIC || row.depth == ALONE) &&
+			!kinship_is_stranded(list, one->deployment);
 
 	if (row.depth == ALONE)
-		return (struct jaco_kinship){{is_of_outage ? OUTAGE : 0}, ALONE};
+		return (struct jaco_kinship){{is_of_outage ? OUTAGE : 0}, ALONE, false, is_apart};
 	return (struct jaco_kinship){
 		{is_of_outage ? OUTAGE : 0, kinship_hash("node", node ? node->host : NULL),
 		 kinship_hash("deployment", one->deployment), kinship_hash("kind", row.kind)},
 		row.depth,
-		row.depth == DATA || row.depth == NODE_LOST};
+		row.depth == DATA || row.depth == NODE_LOST,
+		is_apart};
 }
 
 struct jaco_kinship jaco_kinship_of_switch(const struct jaco_view *view,

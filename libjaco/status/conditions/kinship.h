@@ -15,6 +15,7 @@ struct jaco_kinship {
 	uint64_t groups[JACO_KINSHIP_GROUPS]; /* hashes; 0: none */
 	unsigned depth; /* 0: nearest to the root cause; a symptom is deeper than its cause */
 	bool is_grave;  /* a message from before it began does not stand for it */
+	bool is_apart;  /* no replica of its deployment waits for a lost node, so it should end */
 };
 
 /* @one is an item of @list. */
@@ -24,6 +25,9 @@ struct jaco_kinship jaco_kinship_of(const struct jaco_conditions *list,
 /* Is @operation a takeover from a node that has been lost ever since? */
 bool jaco_kinship_is_of_outage(const struct jaco_view *view,
 			       const struct wire_operation *operation);
+
+/* Is that replica on a lost node, or does it wait for one? */
+bool jaco_kinship_is_away(const struct jaco_view *view, const struct wire_replica_row *row);
 
 /* For the news that @operation has switched. */
 struct jaco_kinship jaco_kinship_of_switch(const struct jaco_view *view,

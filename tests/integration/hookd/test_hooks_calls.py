@@ -138,7 +138,7 @@ def test_lost_node_with_four_sites_is_one_message_and_one_end(start, store, phon
     wait(lambda: phone.told and notes.exists() and notes.read_text(), node.daemon.log)
     call = phone.told[0]
     assert call["text"].startswith("n2 is unreachable. Now on n1: blog, shop. Now on n3: docs, wiki. "
-                                   "May be lost: the last 12s of writes of blog, docs, wiki; ")
+                                   "May be lost: about the last 12s of writes of blog, docs, wiki; ")
     assert len(call["text"]) <= 300 and json.loads(notes.read_text().splitlines()[0]) == call["faults"]
     assert [fault["about"].split()[0] for fault in call["faults"]] == ["node", "loss", "loss", "loss", "switch"]
     assert "jaco loss dismiss blog/web" in call["faults"][1]["remedy"]

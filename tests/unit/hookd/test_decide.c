@@ -239,7 +239,8 @@ static const char *play(struct story *story, const char *active, int seconds)
 		{"a", "node", "n2 is away", .is_unfolding = true, .kin = {{2}, 0}},
 		{"h", "alarm", "no majority", .is_outage = true, .kin = {{1}, 0}},
 		{"i", "node", "n3 is away", .is_outage = true, .kin = {{1, 3}, 1, true}},
-		{"j", "alarm", "wiki takes over", .kin = {{1, 3}, 2, true}}};
+		{"j", "alarm", "wiki takes over", .kin = {{1, 3}, 2, true}},
+		{"k", "alarm", "wiki fails on its new node", .kin = {{1, 3}, 3, .is_apart = true}}};
 	static char told[32];
 	struct decide_fact facts[JACO_ARRAY_SIZE(all)];
 	size_t n = 0, at = 0;
@@ -357,7 +358,17 @@ JT_CASE(alert_without_a_notification_of_its_own_ends_without_one)
 	decide_fini(&story.decide);
 }
 
-JT_MAIN(JT_RUN(root_waits_for_its_outcome_but_not_for_ever),
+JT_CASE(service_that_stays_down_on_its_new_node_is_reported)
+{
+	struct story story = begin();
+
+	JT_STR(play(&story, "ijk", 300), "+i");
+	JT_STR(play(&story, "ijk", 600), "+k");
+	decide_fini(&story.decide);
+}
+
+JT_MAIN(JT_RUN(service_that_stays_down_on_its_new_node_is_reported),
+	JT_RUN(root_waits_for_its_outcome_but_not_for_ever),
 	JT_RUN(node_that_stays_lost_after_the_majority_has_returned_is_one_more_notification),
 	JT_RUN(alert_without_a_notification_of_its_own_ends_without_one),
 	JT_RUN(symptom_that_the_notification_did_not_name_is_reported_if_it_lasts),
