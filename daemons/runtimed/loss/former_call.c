@@ -8,6 +8,7 @@
 #include "daemons/runtimed/operation/relay.h"
 #include "daemons/runtimed/outside/kept.h"
 #include "daemons/runtimed/volume/transfer.h"
+#include "libjaco/base/assert.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/keys.h"
@@ -246,6 +247,7 @@ int runtimed_on_volume_former(struct runtimed *rt, struct jaco_call *call,
 		return former_call_send_kept(rt, call, fd, err);
 	if (former_check(rt, takeover, err) < 0)
 		return jaco_err_pass(err);
+	JACO_ASSERT(takeover);
 	if (req->index >= takeover->volumes.n)
 		return jaco_err_set(err, JACO_VALIDATION_FAILED, "index: there is no such volume");
 	if (req->owner)
