@@ -149,15 +149,22 @@ static int exec_check_privilege(struct raftd *raftd, struct jaco_call *call,
 	return 0;
 }
 
+int exec_check_service(struct raftd *raftd, struct jaco_call *call, const char *deployment,
+		       const char *service, uint64_t revision, struct jaco_err *err)
+{
+	struct wire_replica_gen gen = {.revision = revision};
+	struct wire_replica like = {
+		.deployment = deployment, .service = service, .generations = {&gen, 1}};
+
+	return exec_check_privilege(raftd, call, &like, err);
+}
+
 /* A service without replicas always needs a majority: this node may not know that the service has
  * been started elsewhere, or that its data has moved. */
 static int exec_admit_service(struct raftd *raftd, struct jaco_call *call,
 			      const struct wire_exec_open *open, api_committed_fn *then,
 			      struct jaco_err *err)
 {
-	struct wire_replica_gen gen = {.revision = open->revision};
-	struct wire_replica like = {
-		.deployment = open->deployment, .service = open->service, .generations = {&gen, 1}};
 	const char *key = jaco_keys_deployment(call->arena, open->deployment);
 	const struct api_facts *facts = api_facts_read(raftd, NULL, call->arena, err);
 	const struct wire_deployment *deployment = facts ? jaco_view_get(facts->view, key) : NULL;
@@ -170,7 +177,8 @@ static int exec_admit_service(struct raftd *raftd, struct jaco_call *call,
 		return jaco_err_set(err, JACO_CONFLICT, "%s has just changed. Try again",
 				    open->deployment);
 	draft_compare(&txn, key, api_facts_get_version(facts, key));
-	if (exec_check_privilege(raftd, call, &like, err) < 0)
+	if (exec_check_service(raftd, call, open->deployment, open->service, open->revision, err) <
+	    0)
 		return jaco_err_pass(err);
 	draft_audit(&txn, JACO_AUDIT_EXEC, call->identity,
 		    (const char *const[]){"deployment", open->deployment, "service", open->service,

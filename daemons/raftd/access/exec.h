@@ -17,6 +17,11 @@ int exec_check_networks(struct raftd *raftd, struct jaco_call *call,
 			const struct jaco_manifest *manifest, const char *name,
 			struct jaco_err *err);
 
+/* Check that @call may run a command in @service, as it is in @revision.
+ * Errors: PERMISSION_DENIED, INTERNAL. */
+int exec_check_service(struct raftd *raftd, struct jaco_call *call, const char *deployment,
+		       const char *service, uint64_t revision, struct jaco_err *err);
+
 /* Authorize the exec request, write it to the audit log, then call @then.
  *
  * A command has all the rights of its container, so a container with access outside its deployment

@@ -92,23 +92,29 @@ static int relayed_check_former(const struct api_facts *facts, const struct jaco
 	return node_path_check_volume(facts, call, data, err);
 }
 
-/* The files of a container need no more rights than a command in it. */
+/* The files of a container need the same rights as a command in it. */
 static int relayed_audit_kept(struct raftd *raftd, struct jaco_call *call,
 			      const struct api_facts *facts, const struct wire_volume_former *req,
 			      struct jaco_err *err)
 {
-	struct jaco_kept_files all = jaco_kept_files_list(
-		facts->view, jaco_keys_find_deployment(facts->view, req->deployment), NULL,
-		call->arena);
+	const struct wire_deployment *record =
+		jaco_keys_find_deployment(facts->view, req->deployment);
+	struct jaco_kept_files all = jaco_kept_files_list(facts->view, record, NULL, call->arena);
 
-	for (size_t i = 0; i < all.n; i++)
-		if (all.v[i].record->id == req->id && jaco_str_eq(all.v[i].node, req->node))
-			return relayed_audit(raftd, call, JACO_AUDIT_EXEC,
-					     (const char *const[]){"deployment", req->deployment,
-								   "node", req->node,
-								   "read_old_copy",
-								   all.v[i].record->service, NULL},
-					     err);
+	for (size_t i = 0; i < all.n; i++) {
+		const char *service = all.v[i].record->service;
+
+		if (all.v[i].record->id != req->id || !jaco_str_eq(all.v[i].node, req->node))
+			continue;
+		if (exec_check_service(raftd, call, record->name, service, record->revision, err) <
+		    0)
+			return jaco_err_pass(err);
+		return relayed_audit(raftd, call, JACO_AUDIT_EXEC,
+				     (const char *const[]){"deployment", req->deployment, "node",
+							   req->node, "read_old_copy", service,
+							   NULL},
+				     err);
+	}
 	return jaco_err_set(err, JACO_PATH_NOT_FOUND, "there is no such loss");
 }
 
