@@ -16,8 +16,10 @@
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/keys.h"
 #include "libjaco/rules/delegation.h"
+#include "libjaco/status/report/changes.h"
 #include "libjaco/status/report/report.h"
 
+#define KEPT_WIDTH 60
 #define ANONYMOUS_STAYS                                                                            \
 	"%s: data in anonymous volumes stays on %s, and the service starts without it elsewhere"
 
@@ -358,12 +360,34 @@ static int drain_read_zone(struct cli *cli, const char *host, bool *out_has_addr
 	return 0;
 }
 
+/* Once the node has left, status no longer names them. */
+static const char *drain_find_kept(struct cli *cli, const char *host)
+{
+	jaco_auto(jaco_view) struct jaco_view view = {.n = 0};
+	const struct wire_obs_engine *engine =
+		cli_view_report(cli, &view, &JACO_ERR_INIT) < 0
+			? NULL
+			: jaco_view_getf(&view, "/obs/node/%s/engine", host);
+	struct wire_strs names = {.n = 0};
+
+	for (size_t i = 0; engine && i < engine->kept.n; i++) {
+		const char *name =
+			jaco_arena_printf(&cli->arena, "%s/%s", engine->kept.v[i].deployment,
+					  engine->kept.v[i].service);
+
+		if (!wire_strs_has(&names, name))
+			wire_strs_add(&names, name, &cli->arena);
+	}
+	return names.n ? jaco_changes_list(names.v, names.n, KEPT_WIDTH, &cli->arena) : NULL;
+}
+
 int node_remove(struct cli *cli, struct jaco_err *err)
 {
 	struct wire_node_ref req = {.host = cli_arg(cli, 0),
 				    .force = cli_opt(cli, "force") != NULL};
 	struct wire_member member;
 	bool is_alone = false, has_address = false, is_name_server = false;
+	const char *kept;
 	bool must_drain;
 	int rc;
 
@@ -384,6 +408,7 @@ int node_remove(struct cli *cli, struct jaco_err *err)
 		out_say(cli, "some replicas could not be moved: %s", err->text);
 		*err = JACO_ERR_INIT;
 	}
+	kept = drain_find_kept(cli, req.host);
 	if (cli_call_print(cli, &wire_raftd_node_remove, &req, NULL, err) < 0) {
 		if (err->code == JACO_CONFLICT && !must_drain)
 			drain_advise_moves(cli, req.host);
@@ -392,6 +417,11 @@ int node_remove(struct cli *cli, struct jaco_err *err)
 	out_say(cli, "%s is removed from the cluster; its containers stop once it learns that",
 		req.host);
 	tell_labels(cli, &member);
+	if (kept)
+		out_say(cli,
+			"it keeps files that %s wrote outside volumes. Before you give up that "
+			"server, copy its /var/lib/jaco/runtimed/kept/*.tar",
+			kept);
 	if (is_name_server)
 		out_say(cli, "it was a name server. To see which DNS records to change, run: jaco "
 			     "cluster domain");

@@ -4,6 +4,7 @@ import datetime
 import json
 import os
 import pathlib
+import subprocess
 import time
 
 import pytest
@@ -114,6 +115,10 @@ def test_files_outside_the_volumes_are_kept_once_the_node_is_back(cluster):
     *command, name = advised(note, "jaco loss export")[1:]
     host.do(*command, host.dir + "/" + name)
     assert sh("tar", "-xOf", host.dir + "/" + name).split() == ["stray"]
+    token = host.get("token", "issue", "--name", "ci", "--context", "--deployment", "shop")["context"]
+    refused = subprocess.run(host.enter(JACO, *command, host.dir + "/ci.tar"), capture_output=True, text=True,
+                             timeout=COMMAND_S, env={"PATH": os.environ["PATH"], "HOME": host.dir, "JACO_TOKEN": token})
+    assert refused.returncode and "--allow-privileged" in refused.stderr
 
 
 def test_removal_is_advised_only_after_the_dismissal(cluster):
@@ -130,3 +135,8 @@ def test_copy_without_a_difference_is_removed_silently(cluster):
     assert not list(pathlib.Path(cluster.n1.dir, "app-idle").glob("*.before-*"))
     assert inside(cluster.n1, "idle", "cat /uploads/early /pages/early") == "old\nold\n"
     assert not cluster.n1.condition("writes_lost", "idle") and not cluster.n1.condition("previous_data_kept", "idle")
+
+
+def test_removal_of_the_node_names_its_kept_files(cluster):
+    assert "shop/web" in next(line for line in cluster.n1.do("node", "remove", "n3", "--force").split("\n")
+                              if "runtimed/kept" in line)
