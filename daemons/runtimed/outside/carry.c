@@ -1,15 +1,17 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * The engine reads the directory from the stopped container and unpacks it in the new one.  Files
- * of the old image stay behind: the engine gives the volume those of the new one. */
+ * The engine reads the directory from the old container and unpacks it in the new one.  Files of
+ * the old image stay behind: the engine gives the volume those of the new one. */
 #include "daemons/runtimed/outside/carry.h"
 
 #include <string.h>
 
+#include "daemons/runtimed/image/disk.h"
 #include "daemons/runtimed/outside/outside.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/path.h"
 #include "libjaco/base/str.h"
+#include "libjaco/daemon/keys.h"
 #include "libjaco/model/manifest/yaml/read.h"
 
 #define ROOM_MS    2
@@ -27,6 +29,8 @@ struct carry {
 	size_t at;
 	const char *base; /* where the archive is unpacked */
 	bool is_fresh;
+	bool is_live;     /* the old container runs, as with start-first, so it may write more */
+	int64_t check_ms; /* monotonic: the next look at the disk */
 	bool is_unlisted; /* the engine gave no list, so the whole directory is copied */
 	struct engine_call *call;
 	struct engine_attach *reader, *writer;
@@ -44,8 +48,8 @@ static bool carry_is_new_mount(const struct jaco_mount *mount, const struct slot
 
 static bool carry_is_due(struct slot *slot, const struct slot *old)
 {
-	if (slot == old || slot->intent != PLAN_RUN || !slot->service || !old->service ||
-	    !old->has_container || old->c.state == ENGINE_CREATED || old->intent == PLAN_RUN ||
+	if (old->generation >= slot->generation || slot->intent != PLAN_RUN || !slot->service ||
+	    !old->service || !old->has_container || old->c.state == ENGINE_CREATED ||
 	    (slot->has_container && slot->c.state != ENGINE_CREATED) || slot->is_done ||
 	    outside_get(slot)->has_received || !outside_is_protected(slot) ||
 	    !outside_is_service(old))
@@ -103,7 +107,7 @@ static void carry_on_flushed(void *ctx, const struct jaco_err *err)
 	if (err) {
 		JACO_LOG_FAILURE(JACO_LOG_WARNING, "cannot copy files into a new volume", err,
 				 KV_STR(replica, carry->outside->slot->id), KV_STR(path, target));
-	} else if (old) {
+	} else if (old && !carry->is_live) {
 		struct outside *theirs = outside_get(old);
 
 		jaco_strings_add(&theirs->arena, &theirs->carried,
@@ -167,13 +171,22 @@ static void carry_on_room(struct jaco_timer *timer, void *ctx)
 		engine_attach_pause(carry->reader, is_full);
 }
 
+static int carry_check_disk(struct carry *carry, struct jaco_err *err)
+{
+	if (runtimed_now(carry->rt) < carry->check_ms)
+		return 0;
+	carry->check_ms = runtimed_now(carry->rt) + DISK_COPY_MS;
+	return disk_need_room(carry->rt, err);
+}
+
 static void carry_on_data(void *ctx, bool is_stderr, const void *data, size_t n)
 {
 	jaco_auto(jaco_buf) struct jaco_buf out = JACO_BUF_INIT;
 	struct jaco_err err = JACO_ERR_INIT;
 	struct carry *carry = ctx;
 
-	if (sieve_feed(&carry->sieve, data, n, &out, &err) < 0) {
+	if (carry_check_disk(carry, &err) < 0 ||
+	    sieve_feed(&carry->sieve, data, n, &out, &err) < 0) {
 		carry_on_flushed(carry, &err);
 		return;
 	}
@@ -222,19 +235,23 @@ static void carry_on_volume(void *ctx, const char *name, const char *deployment,
 			    bool is_preview)
 {
 	struct carry *carry = ctx;
+	const struct wire_deployment *record =
+		jaco_keys_find_deployment(carry->rt->view, carry->outside->slot->deployment);
 
-	carry->is_fresh = created_ms >= carry->outside->since_ms;
+	carry->is_fresh = created_ms >= carry->outside->since_ms ||
+			  (record && record->asked && created_ms >= (int64_t)record->asked);
 }
 
-/* Another replica may have begun to use it. */
+/* Has another replica begun to use it, or another service put its own files there? */
 static bool carry_is_in_use(const struct carry *carry)
 {
 	const struct slot *own = carry->outside->slot, *slot;
 
 	TAILQ_FOREACH(slot, &carry->rt->slots, entry)
 		if (slot != own && slot->has_container &&
-		    (slot->c.state != ENGINE_CREATED ||
-		     (slot->outside && slot->outside->has_received)) &&
+		    ((slot->c.state != ENGINE_CREATED &&
+		      jaco_str_eq(slot->service_name, own->service_name)) ||
+		     (slot->outside && slot->outside->has_filled)) &&
 		    slot_writes(slot, own->deployment, carry->volumes.items[carry->at]) ==
 			    JACO_WRITER_YES)
 			return true;
@@ -251,10 +268,13 @@ static void carry_on_inspected(void *ctx, const struct jaco_err *err)
 
 	carry->call = NULL;
 	if (err || !carry->is_fresh || carry_is_in_use(carry)) {
+		jaco_log_notice("copied no files into a volume that is not new",
+				KV_STR(replica, carry->outside->slot->id), KV_STR(path, target));
 		carry->at++;
 		carry_next(carry);
 		return;
 	}
+	carry->outside->has_filled = true;
 	carry->base = engine_info(carry->rt->engine)->is_podman
 			      ? target
 			      : jaco_arena_strndup(&carry->written.arena, target,
@@ -317,7 +337,7 @@ void carry_begin(struct slot *slot, void (*then)(struct slot *slot))
 	const struct slot *old = slot_first(slot->rt, slot->id);
 	struct carry *carry;
 
-	while (old && (!carry_is_due(slot, old) || slot_may_run(old)))
+	while (old && !carry_is_due(slot, old))
 		old = old->sibling;
 	outside_end_task(outside_get(slot));
 	if (!old) {
@@ -328,6 +348,7 @@ void carry_begin(struct slot *slot, void (*then)(struct slot *slot))
 	carry->outside = outside_get(slot);
 	carry->rt = slot->rt;
 	carry->then = then;
+	carry->is_live = slot_may_run(old) || old->intent == PLAN_RUN;
 	(void)jaco_str_copy(carry->from, sizeof(carry->from), old->c.id);
 	carry_list_mounts(carry, slot, old);
 	jaco_life_begin(&carry->life, slot->rt->loop, carry_on_over);

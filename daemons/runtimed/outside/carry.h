@@ -2,8 +2,9 @@
  *
  * carry.h - with protect, fills a new volume with what the previous container wrote at its path.
  *
- * Only a volume that was created for this container is written to.  If the files cannot be copied,
- * the container starts without them, and keep.h saves them. */
+ * Only a volume that was created for this release is written to.  If the files cannot be copied,
+ * the container starts without them, and keep.h saves them.  It also saves those of a container
+ * that still runs. */
 #pragma once
 
 #include "daemons/runtimed/slot/slot.h"

@@ -190,7 +190,10 @@ static bool keep_admits(void *ctx, const struct sieve_entry *entry)
 	    (entry->link && !keep_wants(keep, entry->link, is_late)))
 		return false;
 	fits = kept_has_room(keep->rt, keep->sieve.n_passed, keep->sieve.n_passed + entry->bytes);
-	keep->n_late += is_late && entry->kind == SIEVE_FILE;
+	if (is_late && entry->kind == SIEVE_DIRECTORY)
+		written_note_late(&keep->written, entry->path);
+	keep->n_late += entry->kind == SIEVE_FILE &&
+			(is_late || written_has_late_parent(&keep->written, entry->path));
 	keep->n_files += is_file && fits;
 	keep->n_dropped += is_file && !fits;
 	return fits;
@@ -262,8 +265,7 @@ static void keep_on_killed(void *ctx, const struct jaco_err *err)
 static void keep_on_listed(void *ctx, const struct jaco_err *err)
 {
 	struct keep *keep = ctx;
-	struct outside *outside = keep->outside;
-	struct slot *slot = outside->slot;
+	struct slot *slot = keep->outside->slot;
 
 	keep->call = NULL;
 	if (err && (err->code == JACO_UNAVAILABLE || err->code == JACO_TIMEOUT) &&
@@ -272,15 +274,10 @@ static void keep_on_listed(void *ctx, const struct jaco_err *err)
 	keep->is_unlisted = err && slot->ready_ms;
 	if (!err)
 		outside_select(slot, &keep->written);
-	if (!keep->written.n_files && !keep->is_unlisted) {
+	if (!keep->written.n_files && !keep->is_unlisted)
 		keep_finish(keep, true);
-	} else if (engine_container_is_up(&slot->c) && !outside->is_killed) {
-		outside->is_killed = slot->is_exit_expected = true;
-		keep->call = engine_container_signal(keep->rt->engine, outside->container, "KILL",
-						     keep_on_killed, keep);
-	} else {
+	else
 		jaco_timer_arm(&keep->turn, 0);
-	}
 }
 
 /* Under docker compose, a release loses these files too. */
@@ -316,8 +313,14 @@ void keep_begin(struct slot *slot, void (*then)(struct slot *slot, bool is_done)
 	jaco_life_timer(&keep->life, &keep->turn, keep_on_turn, keep);
 	jaco_life_timer(&keep->life, &keep->retry, keep_on_retry, keep);
 	jaco_life_timer(&keep->life, &keep->silence, keep_on_silence, keep);
-	keep->call = engine_container_changes(slot->rt->engine, outside->container,
-					      outside_on_change, keep_on_listed, keep);
+	if (engine_container_is_up(&slot->c) && !outside->is_killed) { /* a fence cannot wait */
+		outside->is_killed = slot->is_exit_expected = true;
+		keep->call = engine_container_signal(slot->rt->engine, outside->container, "KILL",
+						     keep_on_killed, keep);
+	} else {
+		keep->call = engine_container_changes(slot->rt->engine, outside->container,
+						      outside_on_change, keep_on_listed, keep);
+	}
 	outside->task = keep;
 	outside->end_task = keep_free;
 }

@@ -234,18 +234,22 @@ int kept_begin(struct runtimed *rt, struct jaco_err *err)
 	return fd >= 0 ? fd : jaco_err_errno(err, "cannot create %s", path);
 }
 
+/* The removal of the container frees as much as its archive takes. */
 bool kept_has_room(const struct runtimed *rt, uint64_t written, uint64_t bytes)
 {
-	uint64_t all = bytes, total;
+	uint64_t all = bytes, total, left;
 	struct statvfs fs;
 
 	if (statvfs(rt->kept->dir, &fs) < 0)
 		return false;
 	total = (uint64_t)fs.f_blocks * fs.f_frsize;
+	left = (uint64_t)fs.f_bavail * fs.f_frsize;
+	left -= JACO_MIN(left, bytes - written);
 	for (size_t i = 0; i < rt->kept->n; i++)
 		all += rt->kept->v[i].record.bytes;
-	return all <= (uint64_t)CHAOS_NUMBER(kept_files_bytes, (long)(total / DISK_PART)) &&
-	       !disk_lacks_for_copy((uint64_t)fs.f_bavail * fs.f_frsize, total, bytes - written);
+	return all <= (uint64_t)CHAOS_NUMBER(kept_files_bytes,
+					     (long)JACO_MAX(total / DISK_PART, left)) &&
+	       !disk_is_full(left, total, false);
 }
 
 static void kept_on_recorded(void *ctx, const struct jaco_err *err)

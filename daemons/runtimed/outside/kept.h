@@ -2,7 +2,8 @@
  *
  * kept.h - stores the archives of removed containers for a week, in the state directory.
  *
- * They take at most a tenth of that disk, and never its reserve.  One is written at a time. */
+ * They take a tenth of that disk at most, or as much as stays free, and never fill it.  One is
+ * written at a time. */
 #pragma once
 
 #include "daemons/runtimed/slot/state.h"

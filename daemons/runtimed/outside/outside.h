@@ -25,6 +25,7 @@ struct outside {
 	size_t n_named;
 	struct jaco_strings carried; /* directories that are in volumes now */
 	bool has_received;           /* the files of its predecessor, or it never will */
+	bool has_filled;             /* there were some, and it has put them into a volume */
 	unsigned n_failures;         /* of attempts to keep its files */
 	bool is_killed, is_kept;
 	struct jaco_arena arena;

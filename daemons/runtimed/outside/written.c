@@ -209,6 +209,23 @@ void written_select(struct written *written, const struct jaco_strings *mounts)
 		      written_compare_directories);
 }
 
+void written_note_late(struct written *written, const char *directory)
+{
+	struct written_path *one = jaco_strmap_find(&written->by_path, directory);
+
+	if (one && written_suits_volume(directory))
+		one->is_late = true;
+}
+
+bool written_has_late_parent(const struct written *written, const char *path)
+{
+	const struct written_path *one = written_find(written, path);
+
+	while (one && !one->is_late)
+		one = written_find_parent(written, one);
+	return one != NULL;
+}
+
 bool written_suits_volume(const char *directory)
 {
 	return !WRITTEN_IS_IN(jaco_path_name(directory), program_directories);

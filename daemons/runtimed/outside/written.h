@@ -30,6 +30,7 @@ struct written_path {
 	const char *directory; /* for a volume that would hold it; NULL unless it is data */
 	bool is_added, has_children;
 	bool is_wanted; /* data, or a directory above data */
+	bool is_late;   /* a directory that got or lost an entry after the start */
 };
 
 struct written_directory {
@@ -54,6 +55,11 @@ void written_select(struct written *written, const struct jaco_strings *mounts);
 
 /* NULL: the container has not changed @path. */
 const struct written_path *written_find(const struct written *written, const char *path);
+
+/* Programs such as unzip give their files old times, but not the directory that they unpack into.
+ * That of a program does not count, since its logs and locks change it too. */
+void written_note_late(struct written *written, const char *directory);
+bool written_has_late_parent(const struct written *written, const char *path);
 
 /* False if a volume at @directory would hide the programs of later images. */
 bool written_suits_volume(const char *directory);

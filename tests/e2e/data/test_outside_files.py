@@ -23,12 +23,14 @@ SCRATCH = "cd /srv; busybox touch cache/a cache/b cache/c app.log app.pid"
 UPLOAD = "cd /srv/uploads; busybox mkdir 2027; for f in a b 2027/%s; do echo upload >$f; done" % LONG
 
 
-def write(host, *mounts):
+def write(host, *mounts, has_worker=False, **rollout):
     web = {"image": "jaco/test:1", "entrypoint": ["sh", "-c", START], "expose": ["8080"], "stop_signal": "KILL",
            "volumes": list(mounts)}
     compose = {"services": {"web": web}, "volumes": {mount.split(":")[0]: {} for mount in mounts}}
+    if has_worker:
+        compose["services"] = {"worker": web, "web": {**web, "depends_on": ["worker"]}}
     overlay = {"deployment": "shop", "acme": "off", "protect": True,
-               "services": [{"name": "web", "rollout": {"monitor": "0s"}}]}
+               "services": [{"name": "web", "rollout": {"monitor": "0s", **rollout}}]}
     return write_manifest(host, "shop", json.dumps(compose), json.dumps(overlay))
 
 
@@ -117,6 +119,19 @@ def test_volume_that_exists_is_not_overwritten(host):
     replace(host, lambda: host.apply(write(host, "web-uploads:/srv/uploads")))
     assert inside(host, "cat /srv/uploads/a").split() == ["upload"]
     wait_for("the newer file", lambda: export(host)["srv/uploads/a"] == b"newer\n")
+
+
+def test_files_with_old_times_are_kept(host):
+    write_late(host, "cd /srv; busybox mkdir media; echo old >media/a; busybox touch -t 200101010000 media/a")
+    replace(host, lambda: host.do("restart", "shop/web"))
+    wait_for("the file", lambda: export(host).get("srv/media/a") == b"old\n")
+
+
+def test_start_first_takes_the_files_into_a_volume_that_a_worker_mounts_first(host):
+    write_late(host, "busybox mkdir /srv/media; echo photo >/srv/media/a")
+    replace(host, lambda: host.apply(write(host, "web-uploads:/srv/uploads", "media:/srv/media", has_worker=True,
+                                           order="start-first")))
+    assert inside(host, "cat /srv/media/a").split() == ["photo"]
 
 
 def test_kept_files_expire(host):
