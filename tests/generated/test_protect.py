@@ -283,6 +283,20 @@ def test_third_server_brings_the_standbys_and_status_names_the_data_until_then(a
     assert application.running == containers and not list_exposed()
 
 
+def test_third_server_gets_its_share_of_the_new_standbys(application):
+    application.cluster.power("n3", False)
+    application.wait(SETTLE_S)
+    application.jaco("node", "remove", "n3", "--force")
+    application.jaco("node", "cordon", "n2")
+    application.apply({name: app(name + ":/data") for name in ("web", "blog", "git", "wiki", "shop")})
+    application.jaco("node", "uncordon", "n2")
+    application.cluster.install("n3")
+    application.cluster.power("n3", True)
+    application.wait(SETTLE_S)
+    standbys = collections.Counter(row["standby"] for row in application.rows().values())
+    assert sorted((standbys["n2"], standbys["n3"])) == [2, 3], standbys
+
+
 def test_status_names_a_missing_storage_until_the_setup(application, tmp_path):
     def find_notes(*words):
         return [row for row in json.loads(application.jaco("status", *words, "-o", "json")).get("conditions", ())

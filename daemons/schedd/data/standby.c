@@ -17,6 +17,7 @@
 #include "libjaco/wire/txn.h"
 
 #define DRAINED_MS  INT64_C(900000) /* until the standby leaves an old primary that is drained */
+#define JOINING_MS  INT64_C(15000)  /* for the first reports of a new node */
 #define CHANGES_MAX 32              /* in one transaction */
 
 struct keeper {
@@ -24,6 +25,7 @@ struct keeper {
 	const struct jaco_view *view;
 	const struct world *world;
 	struct jaco_arena *arena;
+	size_t *n_planned; /* for each node of the world, its part in the standbys of this plan */
 	/* The service at hand.  A record may have lost both. */
 	const struct wire_deployment *deployment;
 	const struct wire_service *owner;
@@ -163,9 +165,10 @@ static bool keeper_allows(const struct keeper *keeper, const struct world_node *
 	return true;
 }
 
-static size_t keeper_count_on(const struct keeper *keeper, const char *host)
+static size_t keeper_count_on(const struct keeper *keeper, const struct world_node *node)
 {
-	size_t n = 0;
+	size_t n = keeper->n_planned[node - keeper->world->nodes];
+	const char *host = node->name;
 
 	JACO_VIEW_FOREACH_RECORD(keeper->view, "/standby/", wire_standby, record)
 		n += jaco_str_eq(record->node, host) || jaco_str_eq(record->from_node, host);
@@ -225,11 +228,9 @@ static const struct world_node *keeper_choose_node(const struct keeper *keeper,
 {
 	bool needs_arch = keeper->owner->standby->kind == JACO_STANDBY_POSTGRES;
 	const struct world_node *best = NULL;
-	size_t limit = JACO_LOSS_STANDBYS_MAX -
-		       keeper->out->txn.puts.n; /* these are not in the view yet */
-	size_t least = SIZE_MAX;
+	size_t limit = JACO_LOSS_STANDBYS_MAX, least = SIZE_MAX;
 
-	if (keeper_count_on(keeper, home->name) >= limit)
+	if (keeper_count_on(keeper, home) >= limit)
 		return NULL;
 	for (size_t i = 0; i < keeper->world->n_nodes; i++) {
 		const struct world_node *node = &keeper->world->nodes[i];
@@ -240,7 +241,7 @@ static const struct world_node *keeper_choose_node(const struct keeper *keeper,
 		    (needs_arch && !jaco_str_eq(node->arch, home->arch)) ||
 		    !keeper_allows(keeper, node) || keeper_has_rival(keeper, node->name))
 			continue;
-		n = keeper_count_on(keeper, node->name);
+		n = keeper_count_on(keeper, node);
 		if (n >= limit)
 			continue;
 		n += keeper_finds_files(keeper, node->name) ? limit : 0;
@@ -331,6 +332,19 @@ static bool keeper_has_writer_elsewhere(const struct keeper *keeper,
 	return false;
 }
 
+/* A third server brings all standbys at once, possibly before it can take its share. */
+static bool keeper_awaits_new_node(const struct keeper *keeper)
+{
+	JACO_VIEW_FOREACH_RECORD(keeper->view, "/node/", wire_node, record) {
+		const struct world_node *node = world_node(keeper->world, record->host);
+
+		if (node && !(node->has_engine && node->has_isolation) && record->joined &&
+		    !keeper_is_due(keeper, record_ms(record->joined), JOINING_MS))
+			return true;
+	}
+	return false;
+}
+
 static void keeper_create(const struct keeper *keeper)
 {
 	const struct wire_standby_policy *policy = keeper->owner->standby;
@@ -344,7 +358,8 @@ static void keeper_create(const struct keeper *keeper)
 				      .started = (uint64_t)keeper->world->now_ms,
 				      .round = 1};
 
-	if (!node || keeper_find_operation(keeper, &record, standby_is_pending) ||
+	if (!node || keeper_awaits_new_node(keeper) ||
+	    keeper_find_operation(keeper, &record, standby_is_pending) ||
 	    jaco_standby_is_scattered(keeper->view, keeper->deployment, policy) ||
 	    jaco_view_get(keeper->view,
 			  jaco_standby_key(record.deployment, record.id, keeper->arena)))
@@ -363,6 +378,8 @@ static void keeper_create(const struct keeper *keeper)
 						      policy->data.v[i].value, record.id,
 						      keeper->arena)};
 	keeper_write(keeper, &record, false);
+	keeper->n_planned[home - keeper->world->nodes]++;
+	keeper->n_planned[node - keeper->world->nodes]++;
 }
 
 /* --- a standby that is no longer right --- */
@@ -668,7 +685,9 @@ bool standby_plan(struct standby_plan *out, const struct jaco_view *view,
 		  const struct jaco_view *planned, const struct world *world,
 		  struct jaco_arena *arena)
 {
-	struct keeper keeper = {.out = out, .view = view, .world = world, .arena = arena};
+	size_t *n_planned = jaco_arena_alloc_n(arena, world->n_nodes + 1, sizeof(*n_planned));
+	struct keeper keeper = {
+		.out = out, .view = view, .world = world, .arena = arena, .n_planned = n_planned};
 	const struct jaco_view_entry *entry;
 
 	*out = (struct standby_plan){.next_ms = INT64_MAX};
