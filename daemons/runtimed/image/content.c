@@ -240,7 +240,7 @@ static bool content_check_tag(const struct slot *slot, struct image *named, cons
 		return true;
 	if (named->asked < slot->asked && !image_is_busy(named)) {
 		named->asked = slot->asked;
-		image_check_tag(named);
+		image_check_tag(named, slot->made_of);
 	}
 	return !image_is_busy(named) || named->is_pulling;
 }
@@ -282,8 +282,7 @@ static bool content_has_tag_moved(const struct slot *slot)
 		content_get_image(slot->rt, slot->service, slot->service->image);
 
 	return content_may_fall_behind(slot->service) && named->asked >= slot->asked &&
-	       named->tag_digest[0] && slot->made_of[0] &&
-	       !jaco_str_ends(slot->made_of, named->tag_digest) &&
+	       slot->made_of[0] && image_has_tag_moved(named, slot->made_of) &&
 	       !jaco_str_eq(slot->c.image_id, named->tag_id);
 }
 

@@ -3,7 +3,6 @@
 
 #include <string.h>
 
-#include "daemons/runtimed/image/index.h"
 #include "daemons/runtimed/image/pull.h"
 #include "daemons/runtimed/image/tag.h"
 #include "daemons/runtimed/slot/slot.h"
@@ -167,51 +166,32 @@ static struct slot *follow_find_outdated(struct image *image)
 	return NULL;
 }
 
-/* Without both manifests, any new digest is an update. */
-static bool follow_is_update(const struct slot *slot, const struct image_follow *follow,
-			     const char *json, size_t bytes)
-{
-	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
-	const struct index_document now = {follow->baseline, json, bytes};
-	const struct index_document next = {follow->digest, follow->manifest.data,
-					    follow->manifest.n};
-
-	return !json || !next.bytes || index_is_update(&now, &next, follow_platforms(slot, &arena));
-}
-
-static void on_follow_old_manifest(void *ctx, const char *json, size_t bytes)
+static void on_follow_compared(void *ctx, bool is_update)
 {
 	struct image *image = ctx;
 	struct image_follow *follow = &image->follow;
-	char requested[ENGINE_ID_BYTES];
-	struct slot *slot;
+	struct slot *slot = follow_find_outdated(image);
 
 	follow->query = NULL;
-	memcpy(requested, follow->baseline, sizeof(requested));
-	slot = follow_find_outdated(image);
-	if (slot && jaco_str_eq(follow->baseline, requested)) {
-		if (follow_is_update(slot, follow, json, bytes))
+	if (slot && follow->comparison == follow_comparison(slot, follow)) {
+		if (is_update)
 			follow_report(slot, image, follow->digest);
 		else
-			slot->follow_skipped = follow_comparison(slot, follow);
+			slot->follow_skipped = follow->comparison;
 	}
 	if (!follow->rpc)
 		follow_record_result(follow, NULL);
-	jaco_buf_fini(&follow->manifest);
 	runtimed_poke(image->rt);
 }
 
-static void on_follow_new_manifest(void *ctx, const char *json, size_t bytes)
+static void follow_compare(const struct slot *slot, struct image *image)
 {
-	struct image *image = ctx;
+	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
+	struct image_follow *follow = &image->follow;
 
-	if (!json) {
-		on_follow_old_manifest(image, NULL, 0);
-		return;
-	}
-	jaco_buf_add(&image->follow.manifest, json, bytes);
-	image->follow.query = tag_read_manifest(image->rt, image->name, image->follow.baseline,
-						on_follow_old_manifest, image);
+	follow->comparison = follow_comparison(slot, follow);
+	follow->query = tag_compare(image->rt, image->name, follow->baseline, follow->digest,
+				    follow_platforms(slot, &arena), on_follow_compared, image);
 }
 
 static void on_follow_tag(void *ctx, const char *digest, const char *id, const struct jaco_err *err)
@@ -229,8 +209,7 @@ static void on_follow_tag(void *ctx, const char *digest, const char *id, const s
 	if (!slot)
 		follow_record_result(follow, err);
 	else if (follow->baseline[0])
-		follow->query = tag_read_manifest(image->rt, image->name, digest,
-						  on_follow_new_manifest, image);
+		follow_compare(slot, image);
 	else
 		follow_report(slot, image, digest);
 	runtimed_poke(image->rt);

@@ -8,7 +8,6 @@
 #include "daemons/runtimed/decide/backoff.h"
 #include "daemons/runtimed/decide/plan.h"
 #include "daemons/runtimed/engine/engine.h"
-#include "libjaco/base/buf.h"
 #include "libjaco/io/life.h"
 #include "libjaco/wire/rpc.h"
 
@@ -27,7 +26,7 @@ struct image_follow {
 	char error[JACO_ERR_TEXT_MAX];
 	char digest[ENGINE_ID_BYTES], id[ENGINE_ID_BYTES]; /* of the tag, at the last check */
 	char baseline[ENGINE_ID_BYTES];                    /* the digest that it is compared with */
-	struct jaco_buf manifest; /* of @digest, during the comparison */
+	uint64_t comparison; /* identifies the one that is in progress */
 };
 
 struct image {
@@ -58,6 +57,9 @@ struct image {
 	bool is_pulling;
 	uint64_t asked;       /* last apply for which it was checked */
 	char tag_digest[ENGINE_ID_BYTES], tag_id[ENGINE_ID_BYTES]; /* its answer; tag.h */
+	char tag_baseline[ENGINE_ID_BYTES]; /* the digest that ran when it was checked; or "" */
+	char tag_compared[ENGINE_ID_BYTES]; /* the last digest that was compared with that one */
+	bool is_tag_update;                 /* they differ for this node's platform */
 	bool is_fresh;        /* pulled, and not inspected since */
 	bool is_retry_wanted; /* requested again during the pull: retry at once on failure */
 	int64_t pulled_ms;    /* monotonic; 0: not pulled by this process */

@@ -32,7 +32,6 @@ static void image_cancel_all(struct image *image)
 	image_fetch_cancel(image->fetch);
 	jaco_client_cancel(image->rpc);
 	jaco_client_cancel(image->follow.rpc);
-	jaco_buf_fini(&image->follow.manifest);
 	image->follow = (struct image_follow){.due_ms = 0};
 	image->call = NULL;
 	image->tag = NULL;
@@ -109,18 +108,60 @@ void image_set_id(struct image *image, const char *id)
 	image->presence = PLAN_IMAGE_UNKNOWN;
 }
 
+static void image_on_compared(void *ctx, bool is_update)
+{
+	struct image *image = ctx;
+
+	image->tag = NULL;
+	image->is_tag_update = is_update;
+	(void)jaco_str_copy(image->tag_digest, sizeof(image->tag_digest), image->tag_compared);
+	image_poke(image);
+}
+
+/* A tag gets a new index whenever any of its platforms is rebuilt.  Docker Hub counts the download
+ * of a manifest as a pull, so each digest is compared once. */
+static bool image_compare_tag(struct image *image, const char *digest)
+{
+	const char *platform =
+		image->platform[0] ? image->platform : engine_info(image->rt->engine)->platform;
+
+	if (!image->tag_baseline[0] || jaco_str_eq(digest, image->tag_baseline) ||
+	    jaco_str_eq(digest, image->tag_compared))
+		return false;
+	(void)jaco_str_copy(image->tag_compared, sizeof(image->tag_compared), digest);
+	image->tag = tag_compare(image->rt, image->name, image->tag_baseline, digest, platform,
+				 image_on_compared, image);
+	return true;
+}
+
 static void image_on_tag(void *ctx, const char *digest, const char *id, const struct jaco_err *err)
 {
 	struct image *image = ctx;
 
 	image->tag = NULL;
-	(void)jaco_str_copy(image->tag_digest, sizeof(image->tag_digest), err ? "" : digest);
 	(void)jaco_str_copy(image->tag_id, sizeof(image->tag_id), id);
+	if (!err && image_compare_tag(image, digest))
+		return;
+	(void)jaco_str_copy(image->tag_digest, sizeof(image->tag_digest), err ? "" : digest);
 	image_poke(image);
 }
 
-void image_check_tag(struct image *image)
+bool image_has_tag_moved(const struct image *image, const char *content)
 {
+	bool is_compared = jaco_str_eq(image->tag_digest, image->tag_compared) &&
+			   jaco_str_ends(content, image->tag_baseline);
+
+	return image->tag_digest[0] && !jaco_str_ends(content, image->tag_digest) &&
+	       (!is_compared || image->is_tag_update);
+}
+
+void image_check_tag(struct image *image, const char *content)
+{
+	const char *baseline = strchr(content, '@') ? strchr(content, '@') + 1 : "";
+
+	if (!jaco_str_eq(baseline, image->tag_baseline))
+		image->tag_compared[0] = '\0';
+	(void)jaco_str_copy(image->tag_baseline, sizeof(image->tag_baseline), baseline);
 	image->tag_digest[0] = '\0';
 	image->tag = tag_resolve(image->rt, image->name, image_on_tag, image);
 }

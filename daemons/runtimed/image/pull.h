@@ -17,8 +17,12 @@ void image_set_id(struct image *image, const char *id);
 
 void image_inspect(struct image *image);
 
-/* Ask the registry what the tag refers to now.  @image must not be busy. */
-void image_check_tag(struct image *image);
+/* Ask the registry what the tag refers to now, and compare that with @content, the id or the
+ * repository@digest that runs.  @image must not be busy. */
+void image_check_tag(struct image *image, const char *content);
+
+/* Has that check found another image than @content for this node's platform? */
+bool image_has_tag_moved(const struct image *image, const char *content);
 
 /* Pull from the registry if @policy allows it; otherwise, or on failure, copy from another node. */
 void image_pull(struct image *image, enum jaco_pull_policy policy);

@@ -7,6 +7,7 @@
 
 #include "daemons/runtimed/image/challenge.h"
 #include "daemons/runtimed/image/credential.h"
+#include "daemons/runtimed/image/index.h"
 #include "daemons/runtimed/image/lookup.h"
 #include "daemons/runtimed/slot/state.h"
 #include "libjaco/base/mem.h"
@@ -33,7 +34,9 @@ struct tag_query {
 	struct jaco_buf authorization;     /* header; empty before the first challenge */
 	char digest[ENGINE_ID_BYTES];
 	tag_fn *done;
-	tag_manifest_fn *on_manifest; /* instead of done: download @digest */
+	tag_compare_fn *on_compared; /* instead of done: download @digest, then @baseline */
+	char baseline[ENGINE_ID_BYTES];
+	struct jaco_buf platforms, manifest; /* the latter of @digest */
 	void *ctx;
 };
 
@@ -55,6 +58,8 @@ static void on_tag_over(struct jaco_life *life)
 	jaco_buf_fini(&query->basic);
 	jaco_buf_fini(&query->for_engine);
 	jaco_buf_fini(&query->authorization);
+	jaco_buf_fini(&query->platforms);
+	jaco_buf_fini(&query->manifest);
 	jaco_free(query);
 }
 
@@ -68,8 +73,8 @@ void tag_cancel(struct tag_query *query)
 
 static void tag_end(struct tag_query *query, const char *id, const struct jaco_err *err)
 {
-	if (query->on_manifest)
-		query->on_manifest(query->ctx, NULL, 0);
+	if (query->on_compared)
+		query->on_compared(query->ctx, true);
 	else
 		query->done(query->ctx, err ? NULL : query->digest, id, err);
 	jaco_life_end(&query->life);
@@ -122,7 +127,7 @@ static bool tag_is_hub(const struct tag_query *query)
 /* Not for Docker Hub, which counts the engine's request as a pull.  Podman has no such request. */
 static void tag_ask_engine(struct tag_query *query, const struct jaco_err *why)
 {
-	if (query->on_manifest || tag_is_hub(query) || engine_info(query->rt->engine)->is_podman)
+	if (query->on_compared || tag_is_hub(query) || engine_info(query->rt->engine)->is_podman)
 		tag_end(query, "", why);
 	else
 		query->call = engine_image_digest(
@@ -245,8 +250,19 @@ static void tag_authorize(struct tag_query *query, const char *header)
 
 static void tag_on_manifest(struct tag_query *query, const struct jaco_http_reply *reply)
 {
-	query->on_manifest(query->ctx, reply->body, reply->body_bytes);
-	jaco_life_end(&query->life);
+	const struct index_document now = {query->baseline, reply->body, reply->body_bytes};
+	const struct index_document next = {query->digest, query->manifest.data, query->manifest.n};
+
+	if (!now.bytes) {
+		tag_end(query, "", NULL);
+	} else if (!next.bytes) {
+		jaco_buf_add(&query->manifest, reply->body, reply->body_bytes);
+		tag_request(query);
+	} else {
+		query->on_compared(query->ctx,
+				   index_is_update(&now, &next, jaco_buf_str(&query->platforms)));
+		jaco_life_end(&query->life);
+	}
 }
 
 static void on_tag_reply(void *ctx, const struct jaco_http_reply *reply, const struct jaco_err *err)
@@ -259,7 +275,7 @@ static void on_tag_reply(void *ctx, const struct jaco_http_reply *reply, const s
 		tag_ask_engine(query, err);
 	else if (reply->status == 401)
 		tag_authorize(query, jaco_http_header(reply->call, "WWW-Authenticate"));
-	else if (reply->status == 200 && query->on_manifest)
+	else if (reply->status == 200 && query->on_compared)
 		tag_on_manifest(query, reply);
 	else if (reply->status != 200 || !digest)
 		tag_on_bad_status(query, reply->status);
@@ -288,8 +304,10 @@ static void tag_request(struct tag_query *query)
 		jaco_buf_add_str(&url, TAG_HUB_HOST);
 	else
 		jaco_buf_add(&url, query->repository, (size_t)(path - query->repository));
-	jaco_buf_printf(&url, "/v2%s/manifests/%s", path, query->on_manifest ? query->digest : tag);
-	tag_send(query, query->on_manifest ? "GET" : "HEAD", jaco_buf_str(&url), headers,
+	if (query->on_compared)
+		tag = query->manifest.n ? query->baseline : query->digest;
+	jaco_buf_printf(&url, "/v2%s/manifests/%s", path, tag);
+	tag_send(query, query->on_compared ? "GET" : "HEAD", jaco_buf_str(&url), headers,
 		 on_tag_reply);
 }
 
@@ -318,7 +336,7 @@ static void on_tag_credentials(void *ctx, const void *reply, const struct jaco_e
 	tag_request(query);
 }
 
-struct tag_query *tag_resolve(struct runtimed *rt, const char *image, tag_fn *done, void *ctx)
+static struct tag_query *tag_new(struct runtimed *rt, const char *image, void *ctx)
 {
 	struct tag_query *query = jaco_alloc(sizeof(*query));
 
@@ -326,7 +344,8 @@ struct tag_query *tag_resolve(struct runtimed *rt, const char *image, tag_fn *do
 				    .basic = JACO_BUF_SECRET(0),
 				    .for_engine = JACO_BUF_SECRET(0),
 				    .authorization = JACO_BUF_SECRET(0),
-				    .done = done,
+				    .platforms = JACO_BUF_INIT,
+				    .manifest = JACO_BUF_INIT,
 				    .ctx = ctx};
 	jaco_life_begin(&query->life, rt->loop, on_tag_over);
 	(void)jaco_str_copy(query->image, sizeof(query->image), image);
@@ -336,12 +355,23 @@ struct tag_query *tag_resolve(struct runtimed *rt, const char *image, tag_fn *do
 	return query;
 }
 
-struct tag_query *tag_read_manifest(struct runtimed *rt, const char *image, const char *digest,
-				    tag_manifest_fn *done, void *ctx)
+struct tag_query *tag_resolve(struct runtimed *rt, const char *image, tag_fn *done, void *ctx)
 {
-	struct tag_query *query = tag_resolve(rt, image, NULL, ctx);
+	struct tag_query *query = tag_new(rt, image, ctx);
 
-	query->on_manifest = done;
-	(void)jaco_str_copy(query->digest, sizeof(query->digest), digest);
+	query->done = done;
+	return query;
+}
+
+struct tag_query *tag_compare(struct runtimed *rt, const char *image, const char *now,
+			      const char *next, const char *platforms, tag_compare_fn *done,
+			      void *ctx)
+{
+	struct tag_query *query = tag_new(rt, image, ctx);
+
+	query->on_compared = done;
+	(void)jaco_str_copy(query->baseline, sizeof(query->baseline), now);
+	(void)jaco_str_copy(query->digest, sizeof(query->digest), next);
+	jaco_buf_add_str(&query->platforms, platforms);
 	return query;
 }

@@ -22,13 +22,13 @@ typedef void tag_fn(void *ctx, const char *digest, const char *id, const struct 
  * LIMIT_EXCEEDED - too many requests. */
 struct tag_query *tag_resolve(struct runtimed *rt, const char *image, tag_fn *done, void *ctx);
 
-/* @json is what the registry has under the digest; NULL if it could not be read. */
-typedef void tag_manifest_fn(void *ctx, const char *json, size_t bytes);
+typedef void tag_compare_fn(void *ctx, bool is_update);
 
-/* Like tag_resolve(), but downloads the manifest or index @digest from the repository of @image.
- * The engine cannot do that. */
-struct tag_query *tag_read_manifest(struct runtimed *rt, const char *image, const char *digest,
-				    tag_manifest_fn *done, void *ctx);
+/* Like tag_resolve(), but downloads the manifests of the digests @now and @next from the repository
+ * of @image, and applies index_is_update().  Without both, any new digest is an update. */
+struct tag_query *tag_compare(struct runtimed *rt, const char *image, const char *now,
+			      const char *next, const char *platforms, tag_compare_fn *done,
+			      void *ctx);
 
 /* Cancel the query; no callback follows.  Accepts NULL. */
 void tag_cancel(struct tag_query *query);

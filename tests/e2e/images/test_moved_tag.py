@@ -185,6 +185,18 @@ def publish_index(host, own, foreign):
                        json.dumps({"schemaVersion": 2, "mediaType": INDEX_TYPES[kind], "manifests": entries})))
 
 
+def test_an_apply_ignores_a_platform_that_is_not_in_use(host, tmp_path):
+    for version in 1, 2:
+        push(host, version, IMAGE.replace("latest", str(version)))
+    publish_index(host, 1, 1)
+    folder = write(tmp_path, "other")
+    host.do("apply", folder, "--pull", "--wait")
+    for own, foreign in (1, 2), (2, 2):
+        publish_index(host, own, foreign)
+        assert ("has changed in the registry" in host.do("apply", folder, "--wait")) == (own == 2)
+    host.delete("other")
+
+
 @pytest.mark.newer_engine
 def test_follow_tag_ignores_a_platform_that_is_not_in_use(host, tmp_path):
     for version in 1, 2:

@@ -174,6 +174,23 @@ struct tag_query *tag_resolve(struct runtimed *rt, const char *image, tag_fn *do
 	return (struct tag_query *)call;
 }
 
+/* Its images have one platform. */
+static void image_model_on_compared(struct request *request)
+{
+	request->done.compared(request->call.ctx, true);
+}
+
+struct tag_query *tag_compare(struct runtimed *rt, const char *image, const char *now,
+			      const char *next, const char *platforms, tag_compare_fn *done,
+			      void *ctx)
+{
+	struct engine_call *call =
+		request_begin(rt->engine, READ_MS, image_model_on_compared, NULL, ctx);
+
+	((struct request *)call)->done.compared = done;
+	return (struct tag_query *)call;
+}
+
 void tag_cancel(struct tag_query *query)
 {
 	engine_cancel((struct engine_call *)query);

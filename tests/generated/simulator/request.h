@@ -24,6 +24,7 @@ struct request {
 	json_t *subject;
 	union {
 		tag_fn *tag;
+		tag_compare_fn *compared;
 		image_fetch_fn *fetch;
 		const struct engine_attach_ops *attach;
 	} done; /* of what is no plain call to the engine in the product */
