@@ -5,6 +5,7 @@
 
 #include "libjaco/base/digest.h"
 #include "libjaco/base/str.h"
+#include "libjaco/base/time.h"
 #include "libjaco/model/imageref.h"
 
 bool jaco_pins_is_tag(const char *image)
@@ -99,9 +100,16 @@ void jaco_pins_hash(const struct wire_revision *revision, const struct jaco_mani
 	}
 }
 
-const char *jaco_pins_describe(const struct wire_pin *pin, struct jaco_arena *arena)
+const char *jaco_pins_describe(const struct wire_pin *pin, const struct wire_pin *other,
+			       struct jaco_arena *arena)
 {
+	char date[JACO_RFC3339_BYTES];
 	const char *digest = jaco_arena_printf(arena, "%.19s", pins_get_digest(pin));
 
-	return pin->version ? jaco_arena_printf(arena, "%s (%s)", pin->version, digest) : digest;
+	if (!pin->version)
+		return digest;
+	if (!other || !pin->created || !jaco_str_eq(pin->version, other->version))
+		return jaco_arena_printf(arena, "%s (%s)", pin->version, digest);
+	jaco_rfc3339_render(date, (int64_t)pin->created);
+	return jaco_arena_printf(arena, "%s of %.10s (%s)", pin->version, date, digest);
 }

@@ -35,5 +35,7 @@ bool jaco_pins_have_same_updates(const struct wire_revision *a, const struct wir
 void jaco_pins_hash(const struct wire_revision *revision, const struct jaco_manifest *manifest,
 		    struct jaco_arena *arena);
 
-/* "6.4.2 (sha256:0123456789ab)", or only the digest. */
-const char *jaco_pins_describe(const struct wire_pin *pin, struct jaco_arena *arena);
+/* "6.4.2 (sha256:0123456789ab)", or only the digest.  If @other has the same version, the date of
+ * the build is added.  @other may be NULL. */
+const char *jaco_pins_describe(const struct wire_pin *pin, const struct wire_pin *other,
+			       struct jaco_arena *arena);

@@ -332,7 +332,7 @@ void images_list_changes(const struct apply *apply, struct plan_rows *rows)
 		const struct wire_pin *pin = &apply->next.images.v[i];
 		const struct wire_pin *before = jaco_pins_find_own(&apply->old_text, pin->service);
 		const char *object = jaco_arena_printf(arena, "image %.200s", pin->image);
-		const char *now = jaco_pins_describe(pin, arena);
+		const char *now = jaco_pins_describe(pin, before, arena);
 		bool is_changed = before ? !jaco_str_eq(before->content, pin->content)
 					 : pin->update && deploy_service(&apply->old, pin->service);
 
@@ -340,7 +340,8 @@ void images_list_changes(const struct apply *apply, struct plan_rows *rows)
 			continue;
 		plan_rows_add(rows, arena, JACO_DIFF_CHANGED, object,
 			      before ? jaco_arena_printf(arena, "from %s to %s",
-							 jaco_pins_describe(before, arena), now)
+							 jaco_pins_describe(before, pin, arena),
+							 now)
 				     : jaco_arena_printf(arena, "to %s", now));
 	}
 }

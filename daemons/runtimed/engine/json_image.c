@@ -175,12 +175,50 @@ static void parse_image_sum(const json_t *root, char out[static JACO_HASH_MAX + 
 	jaco_sha256_text(text.data, text.n, out);
 }
 
-static void parse_image_identity(const json_t *root, struct engine_image *image)
+/* The value of MONGO_VERSION for the image "example.com/mongo:8"; or NULL. */
+static const char *parse_version_variable(const json_t *config, const char *image)
 {
+	const json_t *variables = json_object_get(config, "Env");
+	const char *name = strrchr(image, '/') ? strrchr(image, '/') + 1 : image;
+	size_t n = strcspn(name, ":@");
+
+	for (size_t i = 0; i < json_array_size(variables); i++) {
+		const char *text = json_string_value(json_array_get(variables, i));
+		size_t k = 0;
+
+		while (text && k < n &&
+		       jaco_ascii_lower(text[k]) == (jaco_ascii_is_alnum(name[k]) ? name[k] : '_'))
+			k++;
+		if (text && k == n && jaco_str_starts(text + n, "_VERSION="))
+			return text + n + strlen("_VERSION=");
+	}
+	return NULL;
+}
+
+/* Labels come last: an image inherits them, so they may have the version of its base. */
+static const char *parse_image_version(const json_t *root)
+{
+	static const char *const lists[] = {"RepoTags", "RepoDigests"};
 	static const char *const keys[] = {"org.opencontainers.image.version",
 					   "org.label-schema.version", "version"};
-	const json_t *labels = json_object_get(json_object_get(root, "Config"), "Labels");
+	const json_t *config = json_object_get(root, "Config"), *name;
+	const char *text = NULL;
+	size_t k;
+
+	for (size_t i = 0; i < JACO_ARRAY_SIZE(lists); i++)
+		json_array_foreach(json_object_get(root, lists[i]), k,
+				   name) if ((!text || !*text) && json_is_string(name)) text =
+			parse_version_variable(config, json_string_value(name));
+	for (size_t i = 0; i < JACO_ARRAY_SIZE(keys) && (!text || !*text); i++)
+		text = json_string_value(
+			json_object_get(json_object_get(config, "Labels"), keys[i]));
+	return text ? text : "";
+}
+
+static void parse_image_identity(const json_t *root, struct engine_image *image)
+{
 	const json_t *digests = json_object_get(root, "RepoDigests");
+	const char *version = parse_image_version(root);
 
 	for (size_t i = 0; i < json_array_size(digests); i++) {
 		const char *text = json_string_value(json_array_get(digests, i));
@@ -189,13 +227,7 @@ static void parse_image_identity(const json_t *root, struct engine_image *image)
 		    jaco_str_copy(image->digests[image->n_digests], JACO_IMAGE_MAX + 1, text))
 			image->n_digests++;
 	}
-	for (size_t i = 0; i < JACO_ARRAY_SIZE(keys) && !image->version[0]; i++) {
-		const char *text = json_string_value(json_object_get(labels, keys[i]));
-
-		if (text)
-			json_cursor_copy_line(image->version, sizeof(image->version), text,
-					      strlen(text));
-	}
+	json_cursor_copy_line(image->version, sizeof(image->version), version, strlen(version));
 	jaco_str_make_utf8(image->version);
 	parse_image_sum(root, image->sum);
 }

@@ -29,7 +29,8 @@ struct wire_pin pin_describe(const struct runtimed *rt, const char *name,
 				 .version = info->version[0] ? info->version : NULL,
 				 .node = rt->daemon->host,
 				 .time = (uint64_t)JACO_MAX(given_ms, created_ms),
-				 .given = given_ms >= 0};
+				 .given = given_ms >= 0,
+				 .created = (uint64_t)created_ms};
 }
 
 bool pin_matches(const struct wire_pin *pin, const struct engine_image *info)

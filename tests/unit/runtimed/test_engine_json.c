@@ -210,6 +210,11 @@ JT_CASE(an_image_says_what_it_is_for_and_made_of)
 		"\"RootFS\":{\"Layers\":[\"sha256:a\",\"sha256:b\"]}}";
 	static const char odd[] = "{\"Id\":\"sha256:2\",\"Created\":\"yesterday\",\"RootFS\":7,"
 				  "\"Metadata\":{\"LastTagTime\":\"0001-01-01T00:00:00Z\"}}";
+	static const char *const versions[][2] = {
+		{"\"RepoTags\":[\"other:1\",\"mongo:8.0\"]", "8.0.4"},
+		{"\"RepoDigests\":[\"host:5000/library/mongo@sha256:1\"]", "8.0.4"},
+		{"\"RepoTags\":[\"acme/my-app:1\"]", "3"},
+		{"\"RepoTags\":[\"mongo-express:1\",\"mon:1\",\"empty:1\"]", "24.04"}};
 	struct engine_image image;
 	struct jaco_err err = JACO_ERR_INIT;
 
@@ -223,6 +228,18 @@ JT_CASE(an_image_says_what_it_is_for_and_made_of)
 	JT_OK(engine_json_image(odd, strlen(odd), false, &image, &err), &err);
 	JT_EQ(image.n_layers, 0);
 	JT_EQ(image.named_ms, 0);
+	for (size_t i = 0; i < JACO_ARRAY_SIZE(versions); i++) {
+		char text[512];
+
+		(void)snprintf(
+			text, sizeof(text),
+			"{\"Id\":\"a\",%s,\"Config\":{\"Env\":[\"GOSU_VERSION=1.17\",7,\"M\","
+			"\"MONGO_VERSION=8.0.4\",\"MY_APP_VERSION=3\",\"EMPTY_VERSION=\"],"
+			"\"Labels\":{\"org.opencontainers.image.version\":\"24.04\"}}}",
+			versions[i][0]);
+		JT_OK(engine_json_image(text, strlen(text), false, &image, &err), &err);
+		JT_STR(image.version, versions[i][1]);
+	}
 }
 
 JT_CASE(a_registry_says_what_a_tag_means)
