@@ -8,6 +8,7 @@ export DEBIAN_FRONTEND=noninteractive LC_ALL=C
 log=/var/log/jaco-update.log
 [ "$1" = install ] || log=/run/jaco-update.$$.log # dry runs take no lock
 lock=/run/jaco-update.lock
+own=/usr/lib/jaco # of the archive
 # A new kernel is a new package.  Nothing is removed, and a changed configuration file stays.
 keep="--force-confdef --force-confold"
 get="apt-get -y -q --with-new-pkgs -o DPkg::Lock::Timeout=300 -o Dpkg::Use-Pty=0"
@@ -47,10 +48,18 @@ outdated_engine() {
 	done
 }
 
-# Prints the daemons that use a library which was replaced.  Its package restarts none of them.
+libraries() { [ ! -e $own/libraries ] || sh $own/libraries "$@"; }
+
+# Prints patterns for the libraries that were replaced, by a new version or by that of the system.
+outdated_libraries() {
+	printf '%s\n' '\.so[^/]* (deleted)$'
+	[ ! -e $own/libraries ] || find $own/system -xtype f -printf "$own/%f\$\n" 2>/dev/null
+}
+
+# Prints the daemons that use such a library.  Its package restarts none of them.
 outdated_daemons() {
 	systemctl list-units --plain --no-legend --state=running 'jaco-*.service' | while read -r unit _; do
-		! grep -qs '\.so[^/]* (deleted)$' "/proc/$(systemctl show --value -p MainPID "$unit")/maps" ||
+		! outdated_libraries | grep -qsf - "/proc/$(systemctl show --value -p MainPID "$unit")/maps" ||
 			echo "${unit%.service}"
 	done
 }
@@ -74,6 +83,7 @@ plan)
 	pending | xargs -r echo "will install:" | fold -sw 100
 	awk '!/^ / {is_listed = /kept back/; next} is_listed' $log | xargs -r echo "apt keeps back:" | fold -sw 100
 	outdated_daemons | xargs -r echo "will restart for new libraries:" | fold -sw 100
+	libraries list | xargs -r echo "only jaco server upgrade renews these bundled libraries:" | fold -sw 100
 	;;
 download)
 	# shellcheck disable=SC2086
@@ -90,12 +100,14 @@ install)
 	# It has no terminal and writes to a file, so it continues if the connection breaks.
 	patiently setsid -w flock -o $lock sh -c "dpkg $keep --configure -a; $get upgrade"
 	sed -n "s/^Configuration file '\(.*\)'$/kept your \1; the new one is \1.dpkg-dist/p" $log
+	libraries link || exit
 	needs_reboot || outdated_engine | xargs -r systemctl restart
 	;;
 reboot)
 	if needs_reboot; then echo yes; elif has_new_kernel; then echo kernel; fi
 	;;
 restart)
+	libraries link || exit
 	daemons=$(outdated_daemons)
 	for daemon in $daemons; do systemctl try-restart "$daemon" || exit; done
 	echo "$daemons" | xargs -r

@@ -660,6 +660,37 @@ static struct wire_doctor_row check_reboots(struct doctor *doctor)
 		   "too and use jaco server update");
 }
 
+/* The output of the archive's script for @action; NULL if it is empty, or there is no script. */
+static const char *doctor_ask_libraries(struct doctor *doctor, const char *action)
+{
+	static const char script[] =
+		"s=$(dirname \"$(readlink /proc/$PPID/exe)\")/../lib/jaco/libraries; "
+		"[ -e \"$s\" ] && sh \"$s\" $0";
+	char names[JACO_TEXT_MAX - 128];
+
+	return program_first_line((const char *const[]){"sh", "-c", script, action, NULL}, names,
+				  sizeof(names))
+		       ? jaco_arena_strdup(&doctor->cli->arena, names)
+		       : NULL;
+}
+
+/* A library that is too old in this system is no warning: nothing would cure it. */
+static struct wire_doctor_row check_libraries(struct doctor *doctor)
+{
+	const char *bundled = doctor_ask_libraries(doctor, "list"), *message;
+
+	if (!bundled)
+		return row("ok", "no shared library is bundled", NULL);
+	message = jaco_arena_printf(&doctor->cli->arena,
+				    "only jaco server upgrade renews these bundled libraries: %s",
+				    bundled);
+	if (!doctor_ask_libraries(doctor, "missing"))
+		return row("ok", message, NULL);
+	return row("warning", message,
+		   "to use the system's OpenSSL, curl and nghttp2, install the package curl, then "
+		   "run: /usr/lib/jaco/libraries link && systemctl try-restart 'jaco-*.service'");
+}
+
 static struct wire_doctor_row check_root(struct doctor *doctor)
 {
 	return geteuid() == 0
@@ -684,6 +715,7 @@ static const struct {
 	{"forwarding", check_forwarding},
 	{"clock", check_clock},
 	{"reboots", check_reboots},
+	{"libraries", check_libraries},
 	{"disk", check_disk},
 	{"dns", check_dns},
 	{"configuration", check_keys},

@@ -9,7 +9,7 @@ import subprocess
 import pytest
 
 from conditions import advised, find
-from lab import JACO, begin, wait_for
+from lab import JACO, TOP, begin, wait_for
 from lab_machine import build_package, make_key, repackage, sign
 from test_server import Fleet
 
@@ -144,3 +144,22 @@ def test_self_upgrade_from_a_url_undoes_an_archive_that_does_not_start(fleet):
     print(said)
     assert "is signed with the trusted key" in said and "jaco-dnsd does not start. The upgrade was undone" in said
     assert machine.run("cat /usr/lib/jaco/version; jaco daemons >/dev/null") == "1.0+5\n"
+
+
+def test_an_update_of_the_system_reaches_the_openssl_of_the_archive(fleet):
+    def update():
+        machine.run("cat >/tmp/update.sh", TOP + "/cli/fleet/update.sh")
+        return machine.run("sh /tmp/update.sh restart")
+
+    def mapped():
+        text = machine.run("grep -oE '/.*lib(ssl|crypto|nghttp2).*' /proc/$(systemctl show -P MainPID jaco-proxyd)/maps"
+                           " | sort -u")
+        print(text)
+        return text
+
+    machine = fleet.machines[2]
+    assert "/jaco/" not in mapped() and not update().strip()
+    machine.run("for f in /usr/lib/*-gnu/libssl.so.3; do cp $f $f.new; mv $f.new $f; done")
+    assert "deleted" in mapped() and "jaco-proxyd" in update() and "deleted" not in mapped()
+    machine.run("rm -r /usr/lib/jaco/system; systemctl restart jaco-proxyd")    # as if the system had lacked them
+    assert "/usr/lib/jaco/libssl" in mapped() and "jaco-proxyd" in update() and "/jaco/" not in mapped()
