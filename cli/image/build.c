@@ -7,16 +7,15 @@
 #include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/utsname.h>
 #include <unistd.h>
 
 #include "cli/command/program.h"
+#include "cli/image/builder.h"
 #include "cli/image/recovery_file.h"
 #include "cli/image/ship.h"
 #include "cli/terminal/out.h"
 #include "libjaco/base/str.h"
 #include "libjaco/io/fs.h"
-#include "libjaco/model/constraint.h"
 #include "libjaco/model/imageref.h"
 #include "libjaco/model/manifest/yaml/yaml.h"
 #include "libjaco/wire/records.h"
@@ -121,86 +120,21 @@ static bool build_key_is_true(const struct jaco_yaml_node *build, const char *ke
 	return jaco_str_eq(build_key_text(build, key), "true");
 }
 
-/* This machine's architecture, as container platforms spell it. */
-static const char *build_local_arch(struct cli *cli)
-{
-	struct utsname name;
-
-	return uname(&name) < 0 ? "" : jaco_arena_strdup(&cli->arena, jaco_arch_name(name.machine));
-}
-
-struct platform {
-	const char *build; /* platform to build for; NULL: this machine's */
-	const char *only;  /* platform the image is restricted to; NULL: all nodes share one */
-};
-
-/* Prefer this machine's architecture if any node has it. */
-static struct platform build_find_platform(struct cli *cli)
-{
-	struct wire_range req = {.prefix = "/node/"};
-	struct jaco_err ignored = JACO_ERR_INIT;
-	const char *own = build_local_arch(cli), *arch = NULL, *name;
-	bool is_mixed = false;
-	struct wire_ranged got;
-	struct wire_node node;
-
-	if (cli_call(cli, &wire_raftd_kv_range, &req, &got, &ignored) < 0)
-		return (struct platform){NULL, NULL};
-	for (size_t i = 0; i < got.entries.n; i++) {
-		const struct wire_bin *value = &got.entries.v[i].value;
-
-		if (jaco_unpack(&wire_node_desc, value->data, value->n, &cli->arena, &node,
-				&ignored) < 0 ||
-		    !node.arch)
-			return (struct platform){NULL, NULL};
-		is_mixed = is_mixed || (arch && !jaco_str_eq(arch, node.arch));
-		arch = !arch || jaco_str_eq(node.arch, own) ? node.arch : arch;
-	}
-	name = arch ? jaco_arena_printf(&cli->arena, "linux/%s", arch) : NULL;
-	return (struct platform){jaco_str_eq(arch, own) ? NULL : name, is_mixed ? name : NULL};
-}
-
-/* Run the plugin directly, because docker(1) would start it three times.  NULL if not found. */
-static const char *build_find_buildx(struct cli *cli)
-{
-	const char *config = getenv("DOCKER_CONFIG"), *home = getenv("HOME");
-	const char *const places[] = {
-		config ? config : jaco_arena_printf(&cli->arena, "%s/.docker", home ? home : ""),
-		"/usr/local/lib/docker", "/usr/local/libexec/docker", "/usr/lib/docker",
-		"/usr/libexec/docker"};
-
-	for (size_t i = 0; i < JACO_ARRAY_SIZE(places); i++) {
-		const char *path =
-			jaco_arena_printf(&cli->arena, "%s/cli-plugins/docker-buildx", places[i]);
-
-		if (access(path, X_OK) == 0)
-			return path;
-	}
-	return NULL;
-}
-
 /* @is_per_platform: one of several platforms, which Docker's legacy build cache mixes up. */
-static void build_begin_argv(struct cli *cli, struct argv *argv, const char *engine,
-			     bool is_per_platform)
+static void build_begin_argv(struct argv *argv, const struct builder *builder, bool is_per_platform)
 {
-	static const char *const ask[] = {"docker", "buildx", "version", NULL};
-	bool is_docker = jaco_str_eq(engine, "docker");
-	const char *buildx = is_docker ? build_find_buildx(cli) : NULL;
-	char version[64];
-
-	argv_add(argv, buildx ? buildx : engine);
-	if (is_docker && !buildx && program_first_line(ask, version, sizeof(version)) &&
-	    strstr(version, "buildx")) {
-		buildx = "buildx";
-		argv_add(argv, buildx);
-	}
+	argv_add(argv, builder->plugin ? builder->plugin : builder->engine);
+	if (builder->kind == BUILDER_BUILDX && !builder->plugin)
+		argv_add(argv, "buildx");
 	argv_add(argv, "build");
-	if (buildx) {
+	if (builder->kind == BUILDER_BUILDX) {
 		argv_add(argv, "--load");
 		argv_add(argv, "--provenance=false"); /* its timestamp changes the image id */
-	} else if (is_docker && is_per_platform) {
+	} else if (builder->kind == BUILDER_LEGACY && is_per_platform) {
 		argv_add(argv, "--no-cache");
 	}
+	if (builder->lacks_bridge) /* build.network comes later, and wins */
+		argv_add(argv, "--network=none");
 }
 
 static const char *build_context(const struct jaco_yaml_node *build)
@@ -342,7 +276,7 @@ static int build_check_push(const struct jaco_yaml_node *build, const struct jac
 }
 
 /* Writes the id of the image to @id. */
-static int build_run(struct cli *cli, const char *engine, const char *platform,
+static int build_run(struct cli *cli, const struct builder *builder, const char *platform,
 		     const struct jaco_yaml_node *build, const struct jaco_service *service,
 		     char id[static SHIP_ID_BYTES], struct jaco_err *err)
 {
@@ -351,7 +285,7 @@ static int build_run(struct cli *cli, const char *engine, const char *platform,
 	struct argv argv = {.n = 0};
 	int fd, rc;
 
-	build_begin_argv(cli, &argv, engine, is_per_platform);
+	build_begin_argv(&argv, builder, is_per_platform);
 	if (build_add_secrets(cli, &argv, jaco_yaml_get(build, "secrets"), err) < 0)
 		return jaco_err_pass(err);
 	fd = mkostemp(path, O_CLOEXEC);
@@ -362,17 +296,17 @@ static int build_run(struct cli *cli, const char *engine, const char *platform,
 	build_fill_argv(cli, &argv, build, service, platform);
 	rc = build_run_command(&argv, path, id, err);
 	(void)unlink(path);
+	if (rc < 0 && builder->lacks_plugin)
+		jaco_err_detail(err, "hint",
+				"RUN --mount, COPY --chmod and $BUILDPLATFORM need BuildKit. "
+				"Install the package docker-buildx or docker-buildx-plugin where "
+				"the build runs");
 	if (rc == 0 && is_per_platform)
-		rc = build_check_platform(engine, service, platform, err);
+		rc = build_check_platform(builder->engine, service, platform, err);
 	if (rc == 0)
-		build_use_engine_id(engine, service->image, id);
+		build_use_engine_id(builder->engine, service->image, id);
 	return rc;
 }
-
-struct builder {
-	const char *engine;
-	struct wire_dict made; /* the id of each image, by its platform and build: */
-};
 
 /* A web server, its worker and its migration usually have the same build:. */
 static int build_or_tag(struct cli *cli, struct builder *builder, const char *platform,
@@ -391,7 +325,7 @@ static int build_or_tag(struct cli *cli, struct builder *builder, const char *pl
 			(const char *const[]){builder->engine, "tag", id, service->image, NULL},
 			err);
 	}
-	if (build_run(cli, builder->engine, platform, build, service, id, err) < 0)
+	if (build_run(cli, builder, platform, build, service, id, err) < 0)
 		return jaco_err_pass(err);
 	wire_dict_add(&builder->made, jaco_arena_strdup(&cli->arena, key.data),
 		      jaco_arena_strdup(&cli->arena, id), &cli->arena);
@@ -436,7 +370,7 @@ static int build_per_platform(struct cli *cli, struct builder *builder,
 		const char *platform = value->kind == JACO_YAML_SCALAR ? value->text : "";
 
 		if (build_image(cli, builder, platform, resolved, service, &out->image, err) < 0) {
-			if (!strstr(platform, build_local_arch(cli)))
+			if (!strstr(platform, ship_local_arch(cli)))
 				jaco_err_detail(err, "hint",
 						"other architectures need docker buildx (package "
 						"docker-buildx-plugin or docker-buildx) and, for "
@@ -474,12 +408,12 @@ static void built_init(struct cli *cli, const struct jaco_manifest *manifest,
 								sizeof(*out->items))};
 }
 
-int build_images(struct cli *cli, const struct jaco_resolved *resolved, struct jaco_builts *out,
-		 struct jaco_err *err)
+static int build_services(struct cli *cli, struct builder *builder,
+			  const struct jaco_resolved *resolved, struct jaco_builts *out,
+			  struct jaco_err *err)
 {
 	const struct jaco_manifest *manifest = resolved->manifest;
-	struct builder builder = {.engine = NULL};
-	struct platform platform = {NULL, NULL};
+	struct ship_platform platform = {NULL, NULL};
 
 	built_init(cli, manifest, out);
 	for (size_t i = 0; i < manifest->n_services; i++) {
@@ -493,19 +427,18 @@ int build_images(struct cli *cli, const struct jaco_resolved *resolved, struct j
 		if (!service->build.is_set || !build_section(resolved, service) ||
 		    JACO_FIND(out->items, out->n, .service, service->name))
 			continue;
-		if (!builder.engine) {
-			builder.engine = ship_engine(err);
-			platform = build_find_platform(cli);
+		if (!builder->engine) {
+			if (builder_choose(builder, &cli->arena, err) < 0)
+				return jaco_err_pass(err);
+			platform = ship_find_platform(cli);
 		}
-		if (!builder.engine)
-			return -(int)err->code;
 		if (platforms && platforms->kind == JACO_YAML_SEQ && platforms->n > 0 &&
 		    !service->platform) {
-			rc = build_per_platform(cli, &builder, platforms, resolved, service, &made,
+			rc = build_per_platform(cli, builder, platforms, resolved, service, &made,
 						err);
 		} else {
 			made.platform = platform.only;
-			rc = build_image(cli, &builder, platform.build, resolved, service,
+			rc = build_image(cli, builder, platform.foreign, resolved, service,
 					 &made.image, err);
 		}
 		if (rc < 0)
@@ -513,6 +446,17 @@ int build_images(struct cli *cli, const struct jaco_resolved *resolved, struct j
 		built_assign(manifest, service->image, made, out);
 	}
 	return 0;
+}
+
+/* A build that fails leaves its cache too. */
+int build_images(struct cli *cli, const struct jaco_resolved *resolved, struct jaco_builts *out,
+		 struct jaco_err *err)
+{
+	struct builder builder = {.engine = NULL};
+	int rc = build_services(cli, &builder, resolved, out, err);
+
+	builder_trim_cache(&builder);
+	return rc;
 }
 
 /* NULL if the service is not deployed or does not run a built image. */

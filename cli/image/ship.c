@@ -7,6 +7,7 @@
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/utsname.h>
 #include <unistd.h>
 
 #include "cli/command/program.h"
@@ -16,6 +17,7 @@
 #include "libjaco/base/random.h"
 #include "libjaco/base/str.h"
 #include "libjaco/io/sock.h"
+#include "libjaco/model/constraint.h"
 #include "libjaco/model/image_filter.h"
 #include "libjaco/wire/pins.h"
 
@@ -41,6 +43,8 @@ struct ship {
 	size_t n_there;                /* the lowest layers, which the node already has */
 	bool is_surveying;             /* the first of two passes, on the containerd store */
 	struct jaco_image_archive survey;
+	const char *platform; /* of the nodes, if this machine has another one; else NULL */
+	bool names_platform;  /* docker save has failed without it */
 	char node[JACO_HOST_MAX + 1];
 	struct jaco_err *err;
 };
@@ -78,6 +82,38 @@ int ship_find(struct ship_image *image, struct jaco_err *err)
 	}
 	return jaco_err_set(err, JACO_VALIDATION_FAILED,
 			    "no container engine on this machine has image %s", image->name);
+}
+
+const char *ship_local_arch(struct cli *cli)
+{
+	struct utsname name;
+
+	return uname(&name) < 0 ? "" : jaco_arena_strdup(&cli->arena, jaco_arch_name(name.machine));
+}
+
+struct ship_platform ship_find_platform(struct cli *cli)
+{
+	struct wire_range req = {.prefix = "/node/"};
+	struct jaco_err ignored = JACO_ERR_INIT;
+	const char *own = ship_local_arch(cli), *arch = NULL, *name;
+	bool is_mixed = false;
+	struct wire_ranged got;
+	struct wire_node node;
+
+	if (cli_call(cli, &wire_raftd_kv_range, &req, &got, &ignored) < 0)
+		return (struct ship_platform){NULL, NULL};
+	for (size_t i = 0; i < got.entries.n; i++) {
+		const struct wire_bin *value = &got.entries.v[i].value;
+
+		if (jaco_unpack(&wire_node_desc, value->data, value->n, &cli->arena, &node,
+				&ignored) < 0 ||
+		    !node.arch)
+			return (struct ship_platform){NULL, NULL};
+		is_mixed = is_mixed || (arch && !jaco_str_eq(arch, node.arch));
+		arch = !arch || jaco_str_eq(node.arch, own) ? node.arch : arch;
+	}
+	name = arch ? jaco_arena_printf(&cli->arena, "linux/%s", arch) : NULL;
+	return (struct ship_platform){jaco_str_eq(arch, own) ? NULL : name, is_mixed ? name : NULL};
 }
 
 /* --- image lookup --- */
@@ -190,20 +226,37 @@ static void ship_filter_and_send(struct ship *ship, const void *data, size_t n)
 
 static void ship_start_save(struct ship *ship);
 
-static void ship_end_survey(struct ship *ship)
+/* Of a pulled image, containerd's store wants to export this machine's platform, which it may not
+ * have.  Naming another one is only the second try, because it changes the id of the image. */
+static void ship_end_survey(struct ship *ship, bool is_saved)
 {
 	struct jaco_err err = JACO_ERR_INIT;
 
-	ship->is_surveying = false;
 	jaco_fd_close(&ship->fd);
 	jaco_image_archive_end(&ship->survey);
-	if (!jaco_image_archive_lacks_layer(&ship->survey)) {
+	if (is_saved && !jaco_image_archive_lacks_layer(&ship->survey)) {
+		ship->is_surveying = false;
 		ship_start_save(ship);
 		return;
 	}
-	jaco_err_set(&err, JACO_IMAGE_NOT_FOUND,
-		     "Docker on this machine lacks a layer of the image, and cannot export it. "
-		     "If it is in a registry, let the nodes pull it from there");
+	if (ship->platform && !ship->names_platform) {
+		ship->names_platform = true;
+		jaco_image_archive_fini(&ship->survey);
+		memset(&ship->survey, 0, sizeof(ship->survey));
+		ship_start_save(ship);
+		return;
+	}
+	if (is_saved)
+		jaco_err_set(&err, JACO_IMAGE_NOT_FOUND,
+			     "Docker on this machine lacks a layer of the image, and cannot export "
+			     "it. If it is in a registry, let the nodes pull it from there");
+	else
+		jaco_err_set(&err, JACO_INTERNAL, "docker save %s failed", ship->image->what);
+	if (ship->platform)
+		jaco_err_detail(&err, "hint",
+				"the nodes run %s. Pull the image with --platform %s; to export "
+				"that, you need Docker 28 or later",
+				ship->platform, ship->platform);
 	ship_finish(ship, &err);
 }
 
@@ -230,12 +283,12 @@ static void ship_on_archive(struct jaco_io *io, unsigned events, void *ctx)
 	}
 	jaco_io_stop(io);
 	ship->pid = 0;
-	if (!program_wait_ok(pid)) {
+	if (ship->is_surveying) {
+		ship_end_survey(ship, program_wait_ok(pid));
+	} else if (!program_wait_ok(pid)) {
 		jaco_err_set(&err, JACO_INTERNAL, "%s save %s failed", ship->image->engine,
 			     ship->image->what);
 		ship_finish(ship, &err);
-	} else if (ship->is_surveying) {
-		ship_end_survey(ship);
 	} else {
 		ship_send_chunk(ship, NULL, 0, true);
 	}
@@ -243,7 +296,9 @@ static void ship_on_archive(struct jaco_io *io, unsigned events, void *ctx)
 
 static void ship_start_save(struct ship *ship)
 {
-	const char *const argv[] = {ship->image->engine, "save", ship->image->id, NULL};
+	const char *const argv[] = {ship->image->engine, "save",
+				    ship->image->id,     ship->names_platform ? "--platform" : NULL,
+				    ship->platform,      NULL};
 	struct jaco_err err = JACO_ERR_INIT;
 
 	jaco_image_filter_begin(&ship->thin, ship->layers.v, ship->n_there,
@@ -372,6 +427,8 @@ static int ship_send_once(struct cli *cli, const struct ship_image *image, struc
 
 	if (cli_connect(cli, err) < 0)
 		return -(int)err->code;
+	if (image->engine) /* not in a callback, since it runs the loop */
+		ship.platform = ship_find_platform(cli).foreign;
 	jaco_err_clear(err);
 	jaco_random_hex(ship.session, SESSION_BYTES);
 	(void)jaco_client_stream(&cli->client, &wire_runtimed_image_put, &req, ship_on_put_event,

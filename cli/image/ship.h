@@ -28,6 +28,17 @@ const char *ship_engine(struct jaco_err *err);
 /* Set engine and id from the first engine that has image->name.  Errors: VALIDATION_FAILED. */
 int ship_find(struct ship_image *image, struct jaco_err *err);
 
+/* This machine's architecture, as container platforms spell it. */
+const char *ship_local_arch(struct cli *cli);
+
+struct ship_platform {
+	const char *foreign; /* that of the nodes, such as "linux/arm64"; NULL: this machine's */
+	const char *only;    /* an image for it is restricted to it; NULL: all nodes share one */
+};
+
+/* The platform that an image should have.  It is this machine's if any node has that. */
+struct ship_platform ship_find_platform(struct cli *cli);
+
 /* True if any node has an image called @name. */
 bool ship_exists(struct cli *cli, const char *name);
 /* True if any node has the image of @pin, under any name. */

@@ -25,7 +25,7 @@ def give_own_srv(host):
 
 
 def run(host, directory, *argv):
-    env = dict(os.environ, DOCKER_HOST="unix://" + host.socket, DOCKER_BUILDKIT="0")
+    env = dict(os.environ, DOCKER_HOST="unix://" + host.socket)
     done = subprocess.run(host.enter("env", "-C", directory, *argv), env=env, capture_output=True, text=True)
     return done.returncode, done.stdout, done.stderr
 

@@ -19,7 +19,8 @@ with open(TOP + "/README.md") as readme:
     README = readme.read()
 APP = "/home/me/my-app"
 FILES = {
-    "Dockerfile": "FROM miniflux/miniflux:latest\nCOPY Dockerfile send-report /\n",
+    "Dockerfile": "FROM miniflux/miniflux:latest\nRUN --mount=type=cache,target=/cache true\n"
+                  "COPY --chmod=755 Dockerfile send-report /\n",
     "send-report": "#!/bin/sh\necho sent\n",
     "compose.yaml": """services:
   web:
@@ -49,7 +50,6 @@ class Desk:
                          "[ -e build-quickstart ] || ln -s {1} build-quickstart".format(TOP, BUILD, APP))
         for name, text in FILES.items():
             self.save(name, text)
-        self.machine.run("chmod 755 %s/send-report" % APP)
 
     def copy(self, directory, *options):
         """With exact times, or ninja would compile everything again."""

@@ -252,7 +252,7 @@ def test_the_keys_stay_out_of_the_project_and_its_image(host, recovery, tmp_path
     (project / "jaco.yaml").write_text("deployment: site\n")
     (project / "compose.yaml").write_text("services: {web: {build: ., deploy: {replicas: 0}}}\n")
     (project / "Dockerfile").write_text("FROM scratch\nCOPY . /www\n")
-    env = dict(os.environ, XDG_CONFIG_HOME=str(tmp_path), DOCKER_HOST="unix://" + host.socket, DOCKER_BUILDKIT="0")
+    env = dict(os.environ, XDG_CONFIG_HOME=str(tmp_path), DOCKER_HOST="unix://" + host.socket)
 
     def jaco(*words):
         return subprocess.run(host.enter(lab.JACO, "--root", host.root, *words), cwd=project, env=env, text=True,

@@ -151,7 +151,7 @@ def test_ci_workflow_from_the_manual_deploys_and_removes_a_preview(host, tmp_pat
                               stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, text=True,
                               timeout=300, env={"PATH": path, "CI": "true", "RUNNER_TEMP": str(runner),
                                                 "GITHUB_PATH": str(runner / "path"), "HOME": str(tmp_path),
-                                                "DOCKER_HOST": "unix://" + host.socket, "DOCKER_BUILDKIT": "0",
+                                                "DOCKER_HOST": "unix://" + host.socket,
                                                 "JACO_TOKEN": secret, "PREVIEW": "pr-2"})
 
     runner = tmp_path_factory.mktemp("runner")

@@ -228,10 +228,10 @@ BUILT = """services:
 """
 
 
-def build(host, path, engine, *more):
+def build(host, path, engine, *more, **env):
     """jaco apply --build as somebody types it whose engine is that of @engine."""
     r = subprocess.run(host.enter(JACO, "--root", host.root, "apply", path, "--build", "--wait", *more),
-                       env=dict(os.environ, DOCKER_HOST="unix://" + engine.socket, DOCKER_BUILDKIT="0"),
+                       env=dict(os.environ, DOCKER_HOST="unix://" + engine.socket, **env),
                        capture_output=True, text=True, timeout=300)
     assert r.returncode == 0, r.stdout + r.stderr
     return r.stdout
@@ -291,8 +291,7 @@ def test_a_token_for_one_deployment_builds_and_deploys_it(cluster):
 
     def run(*argv):
         return subprocess.run(cluster.n1.enter(JACO, *argv), capture_output=True, text=True, timeout=300,
-                              env=dict(os.environ, DOCKER_HOST="unix://" + cluster.n3.socket, DOCKER_BUILDKIT="0",
-                                       JACO_TOKEN=secret))
+                              env=dict(os.environ, DOCKER_HOST="unix://" + cluster.n3.socket, JACO_TOKEN=secret))
     for said in "web: sent to node", "web: nothing new":
         r = run("apply", path, "--build", "--wait")
         assert r.returncode == 0 and said in r.stdout, r

@@ -58,7 +58,7 @@ def test_each_node_runs_the_image_built_for_its_platform(cluster):
             f.write("FROM jaco/test:1\n")      # is for amd64 only
         with pytest.raises(AssertionError,
                            match="linux/386: service web: docker built the image for linux/amd64(.|\n)*buildx"):
-            build(cluster.n1, path, cluster.n1)
+            build(cluster.n1, path, cluster.n1, DOCKER_BUILDKIT="0")
 
     with open(folder + "/Dockerfile", "w") as f:
         f.write("FROM jaco/test:1\nRUN [\"/bin/missing\"]\n")

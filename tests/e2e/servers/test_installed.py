@@ -127,6 +127,12 @@ SHOP = {
                             'ENTRYPOINT ["/bin/busybox", "httpd", "-fp8080", "-h/www"]\n',
     "apps/shop/index.html": "released",
 }
+# The legacy builder refuses $BUILDPLATFORM, --mount and --chmod.
+BUILDKIT = """FROM --platform=$BUILDPLATFORM jaco/test:1 AS build
+RUN --mount=type=cache,target=/cache ["/bin/busybox", "touch", "/cache/kept", "/made"]
+FROM jaco/test:1
+COPY --from=build --chmod=604 /made /made
+"""
 
 
 def test_a_push_to_staging_leaves_production_alone_and_the_env_file_out_of_the_image(site):
@@ -159,8 +165,9 @@ def test_git_push_deploys_or_is_rejected(site):
     site.write("blog", {"compose.yaml": "services: {web: {build: ., env_file: .env, expose: ['8080']}}\n",
                         "jaco.yaml": "deployment: blog\n", ".gitignore": ".env\n", ".env": "COLOUR=blue\n"})
     site.run("cd blog; git init -qb main; " + site.run("jaco server git blog --env-file blog/.env -q"))
-    status, said = push("")
-    assert status == 0 and "blog: all replicas are running" in said, said
+    status, said = push(BUILDKIT)
+    assert status == 0 and "blog: all replicas are running" in said and "Warning: cannot limit" not in said, said
+    assert site.inside("blog/web", "/bin/busybox stat -c %a /made") == "604\n"
     site.write("blog", {".env": "COLOUR=green\n"})
     for is_new in True, False:
         said = site.run("jaco server git blog --env-file blog/.env")
@@ -176,9 +183,9 @@ def test_git_push_deploys_or_is_rejected(site):
     site.servers[0].run("usermod -s /bin/sh root")    # dash stays between sshd and git
     status, said = push('RUN ["/bin/kit", "pause"]\n',
                         "timeout 100 git push jaco main >../pushed 2>&1 & "
-                        "until grep -qs 'Step 2' ../pushed; do kill -0 $!; sleep 0.1; done; "
+                        "until grep -qs 'RUN .*pause' ../pushed; do kill -0 $!; sleep 0.1; done; "
                         "kill $!; cat ../pushed; wait $!")
-    assert status and "Step 2" in said, said
+    assert status and '"pause"]' in said, said
     site.servers[0].run("touch %sblog/index.lock" % REPOSITORIES)
     status, said = push("")
     assert status == 0, said

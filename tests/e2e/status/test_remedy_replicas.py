@@ -105,7 +105,7 @@ def run(host, folder, command, engine=None, is_shown=False):
     """As typed on the host, in the folder of the application; docker there means that of @engine.  @is_shown: also the
     output is a terminal, so that jaco waits and asks."""
     env = dict(os.environ, PATH=os.path.dirname(JACO) + ":" + os.environ["PATH"], JACO_ROOT=host.root,
-               DOCKER_HOST="unix://" + (engine or host).socket, DOCKER_BUILDKIT="0", HOME=host.dir)
+               DOCKER_HOST="unix://" + (engine or host).socket, HOME=host.dir)
     keyboard, terminal = pty.openpty()
     screen, output = (os.dup(keyboard), os.dup(terminal)) if is_shown else os.pipe()
     process = begin(*host.enter("sh", "-c", command), cwd=folder, env=env, stdin=terminal, stdout=output, stderr=output)

@@ -45,6 +45,9 @@ class Connection(socketserver.BaseRequestHandler):
                     self.server.calls[message[2]] += 1
                 if message[0] == 0 and message[2].startswith("image."):
                     self.answer(message[1], message[2], message[3][0])
+                elif message[0] == 0 and self.server.node and message[2] == "kv.range":
+                    self.send(1, message[1], None, {"revision": 1, "entries": [
+                        {"key": "/node/n1", "revision": 1, "value": msgpack.packb(self.server.node)}]})
                 else:
                     raftd.sendall(msgpack.packb(message))
             raftd.shutdown(socket.SHUT_RDWR)
@@ -60,7 +63,7 @@ class Connection(socketserver.BaseRequestHandler):
             self.send(1, call, {"code": "unavailable", "message": node.refusal}, None)
         elif method == "image.put":
             self.upload = call, params
-            row = {"node": "n1", "layers": [layer for layer in params["layers"] if layer in node.layers]}
+            row = {"node": "n1", "layers": [layer for layer in params.get("layers", ()) if layer in node.layers]}
             self.send(2, "event", [{"id": call, "event": row}])
         else:
             if method == "image.list" and ("/web:" in params["image"] or params["image"] in node.images):
@@ -68,7 +71,7 @@ class Connection(socketserver.BaseRequestHandler):
             self.send(1, call, None, {})
             if params.get("end"):
                 node.images.append(self.upload[1]["image"])
-                node.layers.update(self.upload[1]["layers"])
+                node.layers.update(self.upload[1].get("layers", ()))
                 self.send(1, self.upload[0], None, {})
 
 
@@ -77,6 +80,7 @@ class Relay(socketserver.ThreadingUnixStreamServer):
         super().__init__(run.root + "/relay.sock", Connection)
         self.run, self.root, self.where = run, run.root, run.where
         self.calls, self.images, self.layers, self.refusal = collections.Counter(), [], set(), None
+        self.node = None    # replaces the records of the nodes
 
     def apply(self, *options):
         """Returns the result and the number of resolves."""
@@ -110,6 +114,33 @@ def test_build_requests_the_status_once_and_resolves_twice(relay):
     r, resolves = relay.apply("--build")
     assert r.returncode == 0 and "large: sent 1 file" in r.stdout, r
     assert (relay.calls["cluster.status"], resolves) == (1, 2)
+
+
+# With containerd's store.  It can export the image only with the arguments in $WORKS.
+PULLED = """#!/bin/sh
+case "$*" in
+info*) echo io.containerd.snapshotter.v1 ;;
+*.Id*) echo sha256:1 ;;
+save*) echo "$*" >>saves; [ "$*" = "$WORKS" ] && exec /bin/tar -cf - compose.yaml ;;
+esac
+"""
+
+
+def test_image_push_names_the_platform_of_the_nodes_if_the_export_needs_it(relay):
+    def push(works):
+        (relay.where / "saves").write_text("")
+        r = jaco(relay.where, "--socket", relay.server_address, "image", "push", "restic", PATH=str(relay.where),
+                 WORKS=works)
+        return r, (relay.where / "saves").read_text().splitlines()
+
+    (relay.where / "docker").write_text(PULLED)
+    relay.node = {"host": "n1", "raft_id": 1, "intent": "active", "arch": "s390x"}
+    plain, named = "save sha256:1", "save sha256:1 --platform linux/s390x"
+    for works, expected in (plain, [plain, plain]), (named, [plain, named, named]):
+        r, saves = push(works)
+        assert (r.returncode, saves) == (0, expected), r
+    r, saves = push("")
+    assert r.returncode and "Docker 28" in r.stderr and saves == [plain, named], r
 
 
 def test_apply_that_sends_a_bundle_resolves_once(relay):

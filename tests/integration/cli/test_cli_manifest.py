@@ -361,6 +361,44 @@ secrets: {npmrc: {file: ./npmrc}, token: {environment: TOKEN}}
     assert "build secret lost has no value" in run("apply", "--build", PATH=str(run.where)).stderr
 
 
+# Only version 20 has BuildKit without a plugin.  Its disk is the directory of the test.
+DOCKER_WITHOUT_PLUGIN = """#!/bin/sh
+case "$*" in
+"build --help") [ $VERSION = 20 ] || [ "$DOCKER_BUILDKIT" != 1 ] ;;
+"network inspect bridge") [ -z "$NO_BRIDGE" ] ;;
+"build "*) echo "build BUILDKIT=$DOCKER_BUILDKIT $2" >>asked; exit 1 ;;
+"builder prune"*) echo "$*" >>asked ;;
+info*) echo "$PWD" ;;
+*) echo $VERSION ;;
+esac
+"""
+
+
+def test_build_uses_buildkit_without_its_plugin_and_bounds_the_cache_of_a_push(run):
+    def build(*argv, **env):
+        (run.where / "asked").write_text("")
+        r = run("apply", "--build", *argv, PATH=str(run.where), DOCKER_CONFIG=str(run.where), **env)
+        assert "build failed" in r.stderr, r
+        return (run.where / "asked").read_text().splitlines(), "docker-buildx" in r.stderr
+
+    (run.where / "docker").write_text(DOCKER_WITHOUT_PLUGIN)
+    (run.where / "docker").chmod(0o755)
+    (run.where / "compose.yaml").write_text("services: {web: {build: .}}")
+    assert build(VERSION="20") == (["build BUILDKIT=1 --iidfile"], False)
+    assert build(VERSION="20", NO_BRIDGE="1") == (["build BUILDKIT=1 --network=none"], False)
+    assert build(VERSION="20", DOCKER_BUILDKIT="0") == (["build BUILDKIT=0 --iidfile"], False)
+    assert build(VERSION="26") == (["build BUILDKIT= --iidfile"], True)
+
+    checkout = run.where / "pushed/checkout"
+    checkout.mkdir(parents=True)
+    for name in "compose.yaml", "jaco.yaml":
+        (checkout / name).write_text((run.where / name).read_text())
+    (checkout.parent / "env").touch()
+    disk = os.statvfs(run.where)
+    assert build(str(checkout), VERSION="20", JACO_REPOSITORY=str(checkout.parent))[0][1:] == [
+        "builder prune -f --keep-storage %d" % min(disk.f_blocks * disk.f_frsize // 10, 10 ** 10)]
+
+
 def test_a_wait_that_runs_out_says_for_what(run):
     r = run("apply", "--timeout", "100ms")
     assert r.returncode == 124, r
