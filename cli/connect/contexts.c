@@ -28,8 +28,7 @@ static const char *path_of(struct cli *cli, struct jaco_err *err)
 
 	if (dir)
 		return jaco_arena_printf(&cli->arena, "%s/contexts.yaml", dir);
-	jaco_err_set(err, JACO_VALIDATION_FAILED,
-		     "HOME is not set, so the saved contexts cannot be found");
+	jaco_err_set(err, JACO_VALIDATION_FAILED, "HOME is not set, so no context can be saved");
 	return NULL;
 }
 
@@ -197,9 +196,9 @@ int contexts_load(struct cli *cli, struct contexts *out_contexts, struct jaco_er
 	struct jaco_yaml_node *root;
 	struct stat st;
 
-	*out_contexts = (struct contexts){.path = path_of(cli, err)};
-	if (!out_contexts->path)
-		return -(int)err->code;
+	*out_contexts = (struct contexts){.path = path_of(cli, &JACO_ERR_INIT)};
+	if (!out_contexts->path) /* such a user has saved none */
+		return 0;
 	if (stat(out_contexts->path, &st) < 0)
 		return errno == ENOENT || errno == ENOTDIR
 			       ? 0
