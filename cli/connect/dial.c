@@ -4,6 +4,7 @@
 #include "cli/connect/dial.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <poll.h>
 #include <signal.h>
 #include <stdlib.h>
@@ -17,6 +18,7 @@
 #include "cli/commands.h"
 #include "cli/connect/contexts.h"
 #include "cli/connect/ssh.h"
+#include "cli/connect/sudo.h"
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"
 #include "libjaco/io/proc.h"
@@ -32,7 +34,8 @@
 
 /* Members of group jaco do not need sudo. */
 #define FIND_JACO                                                                                  \
-	"j=jaco; [ -w /run/jaco/jaco.sock ] || [ \"$(id -u)\" = 0 ] || j=\"sudo -n jaco\"; "
+	"j=jaco; [ -w /run/jaco/jaco.sock ] || [ \"$(id -u)\" = 0 ] || "                           \
+	"j=\"env LC_ALL=C sudo -n jaco\"; "
 #define NO_MEMBER "it is not a member of a cluster"
 
 static const char remote_command[] = "exec sh -c '" FIND_JACO "exec $j dial-stdio'";
@@ -59,6 +62,20 @@ void dial_await_restart(const char *path)
 		(void)poll(NULL, 0, RESTART_POLL_MS);
 }
 
+/* It ends with either side, so that the other one notices. */
+static void dial_relay(int from, int to)
+{
+	struct pollfd fds[] = {{.fd = from, .events = POLLIN}, {.fd = to}};
+	char chunk[65536];
+	ssize_t n;
+
+	do {
+		n = poll(fds, JACO_ARRAY_SIZE(fds), -1);
+		if (n > 0)
+			n = fds[1].revents ? 0 : read(from, chunk, sizeof(chunk));
+	} while (n > 0 ? jaco_fd_write(to, chunk, (size_t)n, -1) >= 0 : n < 0 && errno == EINTR);
+}
+
 /* --- local end --- */
 
 struct dial_acceptor {
@@ -74,6 +91,26 @@ static bool dial_take_switch(const sigset_t *signals)
 	return sigtimedwait(signals, NULL, &(struct timespec){0}) > 0;
 }
 
+/* FIND_JACO does not test sudo first, because a rule of sudoers(5) may allow only jaco. */
+static bool dial_lacks_password(const struct jaco_err *err)
+{
+	return err->code == JACO_INTERNAL && jaco_str_starts(err->text, "sudo") &&
+	       (strstr(err->text, "password") || strstr(err->text, "authentication"));
+}
+
+/* Like ssh_first() with probe_command, but gets sudo's password if no host works without it. */
+static int dial_probe(const char *const *hosts, size_t n, struct jaco_err *err)
+{
+	int found = ssh_first(hosts, n, probe_command, 0, NULL, err);
+	bool may_help = found < 0 && dial_lacks_password(err);
+
+	for (size_t i = 0; may_help && i < n; i++)
+		if (ssh_learn_password(hosts[i]) &&
+		    ssh_first(&hosts[i], 1, probe_command, 0, NULL, err) >= 0)
+			return (int)i;
+	return found;
+}
+
 /* The lost host comes last: its shared ssh(1) connection may take a minute to time out. */
 static bool dial_find_next_host(struct dial_acceptor *acceptor)
 {
@@ -85,7 +122,7 @@ static bool dial_find_next_host(struct dial_acceptor *acceptor)
 	(void)poll(NULL, 0, (int)acceptor->pause_ms);
 	for (size_t i = 0; i < n; i++)
 		hosts[i] = acceptor->hosts[(acceptor->at + 1 + i) % n];
-	found = ssh_first(hosts, n, probe_command, 0, NULL, &ignored);
+	found = dial_probe(hosts, n, &ignored);
 	if (found >= 0 && (size_t)found < n) {
 		acceptor->at = (acceptor->at + 1 + (size_t)found) % n;
 		acceptor->pause_ms = 0;
@@ -96,20 +133,44 @@ static bool dial_find_next_host(struct dial_acceptor *acceptor)
 	return false;
 }
 
+/* A pipe that yields @head, and then all that arrives on @fd; or -1. */
+static int dial_prepend(const struct jaco_buf *head, int fd)
+{
+	int ends[2];
+
+	if (pipe2(ends, O_CLOEXEC) < 0)
+		return -1;
+	if (fork() == 0) {
+		prctl(PR_SET_PDEATHSIG, SIGTERM);
+		jaco_fd_close(&ends[0]);
+		if (jaco_fd_write(ends[1], head->data, head->n, -1) >= 0)
+			dial_relay(fd, ends[1]);
+		_exit(0);
+	}
+	jaco_fd_close(&ends[1]);
+	return ends[0];
+}
+
 /* A client that has given up has reported a failure, so its queued request must not be sent. */
 static void dial_start_ssh(const char *host, int fd)
 {
+	jaco_auto(jaco_buf) struct jaco_buf command = JACO_BUF_INIT, head = JACO_BUF_SECRET(0);
+	jaco_auto(jaco_fd) int input = -1;
 	struct jaco_err ignored = JACO_ERR_INIT;
 	struct pollfd hangup = {.fd = fd};
 	struct ssh_args args;
 
+	jaco_buf_add_str(&command, remote_command);
+	ssh_use_password(host, &command, &head);
 	if (poll(&hangup, 1, 0) > 0 ||
-	    ssh_build_args(&args, host, remote_command, false, &ignored) < 0)
+	    ssh_build_args(&args, host, jaco_buf_str(&command), false, &ignored) < 0 ||
+	    (head.n && (input = dial_prepend(&head, fd)) < 0))
 		return;
-	(void)jaco_proc_spawn(
-		&(struct jaco_proc_options){
-			.argv = args.argv, .in_fd = fd, .out_fd = fd, .err_fd = STDERR_FILENO},
-		NULL, &ignored);
+	(void)jaco_proc_spawn(&(struct jaco_proc_options){.argv = args.argv,
+							  .in_fd = head.n ? input : fd,
+							  .out_fd = fd,
+							  .err_fd = STDERR_FILENO},
+			      NULL, &ignored);
 }
 
 /* Start one ssh(1) per connection, with the connection as its standard input and output. */
@@ -119,6 +180,7 @@ JACO_NORETURN static void dial_accept_loop(int listener, struct dial_acceptor ac
 	sigset_t switches;
 
 	prctl(PR_SET_PDEATHSIG, SIGTERM);
+	sudo_stop_prompting();
 	sigemptyset(&switches);
 	sigaddset(&switches, SIGUSR1);
 	sigprocmask(SIG_BLOCK, &switches, NULL);
@@ -142,7 +204,7 @@ JACO_NORETURN static void dial_accept_loop(int listener, struct dial_acceptor ac
 static const char *dial_choose_host(const char *const *hosts, size_t n, struct jaco_err *err)
 {
 	bool may_ask = isatty(STDIN_FILENO);
-	int found = ssh_first(hosts, n, probe_command, 0, NULL, err);
+	int found = dial_probe(hosts, n, err);
 
 	/* the errors of a host that is no member say how to join */
 	if (found < 0 && err->code != JACO_UNAVAILABLE)
@@ -152,9 +214,12 @@ static const char *dial_choose_host(const char *const *hosts, size_t n, struct j
 	/* a host may only need a prompt, such as for a passphrase */
 	for (size_t i = 0; may_ask && i < n; i++) {
 		if (ssh_open(hosts[i], true, err) >= 0 &&
-		    (ssh_first(&hosts[i], 1, probe_command, 0, NULL, err) >= 0 ||
-		     strstr(err->text, NO_MEMBER)))
+		    (dial_probe(&hosts[i], 1, err) >= 0 || strstr(err->text, NO_MEMBER)))
 			return hosts[i];
+	}
+	if (dial_lacks_password(err)) {
+		ssh_refuse_sudo(err);
+		return NULL;
 	}
 	if (jaco_legacy_lacks_dial(err)) {
 		jaco_err_set(err, JACO_UNAVAILABLE,
@@ -240,17 +305,6 @@ void dial_close(struct dial *dial)
 }
 
 /* --- remote end --- */
-
-static void dial_relay(int from, int to)
-{
-	char chunk[65536];
-	ssize_t n;
-
-	while ((n = read(from, chunk, sizeof(chunk))) != 0)
-		if ((n < 0 && errno != EINTR) ||
-		    (n > 0 && jaco_fd_write(to, chunk, (size_t)n, -1) < 0))
-			return;
-}
 
 /* Use one process per direction so that neither blocks the other; EOF from raftd ends both. */
 int dial_stdio(struct cli *cli, struct jaco_err *err)

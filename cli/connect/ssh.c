@@ -11,10 +11,13 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
+#include <sys/sendfile.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "cli/command/program.h"
+#include "cli/connect/sudo.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"
@@ -181,6 +184,15 @@ void ssh_add_quoted(struct jaco_buf *buf, const char *text)
 	jaco_buf_add_char(buf, '\'');
 }
 
+/* Append the command that runs @wrapper with @script as its $0.  Any login shell understands it. */
+static void ssh_wrap(struct jaco_buf *command, const char *wrapper, const char *script)
+{
+	jaco_buf_add_str(command, "exec sh -c ");
+	ssh_add_quoted(command, wrapper);
+	jaco_buf_add_char(command, ' ');
+	ssh_add_quoted(command, script);
+}
+
 /* sudo(8) drops SSH_CONNECTION, which tells the script the address that ssh(1) connected to. */
 void ssh_wrap_as_root(struct jaco_buf *command, const char *script)
 {
@@ -191,10 +203,48 @@ void ssh_wrap_as_root(struct jaco_buf *command, const char *script)
 			"sudo -n true 2>/dev/null || exit %d; "
 			"exec sudo -n env \"SSH_CONNECTION=$SSH_CONNECTION\" sh -c \"$0\"",
 			SUDO_REFUSED);
-	jaco_buf_add_str(command, "exec sh -c ");
-	ssh_add_quoted(command, jaco_buf_str(&inner));
-	jaco_buf_add_char(command, ' ');
-	ssh_add_quoted(command, script);
+	ssh_wrap(command, jaco_buf_str(&inner), script);
+}
+
+void ssh_use_password(const char *host, struct jaco_buf *command, struct jaco_buf *input)
+{
+	jaco_auto(jaco_buf) struct jaco_buf plain = JACO_BUF_INIT;
+	const char *wrapper = sudo_prepare(host, input);
+
+	if (!wrapper)
+		return;
+	jaco_buf_add_str(&plain, jaco_buf_str(command));
+	jaco_buf_reset(command);
+	ssh_wrap(command, wrapper, jaco_buf_str(&plain));
+}
+
+/* A file in memory with @head, and then all of the file @in_fd, unless that is negative. */
+static int ssh_make_input(const struct jaco_buf *head, int in_fd, struct jaco_err *err)
+{
+	int fd = program_make_input(head, err);
+	ssize_t n = in_fd >= 0;
+	off_t at = 0;
+
+	if (fd < 0)
+		return fd;
+	(void)lseek(fd, 0, SEEK_END);
+	while (n > 0)
+		n = sendfile(fd, in_fd, &at, SSH_OUTPUT_MAX);
+	if (n == 0 && lseek(fd, 0, SEEK_SET) == 0)
+		return fd;
+	jaco_err_errno(err, "cannot prepare the input of ssh");
+	jaco_fd_close(&fd);
+	return jaco_err_pass(err);
+}
+
+int ssh_refuse_sudo(struct jaco_err *err)
+{
+	jaco_err_set(err, JACO_PERMISSION_DENIED,
+		     "this user is not root, and sudo is missing or asks for a password");
+	jaco_err_detail(err, "hint",
+			"to type the password, run this command in a terminal. In a script, "
+			"connect as root@HOST, or set NOPASSWD in sudoers(5)");
+	return -JACO_PERMISSION_DENIED;
 }
 
 struct failure {
@@ -290,10 +340,7 @@ static int ssh_status_to_err(int status, const struct failure *failure, struct j
 			     *message ? message
 				      : "the SSH connection failed; `ssh -v HOST` shows why");
 	else if (code == SUDO_REFUSED && !*message)
-		jaco_err_set(err, JACO_PERMISSION_DENIED,
-			     "this user is not root, and sudo is missing or asks for a password. "
-			     "Connect as "
-			     "root@HOST, or install sudo and set NOPASSWD in sudoers(5)");
+		ssh_refuse_sudo(err);
 	else if (*message)
 		jaco_err_set(err, failure->code ? failure->code : JACO_INTERNAL, "%s", message);
 	else
@@ -372,16 +419,20 @@ struct ssh_attempt {
 static int ssh_attempt_start(struct ssh_attempt *attempt, const char *host, const char *command,
 			     struct jaco_err *err)
 {
-	jaco_auto(jaco_fd) int nothing = open("/dev/null", O_RDONLY | O_CLOEXEC);
+	jaco_auto(jaco_buf) struct jaco_buf full = JACO_BUF_INIT, head = JACO_BUF_SECRET(0);
+	jaco_auto(jaco_fd) int input = -1;
 	struct ssh_args args;
 	pid_t pid;
 
 	*attempt = (struct ssh_attempt){.out_fd = memfd_create("ssh", MFD_CLOEXEC),
 					.err_fd = memfd_create("ssh", MFD_CLOEXEC)};
-	if (ssh_build_args(&args, host, command, false, err) < 0)
+	jaco_buf_add_str(&full, command);
+	ssh_use_password(host, &full, &head);
+	input = program_make_input(&head, err);
+	if (input < 0 || ssh_build_args(&args, host, jaco_buf_str(&full), false, err) < 0)
 		return jaco_err_pass(err);
 	pid = jaco_proc_spawn(&(struct jaco_proc_options){.argv = args.argv,
-							  .in_fd = nothing,
+							  .in_fd = input,
 							  .out_fd = attempt->out_fd,
 							  .err_fd = attempt->err_fd},
 			      NULL, err);
@@ -465,20 +516,66 @@ int ssh_open(const char *host, bool may_ask, struct jaco_err *err)
 	return ssh_execute(&args, may_ask ? STDIN_FILENO : -1, &nothing, may_ask, err);
 }
 
+/* Run the shell command @command as the user who logs in. */
+static int ssh_run_command(const char *host, const char *command, int in_fd, struct jaco_buf *out,
+			   struct jaco_err *err)
+{
+	struct ssh_args args;
+
+	return ssh_build_args(&args, host, command, false, err) < 0
+		       ? jaco_err_pass(err)
+		       : ssh_execute(&args, in_fd, out, false, err);
+}
+
+/* The input ends after the password, so a wrong one counts as one failed attempt. */
+static bool ssh_try_password(const char *host, const struct jaco_buf *input)
+{
+	jaco_auto(jaco_buf) struct jaco_buf output = JACO_BUF_INIT;
+	struct jaco_err ignored = JACO_ERR_INIT;
+	jaco_auto(jaco_fd) int fd = program_make_input(input, &ignored);
+
+	return fd >= 0 &&
+	       ssh_run_command(host, "exec sudo -k -S -p '' true", fd, &output, &ignored) >= 0;
+}
+
+bool ssh_learn_password(const char *host)
+{
+	static const char needs_password[] = "exec sh -c '[ \"$(id -u)\" != 0 ] && command -v sudo "
+					     "&& ! sudo -n true && echo asks'";
+	jaco_auto(jaco_buf) struct jaco_buf output = JACO_BUF_INIT;
+	struct jaco_err ignored = JACO_ERR_INIT;
+
+	return !jaco_str_starts(host, "root@") && !sudo_was_asked(host) &&
+	       ssh_run_command(host, needs_password, -1, &output, &ignored) >= 0 &&
+	       jaco_str_ends(jaco_buf_str(&output), "asks\n") && sudo_learn(host, ssh_try_password);
+}
+
+static int ssh_run_as_root(const char *host, const char *script, int in_fd, struct jaco_buf *out,
+			   struct jaco_err *err)
+{
+	jaco_auto(jaco_buf) struct jaco_buf command = JACO_BUF_INIT, head = JACO_BUF_SECRET(0);
+	jaco_auto(jaco_fd) int input = -1;
+
+	ssh_wrap_as_root(&command, script);
+	ssh_use_password(host, &command, &head);
+	if (head.n && (input = ssh_make_input(&head, in_fd, err)) < 0)
+		return input;
+	return ssh_run_command(host, jaco_buf_str(&command), head.n ? input : in_fd, out, err);
+}
+
 int ssh_run(const char *host, const char *script, int in_fd, struct jaco_buf *out,
 	    struct jaco_err *err)
 {
-	jaco_auto(jaco_buf) struct jaco_buf command = JACO_BUF_INIT;
+	const struct ssh_args here = {.argv = {"sh", "-c", script, NULL}};
 	struct jaco_err unread = JACO_ERR_INIT;
-	struct ssh_args args;
+	int rc;
 
 	err = err ? err : &unread;
-	if (!host) {
-		args = (struct ssh_args){.argv = {"sh", "-c", script, NULL}};
-		return ssh_execute(&args, in_fd, out, false, err);
-	}
-	ssh_wrap_as_root(&command, script);
-	if (ssh_build_args(&args, host, jaco_buf_str(&command), false, err) < 0)
-		return -(int)err->code;
-	return ssh_execute(&args, in_fd, out, false, err);
+	if (!host)
+		return ssh_execute(&here, in_fd, out, false, err);
+	rc = ssh_run_as_root(host, script, in_fd, out, err);
+	if (rc != -JACO_PERMISSION_DENIED || !ssh_learn_password(host))
+		return rc;
+	jaco_err_clear(err); /* the script has not run */
+	return ssh_run_as_root(host, script, in_fd, out, err);
 }

@@ -48,6 +48,17 @@ void ssh_add_quoted(struct jaco_buf *buf, const char *text);
 /* Append the shell command that runs the sh script @script as root. */
 void ssh_wrap_as_root(struct jaco_buf *command, const char *script);
 
+/* If sudo(8) on @host needs a password, get one as sudo.h describes.  True: there is one now, and
+ * there was none before. */
+bool ssh_learn_password(const char *host);
+
+/* If there is such a password, make the shell command in @command run as root with it, and append
+ * to @input what its standard input must begin with.  Otherwise this changes nothing. */
+void ssh_use_password(const char *host, struct jaco_buf *command, struct jaco_buf *input);
+
+/* Fails with PERMISSION_DENIED: sudo has refused, and what to do. */
+int ssh_refuse_sudo(struct jaco_err *err);
+
 /* Run the shell command @command, which only reads, on one of @hosts after the other until it
  * succeeds.  A slow host does not delay the next one.  Returns the index of that host, and appends
  * its output to @out, unless that is NULL.  With @limit_ms, it gives up after that time.
@@ -59,7 +70,7 @@ int ssh_first(const char *const *hosts, size_t n, const char *command, int64_t l
  * Errors: UNAVAILABLE - with ssh's message. */
 int ssh_open(const char *host, bool may_ask, struct jaco_err *err);
 
-/* Run the sh script @script on @host as root, directly or through passwordless sudo(8).  @in_fd is
+/* Run the sh script @script on @host as root, directly or through sudo(8).  The file @in_fd is
  * its standard input (-1: none); its output is appended to @out (NULL: our standard output).
  * With a NULL @host, it runs on this machine as the current user.
  * Errors: UNAVAILABLE - no connection; PERMISSION_DENIED - neither root nor sudo; INTERNAL - the

@@ -15,6 +15,7 @@
 #include <unistd.h>
 
 #include "cli/connect/ssh.h"
+#include "cli/connect/sudo.h"
 #include "cli/terminal/out.h"
 #include "libjaco/base/str.h"
 #include "libjaco/io/proc.h"
@@ -70,6 +71,7 @@ JACO_NORETURN static void fanout_child_main(struct cli *cli, const struct fanout
 	const char *hint;
 
 	prctl(PR_SET_PDEATHSIG, SIGTERM);
+	sudo_stop_prompting();
 	if (dup2(out_fd, STDOUT_FILENO) < 0)
 		_exit(JACO_INTERNAL);
 	if ((!member->probe_ms ||

@@ -388,6 +388,7 @@ void fleet_open(const struct fanout_host *members, size_t n)
 	struct jaco_err err = JACO_ERR_INIT;
 
 	for (size_t i = 0; i < n && isatty(STDIN_FILENO); i++)
-		if (!members[i].probe_ms && ssh_open(members[i].host, false, &err) < 0)
-			(void)ssh_open(members[i].host, true, &err);
+		if (!members[i].probe_ms && (ssh_open(members[i].host, false, &err) >= 0 ||
+					     ssh_open(members[i].host, true, &err) >= 0))
+			(void)ssh_learn_password(members[i].host);
 }

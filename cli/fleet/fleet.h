@@ -59,5 +59,5 @@ void fleet_publish(struct cli *cli, const char *host);
 /* Save the context, merging concurrent changes; a context without servers is deleted. */
 int fleet_store(struct cli *cli, struct fleet *fleet, struct jaco_err *err);
 
-/* Connect to the hosts one by one, so that host key and passphrase prompts do not overlap. */
+/* Connect to the hosts one by one, so that the prompts of ssh and sudo do not overlap. */
 void fleet_open(const struct fanout_host *members, size_t n);

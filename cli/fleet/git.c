@@ -10,7 +10,9 @@
 #include "cli/command/program.h"
 #include "cli/commands.h"
 #include "cli/connect/ssh.h"
+#include "cli/connect/sudo.h"
 #include "cli/fleet/fleet.h"
+#include "cli/fleet/install.h"
 #include "cli/terminal/out.h"
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/keys.h"
@@ -75,6 +77,15 @@ static int git_prepare_server(struct cli *cli, const char *host, struct jaco_err
 		jaco_err_detail(err, "hint", "run: jaco server upgrade");
 		return -JACO_VALIDATION_FAILED;
 	}
+	if (sudo_was_asked(host)) {
+		jaco_err_set(err, JACO_PERMISSION_DENIED,
+			     "a push deploys as root, and cannot ask for sudo's password");
+		jaco_err_detail(err, "hint",
+				"set NOPASSWD for this user in sudoers(5) there, or use a context "
+				"that connects as root@HOST");
+		return -JACO_PERMISSION_DENIED;
+	}
+	install_buildx(host);
 	if (!strstr(jaco_buf_str(&output), "missing"))
 		return 0;
 	if (!cli->is_quiet) /* standard output begins with the command to run */
@@ -127,8 +138,12 @@ int git_upgrade_hooks(const char *host, struct jaco_err *err)
 				  "grep -qs 'jaco server git' \"$d/hooks/pre-receive\" && "
 				  SUPPORTS_HOOKS " || continue\ncd \"$d\"\n");
 	git_write_hooks(&script);
-	jaco_buf_add_str(&script, "\ndone");
-	return ssh_run(host, jaco_buf_str(&script), -1, &output, err);
+	jaco_buf_add_str(&script, "\necho found; done");
+	if (ssh_run(host, jaco_buf_str(&script), -1, &output, err) < 0)
+		return jaco_err_pass(err);
+	if (output.n)
+		install_buildx(host);
+	return 0;
 }
 
 static void git_print_remote(const char *host, const char *name)

@@ -67,6 +67,16 @@ static const char deb_script[] =
 	"{ grep -shE '^(E:|dpkg:|W: Failed to fetch) ' $d/log $d/update | head -n 3 >&2; "
 	"exit 1; }\n";
 
+/* Docker 20.10 needs no plugin.  The plugin must come from the same source as the command: Ubuntu's
+ * would replace Docker's own packages. */
+static const char buildx_script[] =
+	"docker=$(command -v docker) && ! DOCKER_BUILDKIT=1 docker build --help || exit 0\n"
+	"case $(dpkg-query -S \"$docker\") in docker-ce-cli:*) p=docker-buildx-plugin ;; "
+	"docker.io:* | docker-cli:*) p=docker-buildx ;; *) exit 0 ;; esac\n"
+	"get() { DEBIAN_FRONTEND=noninteractive apt-get install -y -q --no-install-recommends "
+	"--no-remove -o DPkg::Lock::Timeout=120 $p; }\n"
+	"get || { apt-get update -q; get; } && sync -f /usr /var/lib";
+
 /* dpkg flushes the files of a package, but not those that its scripts write. */
 static const char flush_script[] = "sync -f /usr /etc /var/lib $d\n";
 
@@ -132,6 +142,13 @@ int install_first(const char *host, const struct install_package *package, struc
 	if (err->code == JACO_INTERNAL && !jaco_err_get_detail(err, "hint"))
 		jaco_err_detail(err, "hint", "run on that server: cat " CACHE "/log");
 	return jaco_err_wrap(err, "cannot install %s", package->name);
+}
+
+void install_buildx(const char *host)
+{
+	jaco_auto(jaco_buf) struct jaco_buf output = JACO_BUF_INIT;
+
+	(void)ssh_run(host, buildx_script, -1, &output, NULL);
 }
 
 int install_await_upgrade(const char *host, struct jaco_err *err)

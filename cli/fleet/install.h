@@ -28,6 +28,10 @@ int install_load(const char *path, const struct trust *trust, struct install_pac
 /* Install on a server that runs no workload yet, with Docker if it has no engine. */
 int install_first(const char *host, const struct install_package *package, struct jaco_err *err);
 
+/* Give the docker command of @host its plugin for BuildKit, if it needs one and apt has it.  A
+ * failure is no error: only builds need the plugin, and they name it. */
+void install_buildx(const char *host);
+
 /* Wait for the end of an upgrade that an earlier command has started on @host. */
 int install_await_upgrade(const char *host, struct jaco_err *err);
 

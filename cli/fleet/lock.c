@@ -22,6 +22,7 @@ static const char lock_script[] =
 int lock_server(const struct cli *cli, const char *host, struct jaco_err *err)
 {
 	jaco_auto(jaco_buf) struct jaco_buf script = JACO_BUF_INIT, command = JACO_BUF_INIT;
+	jaco_auto(jaco_buf) struct jaco_buf head = JACO_BUF_SECRET(0);
 	jaco_auto(jaco_fd) int nothing = open("/dev/null", O_WRONLY | O_CLOEXEC);
 	struct ssh_args args;
 	char holder[200] = "";
@@ -31,9 +32,11 @@ int lock_server(const struct cli *cli, const char *host, struct jaco_err *err)
 	jaco_buf_printf(&script, lock_script, cli_opt(cli, "dry-run") ? "exit\n" : "",
 			cli->command->words);
 	ssh_wrap_as_root(&command, script.data);
+	(void)ssh_learn_password(host);
+	ssh_use_password(host, &command, &head);
 	if (ssh_build_args(&args, host, command.data, false, err) < 0)
 		return jaco_err_pass(err);
-	if (pipe2(input, O_CLOEXEC) < 0)
+	if (pipe2(input, O_CLOEXEC) < 0 || jaco_fd_write(input[1], head.data, head.n, -1) < 0)
 		return jaco_err_errno(err, "pipe");
 	/* input[1] and output stay open: closing them releases the lock */
 	pid = jaco_proc_spawn(&(struct jaco_proc_options){.argv = args.argv,

@@ -145,11 +145,13 @@ bool member_ask_first(const char *const *hosts, size_t n, int64_t limit_ms,
 {
 	jaco_auto(jaco_buf) struct jaco_buf command = JACO_BUF_INIT, output = JACO_BUF_INIT;
 	struct jaco_err ignored = JACO_ERR_INIT;
+	int rc;
 
 	ssh_wrap_as_root(&command, member_script);
-	return member_take_answer(ssh_first(hosts, n, command.data, limit_ms, &output, &ignored) >=
-					  0,
-				  &output, arena, out_member);
+	rc = ssh_first(hosts, n, command.data, limit_ms, &output, &ignored);
+	if (rc == -JACO_PERMISSION_DENIED && n == 1 && ssh_learn_password(*hosts))
+		rc = ssh_first(hosts, n, command.data, limit_ms, &output, &ignored);
+	return member_take_answer(rc >= 0, &output, arena, out_member);
 }
 
 /* In a process of its own: the children of fanout_run() must not inherit a connection. */

@@ -480,6 +480,7 @@ int prepare_host(struct cli *cli, const char *host, void *ctx, struct jaco_err *
 	if ((!is_member && prepare_install_new(host, prepare, &facts, err) < 0) ||
 	    (prepare->configure && ssh_run(host, prepare->configure, -1, NULL, err) < 0))
 		return jaco_err_pass(err);
+	install_buildx(host);
 	if (!is_member && (prepare_choose_address(host, prepare, &facts, err) < 0 ||
 			   prepare_run_doctor(host, prepare, err) < 0))
 		return -(int)err->code;

@@ -455,6 +455,62 @@ int server_gather(struct cli *cli, struct fleet *fleet, const char *const *hosts
 	return 0;
 }
 
+/* Prints nothing without deployments.  raftd looks for more data to protect every 3 seconds.  The
+ * first copy of a standby may take hours, so this waits only for its node. */
+static const char protection_script[] =
+	"[ -n \"$(jaco get deployments -o name)\" ] || exit 0\n"
+	"[ $(jaco get nodes -o name | wc -l) != 3 ] || sleep 4\n"
+	"i=0; while status=$(jaco status -o json) && [ $i -lt 20 ] && "
+	"printf %s \"$status\" | grep -q '\"state\": \"missing\"'; do i=$((i + 1)); sleep 1; done\n"
+	"printf %s \"$status\"";
+
+static void server_print_standby(struct cli *cli, json_t *row)
+{
+	const char *deployment, *service, *state, *primary, *node;
+
+	if (json_unpack(row, "{s:s, s:s, s:s, s:s, s:s}", "deployment", &deployment, "service",
+			&service, "state", &state, "primary", &primary, "node", &node) == 0)
+		out_say(cli, "%s/%s on %s has a standby on %s (%s)", deployment, service, primary,
+			node, state);
+}
+
+static void server_print_gap(struct cli *cli, json_t *row)
+{
+	static const char *const codes[] = {"standby_missing", "standby_unfit", "standby_fragile",
+					    "data_unprotected", "no_storage"};
+	const char *code, *effect, *cause = NULL, *remedy = NULL;
+
+	if (json_unpack(row, "{s:s, s:s, s?s, s?s}", "code", &code, "effect", &effect, "cause",
+			&cause, "remedy", &remedy) == 0 &&
+	    jaco_str_is_in(code, codes, JACO_ARRAY_SIZE(codes)))
+		out_say(cli, "%s%s%s%s%s", effect, cause ? ": " : "", cause ? cause : "",
+			remedy ? "; " : "", remedy ? remedy : "");
+}
+
+/* Say which data survives the loss of its server now, and which does not. */
+static void server_print_protection(struct cli *cli, const char *host)
+{
+	jaco_auto(jaco_buf) struct jaco_buf output = JACO_BUF_INIT;
+	json_auto_t *status = NULL;
+	json_t *row;
+	size_t i;
+
+	if (cli->is_quiet || ssh_run(host, protection_script, -1, &output, NULL) < 0)
+		return;
+	status = json_loads(jaco_buf_str(&output), 0, NULL);
+	if (!status)
+		return;
+	out_say(cli, "\n%s",
+		json_array_size(json_object_get(status, "standbys"))
+			? "Protection against the loss of a server:"
+			: "No service has a standby. With three servers, protect: true in "
+			  "jaco.yaml gives one to all data.");
+	json_array_foreach(json_object_get(status, "standbys"), i, row)
+		server_print_standby(cli, row);
+	json_array_foreach(json_object_get(status, "conditions"), i, row)
+		server_print_gap(cli, row);
+}
+
 int server_add(struct cli *cli, struct jaco_err *err)
 {
 	struct fleet fleet;
@@ -464,8 +520,11 @@ int server_add(struct cli *cli, struct jaco_err *err)
 	if (fleet.is_unsaved)
 		out_say(cli, "adding to cluster %s; to create another one, add --context local",
 			fleet.context.name);
-	return server_gather(cli, &fleet, cli->args, cli->n_args,
-			     &(struct server_origin){.create = server_create_cluster}, err);
+	if (server_gather(cli, &fleet, cli->args, cli->n_args,
+			  &(struct server_origin){.create = server_create_cluster}, err) < 0)
+		return jaco_err_pass(err);
+	server_print_protection(cli, cli_arg(cli, 0));
+	return 0;
 }
 
 /* If it has only just died, the others need unreachable_after to notice, by default 10 s. */

@@ -4,12 +4,13 @@ build on each other."""
 import contextlib
 import json
 import os
+import pty
 import re
 import subprocess
 
 import pytest
 
-from lab import sh, wait_for
+from lab import JACO, sh, wait_for
 from lab_cluster import Wire
 from lab_engine import Engine
 from lab_machine import Laptop, Machine, package
@@ -149,6 +150,40 @@ def test_commands_work_from_the_laptop(fleet):
         assert status != 0 and "there is no server m4" in said, said
     finally:
         fleet.machines[1].run("systemctl start jaco-raftd")
+
+
+def test_a_user_whose_sudo_needs_a_password_types_it_once(fleet):
+    def type_password(*words):
+        master, slave = pty.openpty()
+        with subprocess.Popen(fleet.laptop.enter(JACO, "--context", "ann", *words), stdin=slave, text=True,
+                              stdout=subprocess.PIPE, stderr=subprocess.STDOUT) as child:
+            prompt = "sudo password for %s: " % hosts[0]
+            assert child.stdout.read(len(prompt)) == prompt
+            os.write(master, b"open sesame\n")
+            try:
+                said = child.communicate(timeout=120)[0]
+            finally:
+                child.kill()    # it may wait at a second prompt
+        os.close(master)
+        os.close(slave)
+        assert child.returncode == 0 and "password" not in said, said
+        return said
+
+    hosts = ["ann@" + machine.address for machine in fleet.machines]
+    for machine in fleet.machines:
+        machine.run("useradd -m -G sudo ann && cp -r /root/.ssh ~ann && chown -R ann ~ann && "
+                    "echo 'ann:open sesame' | chpasswd")
+    current = fleet.laptop.dir + "/.config/jaco/contexts.yaml"
+    sh("cp", "-p", current, current + ".kept")
+    try:
+        fleet.laptop.must("context", "add", "ann", *["--server=ssh://" + host for host in hosts])
+        assert "in a terminal" in fleet.laptop.jaco("--context", "ann", "server", "exec", "--", "true")[1]
+        assert type_password("server", "exec", "--", "echo $SUDO_USER:$(id -u):$(cat)").count("ann:0:\n") == 3
+        assert type_password("server", "reboot", "--if-needed").count("needs no reboot") == 3
+        assert "m3" in type_password("get", "nodes")
+    finally:
+        os.rename(current + ".kept", current)
+    assert "sesame" not in fleet.machines[0].run("journalctl -o cat")
 
 
 def test_commands_wait_for_a_raftd_that_restarts_but_not_for_a_stopped_one(fleet):

@@ -3,7 +3,10 @@
 import glob
 import json
 import os
+import pty
+import re
 import resource
+import select
 import shutil
 import subprocess
 import time
@@ -37,6 +40,7 @@ for part, said in machines[host].items():
             os.execve("/usr/bin/unshare", ["unshare", "--mount", "/bin/sh", "-c", own, sys.argv[-1]], said["shell"])
         sys.exit(said.get("status", 0))
 """
+needs_root = pytest.mark.skipif(os.geteuid() != 0, reason="needs root: mounts of its own")
 
 
 def member(host, members=1, **more):
@@ -75,6 +79,36 @@ class Fleet:
         (self.path / "machines.log").write_text("")
         return subprocess.run([os.path.join(BUILD, "cli", "jaco"), *words], cwd=self.path, env=self.env, text=True,
                               stdin=subprocess.DEVNULL, capture_output=True, timeout=60, check=False)
+
+    def type(self, words, answers):
+        """On a terminal, with one of @answers for each prompt of sudo.  Returns the status and the screen."""
+        (self.path / "machines").write_text(json.dumps(self.machines))
+        master, slave = pty.openpty()
+        screen, answers = "", list(answers)
+        with subprocess.Popen([os.path.join(BUILD, "cli", "jaco"), *words], cwd=self.path, env=self.env, stdin=slave,
+                              stdout=slave, stderr=slave) as child:
+            try:
+                end = time.monotonic() + 60
+                while (is_ready := select.select([master], [], [], 0.05)[0]) or child.poll() is None:
+                    assert time.monotonic() < end, screen
+                    screen += os.read(master, 65536).decode() if is_ready else ""
+                    if is_ready and re.search(r"sudo password for \S+: $", screen):
+                        os.write(master, answers.pop(0).encode() + b"\n")
+            finally:
+                child.kill()
+                os.close(master)
+                os.close(slave)
+        assert not answers, screen
+        return child.returncode, screen.replace("\r", "")
+
+    def programs(self, folder, **texts):
+        """Writes shell scripts.  Returns the answer of a machine that runs all commands with them."""
+        (self.path / folder).mkdir(exist_ok=True)
+        for name, text in texts.items():
+            program = self.path / folder / name.replace("_", "-")
+            program.write_text("#!/bin/sh\n%s\n" % text)
+            program.chmod(0o755)
+        return {"shell": {"PATH": "%s/%s:/usr/bin:/bin" % (self.path, folder)}}
 
     def use(self, name, *hosts):
         assert self.jaco("context", "add", name, *["--server=ssh://" + h for h in hosts]).returncode == 0
@@ -278,6 +312,101 @@ def test_sudo_preserves_ssh_connection(fleet):
     assert done.stdout == "a  203.0.113.5\n", done.stderr
 
 
+PASSWORD = "it's a \\ $ecret "
+SUDO = """echo "$*" >>"$0.calls"
+[ "$1" != -n ] || { echo 'sudo: a password is required' >&2; exit 1; }
+shift 4; IFS= read -r typed
+[ "$typed" = "$(cat "$0.password")" ] || { echo 'Sorry, try again.' >&2; exit 1; }
+exec env -i PATH="$PATH" UID=0 "$@\""""
+
+
+def with_password(fleet, host, password=PASSWORD, **programs):
+    answer = fleet.programs(host, **{"id": "echo ${UID:-1000}", "sudo": SUDO, "jaco": "exit 1", **programs})
+    (fleet.path / host / "sudo.password").write_text(password)
+    return {"": answer}
+
+
+@needs_root
+def test_sudo_password_is_asked_once_and_reaches_only_sudo(fleet):
+    fleet.use("prod", "a", "b", "c", "d")
+    fleet.machines = {"a": with_password(fleet, "a"), "b": with_password(fleet, "b"),
+                      "c": {"": fleet.programs("c", jaco="exit 1")}, "d": with_password(fleet, "d", "other")}
+    status, screen = fleet.type(["server", "exec", "--", 'echo "$(id -u):$(cat)$(env | grep -c ecret)"'],
+                                ["wrong", PASSWORD, "other"])
+    assert status == 0 and re.findall(r"password for (\w)", screen) == ["a", "a", "d"], screen
+    assert sorted(re.findall(r"^(\w)  0:0$", screen, re.M)) == list("abcd"), screen
+    assert "ecret" not in screen
+    for log in "machines.log", "a/sudo.calls", "b/sudo.calls":
+        assert "$ecret" not in (fleet.path / log).read_text()
+
+
+@needs_root
+def test_sudo_password_precedes_the_package(fleet):
+    (fleet.path / "dist" / "jaco_1.9~deb12_amd64.deb").write_bytes(os.urandom(5 << 20))
+    shell = with_password(fleet, "a", dpkg_deb="echo jaco_1.9~deb12_amd64.deb", apt_get="", sync="", docker="")[""]
+    fleet.machines = {"a": {"jaco-packages": shell, "echo asks": shell, "-p '' true": shell, "initialised": {},
+                            **machine(), **member("n1")}}
+    status, screen = fleet.type(["server", "add", "--package", "dist", "a"], [PASSWORD])
+    assert status == 0 and "installing" in screen and "-k -S" in (fleet.path / "a/sudo.calls").read_text(), screen
+
+
+@needs_root
+def test_sudo_password_needs_a_terminal_and_is_asked_three_times_at_most(fleet):
+    fleet.use("prod", "a", "b")
+    fleet.machines = {host: with_password(fleet, host) for host in "ab"}
+    for words in ["server", "exec", "--", "true"], ["status"]:
+        done = fleet.jaco(*words)
+        assert done.returncode and "run this command in a terminal" in done.stdout + done.stderr, done
+    status, screen = fleet.type(["server", "exec", "--", "true"], ["wrong"] * 3)
+    assert status == 1 and screen.count("FAILED") == 2, screen
+
+
+@needs_root
+def test_server_git_refuses_a_user_whose_pushes_would_need_the_password(fleet):
+    fleet.use("prod", "a")
+    fleet.machines = {"a": with_password(fleet, "a", jaco="echo --name")}
+    status, screen = fleet.type(["server", "git", "shop"], [PASSWORD])
+    assert status and "NOPASSWD" in screen and not fleet.asked("pre-receive"), screen
+
+
+@needs_root
+@pytest.mark.parametrize("has_buildkit, owner, package", [
+    (False, "docker-cli", "docker-buildx"), (False, "docker.io", "docker-buildx"),
+    (False, "docker-ce-cli", "docker-buildx-plugin"), (False, "", None), (True, "docker.io", None)])
+def test_server_gets_the_buildx_that_belongs_to_its_docker(fleet, has_buildkit, owner, package):
+    shell = fleet.programs("a", docker="exit %d" % (not has_buildkit), dpkg_query="echo %s: $2" % owner, sync="",
+                           apt_get='echo "$*" >>"$0.calls"; exit 100')
+    fleet.machines = {"a": {"docker-buildx": shell, **machine(), **member("n1")}}
+    assert fleet.jaco("server", "add", "--package", "dist", "a").returncode == 0
+    calls = fleet.path / "a/apt-get.calls"
+    assert (calls.read_text().split()[-1] if calls.exists() else None) == package
+
+
+@needs_root
+def test_server_add_ends_with_what_is_protected(fleet):
+    standby = {"deployment": "shop", "service": "db", "primary": "n1", "node": "n3"}
+    gap = {"code": "data_unprotected", "effect": "blog has data without a standby", "cause": "uploads"}
+    for name, row in ("first", {"state": "missing"}), ("next", dict(standby, state="copying")):
+        (fleet.path / name).write_text(json.dumps({"standbys": [row], "conditions": [gap]}, indent=2))
+    shell = fleet.programs("a", sleep="", jaco='[ $1 = status ] || exec echo shop; cat first; cp next first')
+    fleet.machines = {"a": {"get deployments": shell, **machine(), **member("n1")}}
+    assert fleet.jaco("server", "add", "--package", "dist", "a").stdout.endswith(
+        "shop/db on n1 has a standby on n3 (copying)\nblog has data without a standby: uploads\n")
+
+
+@needs_root
+def test_commands_work_without_home(fleet):
+    """As in a unit of systemd.  The second user has no account."""
+    (fleet.path / "passwd").write_text("root:x:0:0::%s:/bin/sh\n" % fleet.path)
+    fleet.use("prod", "a")
+    for passwd, names in ("passwd", ["prod"]), ("/dev/null", []):
+        done = subprocess.run(["/usr/bin/unshare", "--mount", "/bin/sh", "-ec", "/bin/mount --bind $1 /etc/passwd; "
+                               "/bin/mount --bind /dev/null /etc/nsswitch.conf; $0 context list -o json",
+                               os.path.join(BUILD, "cli", "jaco"), passwd], cwd=fleet.path, env={},
+                              capture_output=True, text=True, check=False)
+        assert done.returncode == 0 and [row["name"] for row in json.loads(done.stdout)] == names, done
+
+
 def test_upgrade_starts_only_when_all_servers_are_healthy(fleet):
     fleet.use("prod", "a", "b")
     fleet.machines = {host: dict({"get nodes": {"status": 1, "err": "not ready"}}, **machine(installed="1.8~deb12"))
@@ -306,7 +435,7 @@ def test_an_upgrade_without_a_package_advises_no_downgrade(fleet):
 def test_server_add_does_not_downgrade_a_stopped_member(fleet):
     fleet.machines = {"a": {"initialised": {}, **machine(installed="1.10~deb12"), **member("n1")}}
     assert "keeps 1.10~deb12" in fleet.jaco("server", "add", "--package", "dist", "a").stdout
-    assert not fleet.asked("apt-get")
+    assert not fleet.asked("jaco-packages")
 
 
 def test_the_command_and_each_daemon_print_the_full_version(fleet):
@@ -367,7 +496,7 @@ echo "E: Package 'docker.io' has no installation candidate"; exit 100
 
 @pytest.mark.parametrize("more,part", [
     ({"system": "fedora", "release": "41", "architecture": "x86_64"}, "install --engine"),
-    ({"release": "14"}, "install --engine"), ({}, "apt-get install")])
+    ({"release": "14"}, "install --engine"), ({}, "--allow-downgrades")])
 def test_other_distributions_get_the_archive(fleet, more, part):
     """Debian its own package, and the archive where there is none for that release."""
     fleet.machines = {"a": {"initialised": {}, "jaco-packages": {}, **machine(machine="x86_64", **more),
@@ -573,6 +702,18 @@ def test_server_without_raftd_is_skipped(fleet):
     raftd.close()
     assert done.returncode == 0, done.stderr
     assert json.loads(done.stdout)["host"] == "n2"
+
+
+@needs_root
+def test_other_commands_take_the_password_of_sudo_too(fleet):
+    fleet.use("prod", "a")
+    raftd = Raftd(str(fleet.path / "run"), "n2", Store(), roles=("any",))
+    os.link(str(fleet.path / "run" / "raftd" / "any.sock"), str(fleet.path / "run" / "jaco.sock"))
+    jaco = '[ $1 = dial-stdio ] && exec %s/cli/jaco --root %s "$@"' % (BUILD, fleet.path)
+    fleet.machines = {"a": with_password(fleet, "a", jaco=jaco)}
+    status, screen = fleet.type(["cluster", "status", "-o", "json"], [PASSWORD])
+    raftd.close()
+    assert status == 0 and '"host": "n2"' in screen, screen
 
 
 @pytest.mark.skipif(os.geteuid() != 0, reason="needs root: a /run with systemd's mark")

@@ -9,7 +9,7 @@ import pytest
 from test_fleet import fleet, machine, member  # noqa: F401
 
 DEB = "jaco_1.9~deb12_amd64.deb"
-READ_KEY, WRITE_KEY, INSTALL = "cat /etc/jaco/release.pub", "mv $f.new", "apt-get install"
+READ_KEY, WRITE_KEY, INSTALL = "cat /etc/jaco/release.pub", "mv $f.new", "--allow-downgrades"
 
 
 def shell(servers, script):
