@@ -30,6 +30,7 @@ CLI_RUN(node_resume);
 CLI_RUN(node_rotate_key);
 CLI_RUN(node_issue_join_token);
 CLI_RUN(node_join);
+CLI_RUN(node_disk);
 CLI_RUN(node_drain);
 CLI_RUN(node_handover);
 CLI_RUN(node_remove);

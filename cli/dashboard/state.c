@@ -76,8 +76,14 @@ static json_t *state_nodes(const struct jaco_view *view)
 	JACO_VIEW_FOREACH_RECORD(view, "/node/", wire_node, node) {
 		const struct wire_obs_liveness *seen =
 			jaco_view_getf(view, "/obs/node/%s/liveness", node->host);
-		json_t *one = json_object();
+		const struct wire_obs_pressure *load =
+			jaco_view_getf(view, "/obs/node/%s/pressure", node->host);
+		json_t *one = json_object(), *disks = json_array();
 
+		for (size_t i = 0; load && i < load->disks.n; i++)
+			json_array_append_new(
+				disks, jaco_json_from_msg(&wire_node_disk_desc, &load->disks.v[i]));
+		json_object_set_new(one, "disks", disks);
 		state_add_text(one, "node", node->host);
 		state_add_text(one, "intent",
 			       jaco_enum_word(&jaco_node_intent_enum, (int)node->intent));

@@ -32,10 +32,14 @@ const struct out_column get_route_columns[] = {
 	{NULL, NULL},
 };
 static const struct out_column volume_columns[] = {
-	{"VOLUME", "volume"}, {"DEPLOYMENT", "deployment"},
-	{"NODE", "node"},     {"USED BY", "used_by"},
-	{"DATA OF", "data_of"}, {"STANDBY OF", "standby_of"},
+	{"VOLUME", "volume"},
+	{"DEPLOYMENT", "deployment"},
+	{"NODE", "node"},
+	{"USED BY", "used_by"},
+	{"DATA OF", "data_of"},
+	{"STANDBY OF", "standby_of"},
 	{"ROLLBACK", "rollback", .is_extra = true},
+	{"SIZE", "size_bytes"},
 	{NULL, NULL},
 };
 const struct out_column get_port_columns[] = {
@@ -67,9 +71,15 @@ static const struct out_column rollout_columns[] = {
 	{"TOTAL", "total"},	      {"AGE", "started"},     {"REASON", "reason"}, {NULL, NULL},
 };
 static const struct out_column node_columns[] = {
-	{"NODE", "host"},         {"STATE", "state"},    {"VOTER", "voter"}, {"LEADER", "leader"},
-	{"REPLICAS", "replicas"}, {"ENGINE", "engine"},  {"MESH", "mesh"},   {"VERSION", "version"},
-	{"LABELS", "labels"},     {"REASON", "message"}, {NULL, NULL},
+	{"NODE", "host"},     {"STATE", "state"},       {"VOTER", "voter"},
+	{"LEADER", "leader"}, {"REPLICAS", "replicas"}, {"ENGINE", "engine"},
+	{"MESH", "mesh"},     {"VERSION", "version"},   {"DISK", "disks"},
+	{"LABELS", "labels"}, {"REASON", "message"},    {NULL, NULL},
+};
+const struct out_column get_disk_columns[] = {
+	{"NODE", "node"},       {"DISK", "path"},         {"USED", "used_bytes"},
+	{"FREE", "free_bytes"}, {"USE", "used_permille"}, {"INODES", "inodes_permille"},
+	{NULL, NULL},
 };
 static const struct out_column cert_columns[] = {
 	{"DOMAIN", "domain"}, {"STATE", "state"},	      {"EXPIRES", "not_after"},
@@ -233,7 +243,18 @@ int get_certs(struct cli *cli, struct jaco_err *err)
 	return 0;
 }
 
-/* What is wrong with a member that its own state does not say. */
+/* The view closes before they are printed. */
+static void add_disks(struct cli *cli, const struct jaco_view *view, struct wire_member *member)
+{
+	const struct jaco_view_entry *entry = jaco_view_entry(
+		view, jaco_arena_printf(&cli->arena, "/obs/node/%s/pressure", member->host));
+	const struct wire_obs_pressure *load = entry ? jaco_view_copy(entry, &cli->arena) : NULL;
+
+	member->disks.v = load ? load->disks.v : NULL;
+	member->disks.n = load ? load->disks.n : 0;
+}
+
+/* Its disks, and what is wrong with a member that its own state does not say. */
 static void add_reasons(struct cli *cli, struct wire_cluster_info *info)
 {
 	jaco_auto(jaco_view) struct jaco_view view = {.n = 0};
@@ -244,6 +265,7 @@ static void add_reasons(struct cli *cli, struct wire_cluster_info *info)
 		struct wire_member *member = &info->members.v[i];
 		struct jaco_conditions list = {.view = &view, .arena = &cli->arena};
 
+		add_disks(cli, &view, member);
 		if (!member->message)
 			jaco_conditions_node_add(&list, member->host);
 		if (list.n && !list.v[0].is_note)

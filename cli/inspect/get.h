@@ -9,6 +9,7 @@ extern const struct out_column get_deployment_columns[];
 extern const struct out_column get_replica_columns[];
 extern const struct out_column get_route_columns[];
 extern const struct out_column get_port_columns[];
+extern const struct out_column get_disk_columns[]; /* the first is the node */
 
 /* Split the optional argument DEPLOYMENT[/SERVICE]; what is absent is NULL. */
 int get_filter(struct cli *cli, const char **out_deployment, const char **out_service,

@@ -12,11 +12,18 @@
 #define NAME_MAX_BYTES 1100
 #define BUCKETS_MAX    40
 
+struct disk {
+	const char *path;
+	double used, left, used_inodes, left_inodes;
+};
+
 struct node {
 	const char *name;
 	double cpu_s, cpus, memory, used, running, finishing;
 	const char *silent[16];
 	size_t n_silent;
+	struct disk disks[16];
+	size_t n_disks;
 };
 
 struct replica {
@@ -66,6 +73,31 @@ static void *top_get_entry(struct top_scrape *scrape, struct jaco_strmap *map, c
 	return found;
 }
 
+static void top_parse_disk(struct top_scrape *scrape, struct node *node, const char *name,
+			   const char *labels, double value)
+{
+	char path[JACO_PLACE_MAX + 1];
+	struct disk *disk;
+
+	if (!top_parse_label(labels, "path", path, sizeof(path)) || !(value >= 0 && value < 9e18))
+		return;
+	disk = JACO_FIND(node->disks, node->n_disks, .path, path);
+	if (!disk && node->n_disks == JACO_ARRAY_SIZE(node->disks))
+		return;
+	if (!disk) {
+		disk = &node->disks[node->n_disks++];
+		disk->path = jaco_arena_strdup(&scrape->arena, path);
+	}
+	if (jaco_str_eq(name, "jaco_runtimed_disk_used_bytes"))
+		disk->used = value;
+	else if (jaco_str_eq(name, "jaco_runtimed_disk_free_bytes"))
+		disk->left = value;
+	else if (jaco_str_eq(name, "jaco_runtimed_disk_used_inodes"))
+		disk->used_inodes = value;
+	else if (jaco_str_eq(name, "jaco_runtimed_disk_free_inodes"))
+		disk->left_inodes = value;
+}
+
 static void top_parse_node(struct top_scrape *scrape, const char *host, const char *name,
 			   const char *labels, double value)
 {
@@ -82,6 +114,8 @@ static void top_parse_node(struct top_scrape *scrape, const char *host, const ch
 		node->memory = value;
 	else if (jaco_str_eq(name, "jaco_runtimed_node_memory_used_bytes"))
 		node->used = value;
+	else if (jaco_str_starts(name, "jaco_runtimed_disk_"))
+		top_parse_disk(scrape, node, name, labels, value);
 	else if (jaco_str_eq(name, "jaco_runtimed_replicas") &&
 		 top_parse_label(labels, "state", label, sizeof(label)) &&
 		 jaco_str_eq(label, "running"))
@@ -301,6 +335,27 @@ static struct wire_top_node top_node_row(const struct node *now, const struct no
 	return out;
 }
 
+static void top_add_disks(struct wire_top_report *report, const struct node *node,
+			  struct jaco_arena *arena)
+{
+	for (size_t i = 0; i < node->n_disks; i++) {
+		const struct disk *disk = &node->disks[i];
+		struct wire_node_disk row = {
+			.node = node->name,
+			.path = disk->path,
+			.used_bytes = (uint64_t)disk->used,
+			.free_bytes = (uint64_t)disk->left,
+			.used_permille =
+				top_permille(disk->used / JACO_MAX(disk->used + disk->left, 1.0))};
+
+		if (disk->used_inodes > 0)
+			JACO_SET(&row, node_disk, inodes_permille,
+				 top_permille(disk->used_inodes /
+					      (disk->used_inodes + disk->left_inodes)));
+		*JACO_ARENA_APPEND(arena, report->disks.v, report->disks.n) = row;
+	}
+}
+
 /* The latency in microseconds that @share of the requests did not exceed; 0 if there were none. */
 static uint32_t top_quantile(const struct route *sum, double share)
 {
@@ -430,6 +485,8 @@ struct wire_top_report top_report(const struct top_scrape *before, const struct 
 		if (sums.slots[i].key)
 			out.routes.v[out.routes.n++] = top_route_row(sums.slots[i].value, seconds);
 	JACO_SORT(out.nodes.v, out.nodes.n, node);
+	for (size_t i = 0; i < out.nodes.n; i++)
+		top_add_disks(&out, jaco_strmap_find(&now->nodes, out.nodes.v[i].node), arena);
 	top_sort(&out, TOP_BY_CPU);
 	qsort(out.routes.v, out.routes.n, sizeof(*out.routes.v), top_compare_routes);
 	return out;

@@ -5,6 +5,7 @@
 
 #include "cli/command/deployment_view.h"
 #include "cli/commands.h"
+#include "cli/inspect/get.h"
 #include "cli/inspect/top.h"
 #include "cli/inspect/top_paths.h"
 #include "cli/terminal/out.h"
@@ -82,6 +83,8 @@ static void top_add_report(struct jaco_buf *out, const struct cli *cli,
 {
 	table_add_section(out, cli, &wire_top_node_desc, report->nodes.v, report->nodes.n,
 			  node_columns);
+	table_add_section(out, cli, &wire_node_disk_desc, report->disks.v, report->disks.n,
+			  get_disk_columns);
 	table_add_section(out, cli, &wire_top_route_desc, report->routes.v, report->routes.n,
 			  route_columns);
 	table_add_section(out, cli, &wire_top_replica_desc, report->replicas.v, report->replicas.n,

@@ -87,6 +87,18 @@ static void cell_add_number(struct jaco_buf *out, const char *name, long long va
 	jaco_buf_printf(out, "%.1f%s", amount, unit->above[i]);
 }
 
+/* One disk needs no name. */
+static void cell_add_disks(struct jaco_buf *out, const struct wire_member *member)
+{
+	for (size_t i = 0; i < member->disks.n; i++) {
+		const struct wire_node_disk *disk = &member->disks.v[i];
+
+		if (member->disks.n > 1)
+			jaco_buf_printf(out, "%s%s=", i ? "," : "", disk->path);
+		jaco_buf_printf(out, "%u%%", disk->used_permille / 10);
+	}
+}
+
 void table_add_cell(struct jaco_buf *out, const struct jaco_field *field, const void *row)
 {
 	const void *at = (const char *)row + field->offset;
@@ -124,9 +136,12 @@ void table_add_cell(struct jaco_buf *out, const struct jaco_field *field, const 
 	case JACO_KIND_DICT:
 		cell_add_dict(out, at);
 		break;
+	case JACO_KIND_LIST:
+		if (field == table_find_field(&wire_member_desc, "disks"))
+			cell_add_disks(out, row);
+		break;
 	case JACO_KIND_BIN:
 	case JACO_KIND_SUB:
-	case JACO_KIND_LIST:
 		break;
 	}
 }
@@ -190,7 +205,8 @@ static bool cell_is_unknown(const struct jaco_desc *desc, const struct jaco_fiel
 			    const void *row)
 {
 	return (jaco_str_eq(field->name, "skew_ms") || jaco_str_eq(field->name, "lag") ||
-		jaco_str_eq(field->name, "bytes")) &&
+		jaco_str_eq(field->name, "bytes") || jaco_str_eq(field->name, "inodes_permille") ||
+		(desc == &wire_volume_row_desc && jaco_str_eq(field->name, "size_bytes"))) &&
 	       !jaco_field_is_set(desc, (size_t)(field - desc->fields), row);
 }
 

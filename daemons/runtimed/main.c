@@ -8,6 +8,7 @@
  *   touches  containers and networks that carry this cluster's labels, nothing else of the engine
  *            configs and secrets that are bound: in memory, with their owners   needs CAP_CHOWN
  *   reads    whether mounted paths and anonymous volumes have files   needs CAP_DAC_READ_SEARCH
+ *            the free space of the disks, and the sizes of log files
  *   keeps    verdicts and restart counts in its cache: an adopted container stays in service
  *            which images are flushed, and files of removed containers, in its state directory
  *   decides  in decide/, and create/ says it to the engine      start reading at decide/plan.h

@@ -18,7 +18,7 @@ libjaco_status = static_library('jaco-status',
           'explain/explain_replica.c', 'explain/explain_route.c', 'explain/needs.c'),
     files('report/changes.c', 'report/report.c', 'report/report_backups.c', 'report/report_event.c',
           'report/report_ingress.c', 'report/report_operation.c', 'report/report_status.c', 'report/report_volumes.c',
-          'report/protection.c', 'report/shown.c', 'report/standby.c', 'report/summary.c'),
+          'report/protection.c', 'report/report_disk.c', 'report/shown.c', 'report/standby.c', 'report/summary.c'),
     c_pch: '../..' / precompiled,
     dependencies: dep_rules)
 dep_status = declare_dependency(link_with: libjaco_status, dependencies: dep_rules)

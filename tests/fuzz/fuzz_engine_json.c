@@ -35,11 +35,12 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		struct engine_event event;
 		struct engine_pull_line line;
 		struct engine_usage usage;
-		struct engine_largest largest;
+		struct engine_disk disk;
 		struct engine_info info;
 		char id[ENGINE_ID_BYTES];
 		char text[ENGINE_TEXT_BYTES];
 	} out;
+	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
 	struct engine_info info = {.is_remap_unknown = true};
 	struct demux demux;
 	size_t sum = 0;
@@ -84,7 +85,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		engine_json_message(text, size, out.text);
 		break;
 	case 10:
-		out.largest = engine_json_largest(text, size);
+		out.disk = engine_json_disk(text, size, &arena);
 		break;
 	case 11:
 		engine_json_usage(text, size, &out.usage, &err);

@@ -4,7 +4,8 @@ import collections
 import re
 
 ONLY_READS = re.compile(r"journalctl|ss |df |nft list|timedatectl|docker (network ls|ps)|"
-                        r"jaco (logs|top|mesh|daemons|get |(cluster )?status|job history|backup list|volume list)")
+                        r"jaco (logs|top|mesh|daemons|get |(cluster )?status|job history|backup list|volume list|"
+                        r"node disk)")
 ON_A_SERVER = re.compile(r"(?!jaco |git )|jaco (doctor|node join|cluster recover|hooks)")
 GIVES_UP = re.compile(r"`jaco (cluster recover|node resume \S+|node remove \S+ --force)`")     # unless it joins again
 

@@ -7,9 +7,10 @@ from collections.abc import Iterator
 import source
 
 TABLE = "tests/remedies"
-READS = re.compile(r"(df|journalctl|ss|timedatectl|ebtables -L|iptables-legacy -S|nft( -a)? list"
+READS = re.compile(r"(df|du|journalctl|ss|timedatectl|ebtables -L|iptables-legacy -S|nft( -a)? list"
                    r"|docker (diff|ps|network ls|system df)"
-                   r"|jaco (daemons|doctor$|exec|explain|get|logs|mesh|status|top|\w+ (list|status|history)))( |$)")
+                   r"|jaco (daemons|doctor$|exec|explain|get|logs|mesh|node disk|status|top"
+                   r"|\w+ (list|status|history)))( |$)")
 # A comment, a character, or adjacent strings, which may have the name of a daemon between them.
 TOKEN = re.compile(r"""/\*.*?\*/|'(?:\\.|[^'\\])'|((?:"(?:\\.|[^"\\\n])*"(?:[\s\\]|name\b)*)+)""", re.S)
 UNMARKED = re.compile(r"\b[Rr]un:? (jaco|docker|systemctl|sysctl) [^`]")

@@ -144,6 +144,7 @@ static void scope_veil_lists(const struct jaco_call *call, struct wire_entry *en
 		: jaco_str_ends(entry->key, "/archives") ? &wire_obs_archives_desc
 		: jaco_str_ends(entry->key, "/requests") ? &wire_obs_requests_desc
 		: jaco_str_ends(entry->key, "/engine")   ? &wire_obs_engine_desc
+		: jaco_str_ends(entry->key, "/volumes")  ? &wire_obs_volumes_desc
 		: jaco_str_ends(entry->key, "/dns")      ? &wire_obs_dns_desc
 							 : NULL;
 	union {
@@ -153,6 +154,7 @@ static void scope_veil_lists(const struct jaco_call *call, struct wire_entry *en
 		struct wire_obs_requests requests;
 		struct wire_obs_dns dns;
 		struct wire_obs_engine engine;
+		struct wire_obs_volumes volumes;
 	} seen;
 
 	if (!desc)
@@ -166,6 +168,8 @@ static void scope_veil_lists(const struct jaco_call *call, struct wire_entry *en
 			SCOPE_KEEP_OWN(call, seen.archives.archives);
 		} else if (desc == &wire_obs_engine_desc) {
 			SCOPE_KEEP_OWN(call, seen.engine.kept);
+		} else if (desc == &wire_obs_volumes_desc) {
+			SCOPE_KEEP_OWN(call, seen.volumes.sizes);
 		} else if (desc == &wire_obs_dns_desc) {
 			SCOPE_KEEP_OWN(call, seen.dns.unknown);
 		} else {

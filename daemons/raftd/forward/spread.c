@@ -75,6 +75,7 @@ static const struct {
 	       {"volumes.remove", "runtimed", SPREAD_ALL, 0},
 	       {"exec.open", "runtimed", SPREAD_ONE, 0},
 	       {"exec.send", "runtimed", SPREAD_ONE, 0},
+	       {"node.disk", "runtimed", SPREAD_ONE, 0},
 	       {"node.resume", "runtimed", SPREAD_ONE, 0},
 	       {"volume.open", "runtimed", SPREAD_ONE, 0},
 	       {"volume.former", "runtimed", SPREAD_ONE, SPREAD_BULK_WINDOW},

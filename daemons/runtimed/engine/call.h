@@ -55,7 +55,7 @@ struct engine_call {
 		engine_network_fn *network;
 		engine_image_fn *image;
 		engine_usage_fn *usage;
-		engine_largest_fn *largest;
+		engine_disk_fn *disk;
 	} done;
 	union {
 		void (*container)(void *ctx, const struct engine_container *c);

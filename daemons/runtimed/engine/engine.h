@@ -301,10 +301,10 @@ struct engine_call *engine_volume_inspect(struct engine *engine, const char *clu
 struct engine_call *engine_volumes_list(struct engine *engine, const char *cluster_id,
 					engine_volume_fn *each, engine_done_fn *done, void *ctx);
 
-/* Find the largest of the containers' own files, the volumes and the build cache.  The engine reads
- * them all, which can take minutes.  After an error, its bytes are 0. */
-typedef void engine_largest_fn(void *ctx, const struct engine_largest *largest);
-struct engine_call *engine_find_largest(struct engine *engine, engine_largest_fn *done, void *ctx);
+/* Measure the images, the containers' own files, the volumes and the build cache.  The engine reads
+ * them all, which can take minutes.  After an error, @seen is empty. */
+typedef void engine_disk_fn(void *ctx, const struct engine_disk *seen, const struct jaco_err *err);
+struct engine_call *engine_measure_disk(struct engine *engine, engine_disk_fn *done, void *ctx);
 
 /* --- flush.c: the engine's disks --- */
 

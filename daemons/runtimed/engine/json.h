@@ -11,6 +11,7 @@
 #include <jansson.h>
 
 #include "daemons/runtimed/engine/types.h"
+#include "libjaco/base/arena.h"
 #include "libjaco/base/err.h"
 
 /* "/containers/json": only containers whose jaco.cluster_id is @cluster_id are counted and given to
@@ -84,6 +85,7 @@ int engine_json_info(const char *data, size_t n, struct engine_info *info,
 
 /* "/system/df".  Malformed entries count as empty, and so does a malformed answer. */
 struct engine_largest engine_json_largest(const char *data, size_t n);
+struct engine_disk engine_json_disk(const char *data, size_t n, struct jaco_arena *arena);
 
 /* "/containers/<id>/stats". */
 int engine_json_usage(const char *data, size_t n, struct engine_usage *out_usage,

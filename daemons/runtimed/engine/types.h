@@ -220,6 +220,24 @@ struct engine_largest {
 	int64_t bytes;
 };
 
+/* A volume, or the files that a container has written outside its volumes. */
+struct engine_size {
+	char id[ENGINE_ID_BYTES]; /* of a container */
+	char name[ENGINE_NAME_BYTES];
+	uint64_t bytes;
+};
+
+struct engine_sizes {
+	struct engine_size *v; /* largest first */
+	size_t n;
+};
+
+struct engine_disk {
+	struct engine_largest largest;
+	struct engine_sizes containers, volumes;
+	uint64_t images_bytes, cache_bytes;
+};
+
 /* One line of an image pull. */
 struct engine_pull_line {
 	char layer[JACO_NAME_MAX + 1];

@@ -51,22 +51,23 @@ struct engine_call *engine_volumes_list(struct engine *engine, const char *clust
 	return call;
 }
 
-static void volume_finish_largest(struct engine_call *call, const struct jaco_http_reply *reply,
-				  struct jaco_err *err)
+static void volume_finish_disk(struct engine_call *call, const struct jaco_http_reply *reply,
+			       struct jaco_err *err)
 {
-	struct engine_largest largest = {.bytes = 0};
+	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
+	struct engine_disk seen = {.images_bytes = 0};
 
 	if (err->code == JACO_OK)
-		largest = engine_json_largest(reply->body, reply->body_bytes);
+		seen = engine_json_disk(reply->body, reply->body_bytes, &arena);
 	if (engine_call_end(call))
-		call->done.largest(call->ctx, &largest);
+		call->done.disk(call->ctx, &seen, err->code == JACO_OK ? NULL : err);
 }
 
-struct engine_call *engine_find_largest(struct engine *engine, engine_largest_fn *done, void *ctx)
+struct engine_call *engine_measure_disk(struct engine *engine, engine_disk_fn *done, void *ctx)
 {
-	struct engine_call *call = engine_call_new(engine, volume_finish_largest, ctx);
+	struct engine_call *call = engine_call_new(engine, volume_finish_disk, ctx);
 
-	call->done.largest = done;
+	call->done.disk = done;
 	engine_call_request(call, "GET", "/system/", "df", "",
 			    (struct jaco_http_request){.timeout_ms = ENGINE_SLOW_MS,
 						       .body_max = ENGINE_LIST_MAX});

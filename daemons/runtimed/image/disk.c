@@ -145,10 +145,13 @@ static void disk_check_paths(struct runtimed *rt)
 				disk->full);
 	if (*store)
 		disk_check_path(rt, "containerd's", store, -1, disk->store);
+	if (space_check(rt, disk->path))
+		shortage_check(rt);
 }
 
-static void disk_on_largest(void *ctx, const struct engine_largest *largest)
+static void disk_on_largest(void *ctx, const struct engine_disk *seen, const struct jaco_err *err)
 {
+	const struct engine_largest *largest = &seen->largest;
 	struct runtimed *rt = ctx;
 	struct disk *disk = rt->disk;
 	uint64_t bytes = (uint64_t)largest->bytes;
@@ -178,7 +181,7 @@ void disk_check(struct runtimed *rt)
 		disk->measure_ms = 0;
 	} else if (!disk->measure && runtimed_now(rt) >= disk->measure_ms) {
 		disk->measure_ms = runtimed_now(rt) + FILLER_MS;
-		disk->measure = engine_find_largest(rt->engine, disk_on_largest, rt);
+		disk->measure = engine_measure_disk(rt->engine, disk_on_largest, rt);
 	}
 }
 
@@ -206,13 +209,15 @@ const char *disk_get_engine_dir(const struct runtimed *rt)
 	return rt->disk ? rt->disk->path : "";
 }
 
-int disk_check_copy(const struct runtimed *rt, const char *directory, uint64_t bytes,
+int disk_check_copy(struct runtimed *rt, const char *directory, uint64_t bytes,
 		    struct jaco_err *err)
 {
 	const char *path = directory ? directory : disk_get_engine_dir(rt);
 	struct statvfs fs;
 	uint64_t lack;
 
+	if (bytes == 0)
+		space_note_copy(rt);
 	if (statvfs(path, &fs) < 0)
 		return 0;
 	lack = disk_lacks_for_copy((uint64_t)fs.f_bavail * fs.f_frsize,

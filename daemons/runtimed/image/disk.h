@@ -41,7 +41,7 @@ int disk_need_room(struct runtimed *rt, struct jaco_err *err);
 /* disk_lacks_for_copy() for @directory, or for volumes if it is NULL.  Call this with the size of a
  * copy before it begins, and then every DISK_COPY_MS with 0.  Errors: CONFLICT. */
 #define DISK_COPY_MS 100
-int disk_check_copy(const struct runtimed *rt, const char *directory, uint64_t bytes,
+int disk_check_copy(struct runtimed *rt, const char *directory, uint64_t bytes,
 		    struct jaco_err *err);
 
 /* disk_is_tight() for the disks that store images, as of the last check. */

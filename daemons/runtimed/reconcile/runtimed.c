@@ -37,6 +37,7 @@
 #include "daemons/runtimed/telemetry/log_export.h"
 #include "daemons/runtimed/telemetry/logs.h"
 #include "daemons/runtimed/telemetry/usage.h"
+#include "daemons/runtimed/volume/disk_usage.h"
 #include "daemons/runtimed/volume/seed.h"
 #include "daemons/runtimed/volume/sizes.h"
 #include "daemons/runtimed/volume/survey.h"
@@ -94,6 +95,7 @@ static void end_sessions(struct runtimed *rt, const struct jaco_err *why)
 	exec_stop_all(rt, why);
 	volume_users_fini(rt, why);
 	sizes_end(rt, why);
+	disk_usage_end(rt, why);
 	survey_close(rt, why);
 	image_export_stop_all(rt, why);
 	update_stop_all(rt, why);

@@ -51,7 +51,8 @@ static struct shortage_seen shortage_measure(enum shortage_kind kind)
 void shortage_check(struct runtimed *rt)
 {
 	struct shortage_seen seen[SHORTAGE_END] = {{.minute = 0}};
-	struct wire_obs_pressure record = {.kernel = jaco_fs_boot_id()};
+	struct wire_obs_pressure record = {.kernel = jaco_fs_boot_id(),
+					   .disks = {rt->space.report, rt->space.n_report}};
 	struct shortage *current = &rt->shortage;
 	struct jaco_err err = JACO_ERR_INIT;
 	enum shortage_kind kind;

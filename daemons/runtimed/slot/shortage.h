@@ -34,5 +34,6 @@ struct shortage_seen {
 enum shortage_kind shortage_judge(const struct shortage_seen seen[static SHORTAGE_END],
 				  enum shortage_kind before);
 
-/* Measure and publish.  Call it whenever the containers are listed. */
+/* Measure, and publish the result with the report of space.h.  Call it whenever the containers are
+ * listed. */
 void shortage_check(struct runtimed *rt);

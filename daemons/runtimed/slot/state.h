@@ -10,6 +10,7 @@
 
 #include "daemons/runtimed/engine/engine.h"
 #include "daemons/runtimed/slot/shortage.h"
+#include "daemons/runtimed/slot/space.h"
 #include "daemons/runtimed/slot/spec.h"
 #include "libjaco/daemon/daemon.h"
 
@@ -103,6 +104,7 @@ struct runtimed {
 	struct jaco_strmap images_by_name;
 	struct disk *disk;
 	struct shortage shortage;
+	struct space space;
 	struct prune *prune;
 	struct origin *origins;
 	struct unsaved *unsaved;
@@ -124,6 +126,8 @@ struct runtimed {
 	LIST_HEAD(, loss) losses;
 	LIST_HEAD(, former_call) former_calls;
 	struct sizes *sizes; /* NULL: volumes are not being measured */
+	struct sizes_known *sizes_known;
+	struct disk_usage *disk_usage; /* NULL: nobody waits for node.disk */
 	TAILQ_HEAD(, log_stream) streams;
 	struct log_export *log_export; /* NULL: log lines are not sent */
 	TAILQ_HEAD(, exec_session) sessions;

@@ -141,6 +141,7 @@ static void usage_render_family(const struct runtimed *rt, struct jaco_buf *out,
 void usage_render(struct runtimed *rt, struct jaco_buf *out)
 {
 	usage_render_node(out);
+	space_render(&rt->space, out);
 	for (size_t i = 0; i < JACO_ARRAY_SIZE(families); i++)
 		usage_render_family(rt, out, i);
 	usage_begin_round(rt);

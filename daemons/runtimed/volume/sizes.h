@@ -1,15 +1,25 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * sizes.h - answers volume.sizes.  A copier measures the volumes and directories of the requested
- * deployments, since the engine can only measure all.  Equal requests share one measurement. */
+ * deployments, since the engine can only measure all.  Equal requests share one measurement.
+ *
+ * It also measures all data in the background, rarely, and the node publishes those sizes. */
 #pragma once
 
 struct copier;
 struct copier_ops;
+struct jaco_arena;
 struct jaco_err;
 struct runtimed;
+struct wire_obs_volumes;
 
-/* End all measurements, and fail their calls. */
+/* Begin a measurement in the background if one is due.  Call it after each listing of volumes. */
+void sizes_check(struct runtimed *rt);
+
+/* Add the last sizes to @record.  Their texts are valid until the next event. */
+void sizes_fill(struct runtimed *rt, struct wire_obs_volumes *record, struct jaco_arena *arena);
+
+/* End all measurements, fail their calls, and forget the sizes. */
 void sizes_end(struct runtimed *rt, const struct jaco_err *why);
 
 /* Its one line begins with the bytes of the volume @name, or is empty.  NULL: it cannot start. */

@@ -3,6 +3,7 @@
 
 #include "daemons/runtimed/helper/copier.h"
 #include "daemons/runtimed/slot/slot.h"
+#include "daemons/runtimed/volume/sizes.h"
 #include "daemons/runtimed/volume/unpack.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
@@ -147,13 +148,17 @@ static void volumes_on_users_listed(void *ctx, const struct jaco_err *err)
 	JACO_SORT(found->others.v, found->others.n, name);
 	JACO_SORT(found->bound.v, found->bound.n, key);
 	jaco_sort_by_text(found->named.v, found->named.n, sizeof(*found->named.v), 0);
+	sizes_fill(rt, found, &rt->volumes->arena);
 	runtimed_poke_awake(rt); /* a replica may be waiting for a volume */
 	if (err)
 		JACO_LOG_FAILURE(JACO_LOG_WARNING, "cannot list volumes", err);
 	else if (jaco_daemon_publish_topic(rt->daemon, "volumes", &wire_obs_volumes_desc, found,
 					   &failure) < 0)
 		JACO_LOG_FAILURE(JACO_LOG_ERR, "cannot publish record", &failure);
+	found->sizes.n = 0; /* only the record is filtered for confined tokens */
 	volumes_reply_all(rt, err);
+	if (!err)
+		sizes_check(rt);
 	if (rt->volumes->needs_relist && !err)
 		volumes_refresh(rt);
 }

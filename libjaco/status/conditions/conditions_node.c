@@ -15,6 +15,7 @@
 #include "libjaco/status/conditions/planned.h"
 
 #define RESTART_MS (5 * 60 * 1000)
+#define HOUR_MS    (3600 * 1000)
 
 static const struct {
 	const char *name;
@@ -154,6 +155,43 @@ static void node_check_engine(struct jaco_conditions *list, const char *host)
 	one->effect = jaco_arena_printf(list->arena, "%s cannot run containers", host);
 }
 
+static const char *node_describe_low(const struct wire_node_disk *disk, struct jaco_arena *arena)
+{
+	double mib = (double)disk->free_bytes / (1 << 20);
+	const char *left = mib < 1024 ? jaco_arena_printf(arena, "%.0f MiB", mib)
+				      : jaco_arena_printf(arena, "%.1f GiB", mib / 1024);
+
+	if (jaco_str_eq(disk->low, "inodes"))
+		return jaco_arena_printf(arena,
+					 "%s has used %u %% of its inodes, one for each file",
+					 disk->path, disk->inodes_permille / 10);
+	if (jaco_str_eq(disk->low, "growth"))
+		return jaco_arena_printf(arena, "at its current growth, %s is full within %llu h",
+					 disk->path,
+					 (unsigned long long)disk->full_in_ms / HOUR_MS + 1);
+	return jaco_arena_printf(arena, "%s is %u %% full, with %s free", disk->path,
+				 disk->used_permille / 10, left);
+}
+
+/* A full disk has a key of its own, so that hooks report it too.  This alarm has not ended then. */
+static void node_check_disks(struct jaco_conditions *list, const char *host)
+{
+	const struct wire_obs_engine *engine = jaco_liveness_topic(list->view, host, "engine");
+	const struct wire_obs_pressure *load = jaco_liveness_topic(list->view, host, "pressure");
+
+	for (size_t i = 0; load && i < load->disks.n; i++) {
+		struct jaco_conditions_item *one;
+
+		if (!load->disks.v[i].low)
+			continue;
+		one = jaco_conditions_item_add(list, JACO_CONDITIONS_DISK_LOW, host, NULL,
+					       node_describe_low(&load->disks.v[i], list->arena),
+					       0);
+		one->is_note = one->is_excused = engine && jaco_str_eq(engine->state, "disk_full");
+		return;
+	}
+}
+
 static void node_check_intent(struct jaco_conditions *list, const char *host)
 {
 	const struct wire_node *node = jaco_keys_find_node(list->view, host);
@@ -219,6 +257,7 @@ void jaco_conditions_node_add(struct jaco_conditions *list, const char *host)
 	node_check_daemons(list, host);
 	node_check_link(list, host);
 	node_check_engine(list, host);
+	node_check_disks(list, host);
 	node_check_intent(list, host);
 	jaco_conditions_overload_add(list, host);
 	node_check_hooks(list, host);

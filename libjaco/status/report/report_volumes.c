@@ -78,6 +78,17 @@ static const char *volume_find_owner(const struct jaco_view *view, const char *v
 	return NULL;
 }
 
+static void volume_add_size(const struct jaco_view *view, struct wire_volume_row *row)
+{
+	const struct wire_obs_volumes *seen =
+		jaco_view_getf(view, "/obs/node/%s/volumes", row->node);
+	const struct wire_data_size *size =
+		seen ? JACO_FIND(seen->sizes.v, seen->sizes.n, .place, row->volume) : NULL;
+
+	if (size)
+		JACO_SET(row, volume_row, size_bytes, size->bytes);
+}
+
 /* Unlike its replica, its service is also known while that is stopped or asleep.  Of several, a
  * lasting writer is named. */
 static void volume_describe(const struct jaco_view *view, struct wire_volume_row *row,
@@ -90,6 +101,7 @@ static void volume_describe(const struct jaco_view *view, struct wire_volume_row
 	int best = 0;
 
 	row->used_by = volume_find_user(view, row, arena);
+	volume_add_size(view, row);
 	for (size_t i = 0; record && i < record->services.n; i++) {
 		const struct wire_service *service = &record->services.v[i];
 		int rank = service->job ? 1

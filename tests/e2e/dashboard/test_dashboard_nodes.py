@@ -179,6 +179,7 @@ def test_drain_moves_the_data_first_and_the_history_stays(cluster, page, address
     n1 = cluster.n1
     wait_for("the plan", lambda: "jaco volume move shop/files n1" in n1.do("node", "drain", "n2", "--dry-run"))
     go(page, address, "-/nodes", "n2")
+    assert re.match(r"\d+ %.*B free", text_of(page, ".disk"), re.S)
     click(page, "Drain n2")
     wait_for("the choice", lambda: "Data of shop/files" in dialog(page))
     click(page, "If replicas cannot move")      # a backup of the cluster's state may be running there

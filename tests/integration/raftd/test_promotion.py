@@ -242,6 +242,9 @@ def test_only_a_token_that_may_change_the_deployment_promotes_it_and_reads_its_p
     assert "mine" in [one["deployment"] for one in reader.call("node.drain_plan", host="n1")["standbys"]]
     assert [b"last words" in rpc.call("kv.get", key="/obs/node/n1/standbys")["entry"]["value"]
             for rpc in (other, own)] == [False, True]
+    shop.report("/obs/node/n1/volumes", sizes=[{"place": "/srv/measured", "deployment": "mine", "bytes": 1}])
+    assert [b"measured" in rpc.call("kv.get", key="/obs/node/n1/volumes")["entry"]["value"]
+            for rpc in (other, own)] == [False, True]
     operation = shop.promote(own)
     assert not operation.get("abandons")
     fails("permission_denied", "does not cover", other.call, "operation.cancel", deployment="mine", id=operation["id"])

@@ -36,7 +36,7 @@ COMMANDS = {
     "net proxies": [], "net create": ["host"], "net remove": ["nowhere"],
     "net exposure": [], "node issue-join-token": ["--ttl", "0"], "node join": None,
     "node remove": ["nobody"], "node list": [], "node cordon": ["n1"], "node uncordon": ["n1"],
-    "node resume": ["n1"],
+    "node resume": ["n1"], "node disk": ["n1"],
     "node drain": ["nobody"], "node rotate-key": ["nobody"], "node label": ["n1", "a=b"],
     "token issue": ["--name", "bootstrap"], "token revoke": ["nobody"], "token list": [],
     "registry login": ["r.example", "-u", "me", "--password-stdin"], "registry logout": ["nowhere"],

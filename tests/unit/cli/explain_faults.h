@@ -230,7 +230,7 @@ static const struct fault faults[] = {
 	 "engine_unavailable", "systemctl start docker; systemctl start podman.socket"},
 	{"disk full", {ENGINE("n1", "'state':'disk_full','message':'3 MiB are left'"),
 	  WEB("'state':'pending','code':'image_pull_failed','message':'3 MiB are left','waits_for':'disk space'")}, "shop",
-	 "disk_full", "df -h; docker system df -v"},
+	 "disk_full", "jaco node disk n1"},
 	{"disk full of build cache", {ENGINE("n1", "'state':'disk_full','message':'full','fault':{'code':'full_of_cache','values':{'node':'n1','mib':'900'}}")}, "n1",
 	 "disk_full", "docker builder prune -af"},
 	{"engine with a stuck volume", {ENGINE("n2", "'state':'ready','message':'docker info fails there; look for a stuck volume'")}, "n2",

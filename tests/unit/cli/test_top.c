@@ -12,6 +12,9 @@
 	"jaco_runtimed_node_cpu_seconds_total " cpu "\n"                                           \
 	"jaco_runtimed_node_memory_bytes 8000\n"                                                   \
 	"jaco_runtimed_node_memory_used_bytes 3000\n"                                              \
+	"jaco_runtimed_disk_used_bytes{path=\"/\"} 750\n"                                          \
+	"jaco_runtimed_disk_used_bytes{path=\"/data\"} 0\n"                                        \
+	"jaco_runtimed_disk_free_bytes{path=\"/\"} 250\n"                                          \
 	"jaco_runtimed_replicas{state=\"running\"} 2\n"                                            \
 	"jaco_raftd_daemon_up{daemon=\"dnsd\"} 0\n"                                                \
 	"jaco_proxyd_finishing_connections 7\n"                                                    \
@@ -55,6 +58,9 @@ JT_CASE(node_row_shows_cpu_share_and_silent_daemons)
 	JT_EQ(report.nodes.v[0].replicas, 2);
 	JT_EQ(report.nodes.v[0].memory_used_bytes, 3000);
 	JT_EQ(report.nodes.v[0].finishing, 7);
+	JT_EQ(report.disks.n, 2);
+	JT_EQ(report.disks.v[0].used_permille, 750);
+	JT_STR(report.disks.v[1].path, "/data");
 	JT_EQ(report.nodes.v[0].silent.n, 1);
 	JT_STR(report.nodes.v[0].silent.v[0], "dnsd");
 	JT_EQ(report.replicas.n, 1);

@@ -475,6 +475,27 @@ JT_CASE(the_largest_user_of_the_disk_is_found)
 	JT_TRUE(engine_json_largest("[", 1).bytes == 0);
 }
 
+JT_CASE(the_disk_of_the_engine_is_divided)
+{
+	static const char docker[] =
+		"{\"LayersSize\":900,\"Containers\":[7,{\"Id\":\"../x\",\"Names\":[\"/a\"]},"
+		"{\"Id\":\"0f\",\"Names\":[\"/web\"],\"SizeRw\":70}],"
+		"\"Volumes\":[{\"Name\":\"nfs\",\"UsageData\":{\"Size\":-1}}],"
+		"\"BuildCache\":[{\"Size\":50},{\"Size\":60,\"Shared\":true}]}";
+	static const char podman[] = "{\"Images\":[{\"Size\":30,\"SharedSize\":20},"
+				     "{\"Size\":25,\"SharedSize\":20}]}";
+	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
+	struct engine_disk disk = engine_json_disk(docker, strlen(docker), &arena);
+
+	JT_TRUE(disk.images_bytes == 900 && disk.cache_bytes == 50 && disk.containers.n == 2);
+	JT_STR(disk.containers.v[0].name, "web");
+	JT_STR(disk.containers.v[0].id, "0f");
+	JT_STR(disk.containers.v[1].id, "");
+	JT_TRUE(disk.volumes.n == 1 && disk.volumes.v[0].bytes == 0);
+	JT_EQ(engine_json_disk(podman, strlen(podman), &arena).images_bytes, 35);
+	JT_EQ(engine_json_disk("[", 1, &arena).containers.n, 0);
+}
+
 JT_CASE(an_engine_says_where_containerd_has_its_images)
 {
 	static const char own[] = "{\"DriverStatus\":[[\"driver-type\","
@@ -507,7 +528,8 @@ JT_CASE(an_engine_says_that_it_keeps_images_in_containerd)
 	JT_FALSE(read_info(other).is_classic);
 }
 
-JT_MAIN(JT_RUN(only_tcp_ports_count_as_exposed), JT_RUN(the_data_directory_names_the_remapped_ids),
+JT_MAIN(JT_RUN(the_disk_of_the_engine_is_divided), JT_RUN(only_tcp_ports_count_as_exposed),
+	JT_RUN(the_data_directory_names_the_remapped_ids),
 	JT_RUN(the_largest_user_of_the_disk_is_found),
 	JT_RUN(an_engine_says_that_it_keeps_images_in_containerd),
 	JT_RUN(an_engine_says_where_containerd_has_its_images),
