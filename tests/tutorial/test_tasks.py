@@ -343,6 +343,26 @@ def check_shop(admin):
     check_upload(admin)
 
 
+@task("MOVE TO A BIGGER DISK")
+def test_a_server_with_the_database_or_its_standby_is_exchanged(admin, example):
+    """Later tasks need n1."""
+    def wait_for_standby():
+        admin.follow(EXAMPLES["FAIL OVER TO A STANDBY"][:1])
+        admin.wait_until_well()
+    wait_for_standby()
+    old = admin.find_node("shop/db")
+    if old == "n1":
+        old = next(row["node"] for row in admin.get("volume list shop") if row.get("standby_of") == "db")
+    with foundation(admin):
+        admin.rent("n5", 25)
+        assert "jaco_shop_" in admin.follow(example, {"n2": old})[0]
+        admin.destroy(old)
+        assert list_states(admin, "get nodes") == ["ready"] * 3
+        admin.point(DOMAIN)
+        wait_for_standby()
+    check_shop(admin)
+
+
 @task("REPLACE A DEAD SERVER")
 def test_the_server_of_the_database_is_replaced(admin, example):
     admin.follow(EXAMPLES["FAIL OVER TO A STANDBY"][:1])        # waits until the standby is synchronous
@@ -367,7 +387,8 @@ def test_all_servers_return_with_new_addresses(admin, example):
     for server in admin.servers.values():
         server.power_cut()
     each(return_with_new_address, list(admin.servers.values()))
-    admin.servers["n1"].run("echo '%s' >>%s" % (personalize("\n".join(hosts.lines)), hosts.subject))
+    lines = [line if line.split()[1] in admin.servers else "203.0.113.45 n5" for line in hosts.lines]
+    admin.servers["n1"].run("echo '%s' >>%s" % (personalize("\n".join(lines)), hosts.subject))
     for server in admin.servers.values():
         wait_for("three ready nodes", lambda: [row["state"] for row in server.get("get nodes")] == ["ready"] * 3,
                  PATIENCE_S)
@@ -375,8 +396,8 @@ def test_all_servers_return_with_new_addresses(admin, example):
 
 @task("RECOVER FROM A LOST MAJORITY")
 def test_one_server_continues_alone(admin, example):
-    admin.destroy("n2")
-    admin.destroy("n3")
+    for name in set(admin.servers) - {"n1"}:
+        admin.destroy(name)
     # Without a terminal, the command changes nothing.  It asks for --yes once the node has noticed the loss.
     wait_for("the lost majority", lambda: "--yes" in admin.servers["n1"].run("jaco cluster recover 2>&1 || true"))
     admin.follow(example)
