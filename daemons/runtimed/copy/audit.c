@@ -109,8 +109,8 @@ static bool audit_check_entry(struct audit_run *run, const struct entry *entry, 
 
 	if (fd < 0 && errno != ENOENT)
 		return true;
-	is_same_file = fd >= 0 && fstat(fd, &st) == 0 &&
-		       watch_add(run->due->watch, fd, st.st_dev) == entry->id;
+	is_same_file =
+		fd >= 0 && fstat(fd, &st) == 0 && watch_add(run->due->watch, fd, &st) == entry->id;
 	if (!is_same_file || entry->outline != tree_make_outline(run->due->tree, &st))
 		audit_suspect(run, entry->parent, entry->name);
 	else if (!entry->is_link && entry->stamp != tree_make_stamp(run->due->tree, &st))

@@ -463,7 +463,7 @@ static int send_look(struct sender *sender, struct sighting *seen)
 
 	if (send_read_status(seen) < 0)
 		return -1;
-	seen->id = watch_add(sender->watch, seen->fd, seen->st.st_dev);
+	seen->id = watch_add(sender->watch, seen->fd, &seen->st);
 	if (!seen->id)
 		return 0;
 	mode = seen->st.st_mode;

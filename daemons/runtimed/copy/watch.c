@@ -20,9 +20,8 @@
 #include "libjaco/base/mem.h"
 #include "libjaco/base/random.h"
 
-#define MASK                                                                                       \
-	(FAN_OPEN | FAN_MODIFY | FAN_ATTRIB | FAN_CLOSE_WRITE | FAN_CREATE | FAN_DELETE |          \
-	 FAN_MOVE | FAN_MOVE_SELF | FAN_ONDIR)
+#define FILE_MASK (FAN_OPEN | FAN_MODIFY | FAN_ATTRIB | FAN_CLOSE_WRITE | FAN_MOVE_SELF)
+#define MASK      (FILE_MASK | FAN_CREATE | FAN_DELETE | FAN_MOVE | FAN_ONDIR)
 
 #define READ_BYTES   (64U << 10)
 #define READS_MAX    1024  /* in a row; several times the kernel's queue */
@@ -38,7 +37,10 @@ struct watch {
 	int group, mounts;
 	int quit; /* ends the thread */
 	pthread_t thread;
-	dev_t *devices; /* that are marked */
+	struct watch_device {
+		dev_t id;
+		bool is_subvolume; /* of Btrfs: it has no mark itself */
+	} * devices;
 	size_t n_devices, cap_devices;
 	struct events_parser parser;
 	/* A bit for each id that was added.  It keeps most other files out of @queue. */
@@ -138,28 +140,62 @@ bool watch_take(struct watch *watch, event_fn *each, void *ctx)
 static const char *watch_name_error(int error)
 {
 	return error == EXDEV                      ? "a Btrfs subvolume"
+	       : error == ENOSPC                   ? "fs.fanotify.max_user_marks"
 	       : error == EPERM || error == EACCES ? "fanotify is not permitted"
 						   : "fanotify is not available";
 }
 
-static void watch_mark(struct watch *watch, int fd, dev_t device)
+static int watch_mark(const struct watch *watch, int fd, unsigned kind, uint64_t mask)
 {
+	return fanotify_mark(watch->group, FAN_MARK_ADD | kind, mask, AT_FDCWD,
+			     attrs_path_of(fd).text);
+}
+
+/* Marks its file system, if the device is new.  NULL: the watch has stopped. */
+static const struct watch_device *watch_get_device(struct watch *watch, int fd, dev_t id)
+{
+	struct watch_device device = {.id = id};
 	const char *obstacle;
 
 	for (size_t i = 0; i < watch->n_devices; i++)
-		if (watch->devices[i] == device)
-			return;
+		if (watch->devices[i].id == id)
+			return &watch->devices[i];
 	obstacle = filesystem_find_unreliable_at(fd);
-	if (!obstacle && fanotify_mark(watch->group, FAN_MARK_ADD | FAN_MARK_FILESYSTEM, MASK,
-				       AT_FDCWD, attrs_path_of(fd).text) < 0)
-		obstacle = watch_name_error(errno);
-	if (obstacle)
+	if (!obstacle && watch_mark(watch, fd, FAN_MARK_FILESYSTEM, MASK) < 0) {
+		device.is_subvolume = errno == EXDEV;
+		obstacle = device.is_subvolume ? NULL : watch_name_error(errno);
+	}
+	if (obstacle) {
 		watch_stop(watch, obstacle);
-	else
-		*JACO_APPEND(watch->devices, watch->n_devices, watch->cap_devices) = device;
+		return NULL;
+	}
+	*JACO_APPEND(watch->devices, watch->n_devices, watch->cap_devices) = device;
+	return &watch->devices[watch->n_devices - 1];
 }
 
-uint64_t watch_add(struct watch *watch, int fd, dev_t device)
+static bool watch_is_mounted(int fd)
+{
+	struct statx stx;
+
+	return statx(fd, "", AT_EMPTY_PATH, 0, &stx) < 0 ||
+	       (stx.stx_attributes & STATX_ATTR_MOUNT_ROOT);
+}
+
+/* A directory reports its files, unless they are reached by a name elsewhere.  The kernel accepts
+ * these marks since 6.8, and for only one subvolume in a group. */
+static void watch_cover(struct watch *watch, int fd, const struct stat *st)
+{
+	const struct watch_device *device = watch_get_device(watch, fd, st->st_dev);
+	bool is_dir = S_ISDIR(st->st_mode);
+
+	if (device && device->is_subvolume &&
+	    (is_dir || st->st_nlink > 1 || watch_is_mounted(fd)) &&
+	    watch_mark(watch, fd, FAN_MARK_INODE, is_dir ? MASK | FAN_EVENT_ON_CHILD : FILE_MASK) <
+		    0)
+		watch_stop(watch, watch_name_error(errno));
+}
+
+uint64_t watch_add(struct watch *watch, int fd, const struct stat *st)
 {
 	union {
 		struct file_handle head;
@@ -169,7 +205,7 @@ uint64_t watch_add(struct watch *watch, int fd, dev_t device)
 	int mount;
 
 	if (watch->is_on)
-		watch_mark(watch, fd, device);
+		watch_cover(watch, fd, st);
 	if (watch->is_on && name_to_handle_at(fd, "", &handle.head, &mount, AT_EMPTY_PATH) < 0)
 		watch_stop(watch, watch_name_error(errno));
 	if (!watch->is_on)

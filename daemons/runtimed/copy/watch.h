@@ -3,11 +3,12 @@
  * watch.h - learns from fanotify which files were opened, changed, added or removed.
  *
  * It watches whole file systems: a mark on each directory would keep all of them in the kernel's
- * memory, and miss a write through a hard link elsewhere.  At the first obstacle, it turns itself
- * off for good.  due.h says how the gaps of fanotify are covered. */
+ * memory, and miss a write through a hard link elsewhere.  Only on a subvolume of Btrfs, where the
+ * kernel refuses that, it marks the directories and the files with several names.  At the first
+ * obstacle, it turns itself off for good.  due.h says how the gaps of fanotify are covered. */
 #pragma once
 
-#include <sys/types.h>
+#include <sys/stat.h>
 
 #include "daemons/runtimed/copy/events.h"
 
@@ -28,8 +29,8 @@ bool watch_is_on(const struct watch *watch);
 /* Why it has stopped, or NULL. */
 const char *watch_find_obstacle(const struct watch *watch);
 
-/* Report the file of @fd, which is on @device, from now on.  Returns its id; 0 if it is off. */
-uint64_t watch_add(struct watch *watch, int fd, dev_t device);
+/* Report the file of @fd, with the status @st, from now on.  Returns its id; 0 if it is off. */
+uint64_t watch_add(struct watch *watch, int fd, const struct stat *st);
 
 /* True if no process has the regular file of @path_fd open or mapped for writing. */
 bool watch_is_closed(struct watch *watch, int path_fd);

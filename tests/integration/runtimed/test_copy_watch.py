@@ -23,6 +23,7 @@ from waiting import wait_for
 pytestmark = pytest.mark.skipif(os.geteuid() != 0, reason="needs root, for fanotify")
 SEEDS = [int(os.environ["JACO_COPY_SEED"])] if "JACO_COPY_SEED" in os.environ else range(
     int(os.environ.get("JACO_COPY_SEEDS", 2)))
+IS_BTRFS = os.environ.get("JACO_COPY_FS") == "btrfs"
 LOG_BYTES = 16 << 20
 
 
@@ -88,7 +89,8 @@ class Session(Pair):
 
 @pytest.fixture
 def session(tmp_path):
-    """On a file system of its own, so that other tests cannot overflow the queue.  JACO_COPY_FS chooses its type."""
+    """On a file system of its own, so that other tests cannot overflow the queue.  JACO_COPY_FS chooses its type.
+    On Btrfs, the files are in a subvolume."""
     image, top = tmp_path / "image", tmp_path / "top"
     write(image, b"\0", (512 << 20) - 1)
     top.mkdir()
@@ -96,7 +98,9 @@ def session(tmp_path):
     subprocess.run(["mount", "-o", "loop", image, top], check=True)
     image.unlink()
     try:
-        made = Session(top)
+        if IS_BTRFS:
+            subprocess.run(["btrfs", "subvolume", "create", top / "sub"], check=True)
+        made = Session(top / "sub" if IS_BTRFS else top)
         yield made
         made.out.close()
         assert (finish(made.receiver), made.out.remarks) == ("", [])
