@@ -56,6 +56,16 @@ static bool builder_has_buildx(void)
 	return program_first_line(argv, version, sizeof(version)) && strstr(version, "buildx");
 }
 
+/* The package podman-docker makes it a script that runs podman. */
+static bool builder_is_podman(void)
+{
+	static const char *const argv[] = {"docker", "--version", NULL};
+	char version[64];
+
+	return program_first_line(argv, version, sizeof(version)) &&
+	       jaco_str_starts(version, "podman");
+}
+
 /* Since version 23, docker refuses DOCKER_BUILDKIT=1 without the plugin. */
 static enum builder_kind builder_choose_docker(struct builder *builder, struct jaco_arena *arena)
 {
@@ -65,6 +75,8 @@ static enum builder_kind builder_choose_docker(struct builder *builder, struct j
 	builder->plugin = builder_find_plugin(arena);
 	if (builder->plugin || builder_has_buildx())
 		return BUILDER_BUILDX;
+	if (builder_is_podman())
+		return BUILDER_PODMAN;
 	if (jaco_str_eq(getenv("DOCKER_BUILDKIT"), "0"))
 		return BUILDER_LEGACY;
 	(void)setenv("DOCKER_BUILDKIT", "1", 1);

@@ -361,10 +361,10 @@ secrets: {npmrc: {file: ./npmrc}, token: {environment: TOKEN}}
     assert "build secret lost has no value" in run("apply", "--build", PATH=str(run.where)).stderr
 
 
-# Only version 20 has BuildKit without a plugin.  Its disk is the directory of the test.
+# Version 26 needs a plugin for BuildKit.  Its disk is the directory of the test.
 DOCKER_WITHOUT_PLUGIN = """#!/bin/sh
 case "$*" in
-"build --help") [ $VERSION = 20 ] || [ "$DOCKER_BUILDKIT" != 1 ] ;;
+"build --help") [ "$VERSION" != 26 ] || [ "$DOCKER_BUILDKIT" != 1 ] ;;
 "network inspect bridge") [ -z "$NO_BRIDGE" ] ;;
 "build "*) echo "build BUILDKIT=$DOCKER_BUILDKIT $2" >>asked; exit 1 ;;
 "builder prune"*) echo "$*" >>asked ;;
@@ -388,6 +388,7 @@ def test_build_uses_buildkit_without_its_plugin_and_bounds_the_cache_of_a_push(r
     assert build(VERSION="20", NO_BRIDGE="1") == (["build BUILDKIT=1 --network=none"], False)
     assert build(VERSION="20", DOCKER_BUILDKIT="0") == (["build BUILDKIT=0 --iidfile"], False)
     assert build(VERSION="26") == (["build BUILDKIT= --iidfile"], True)
+    assert build(VERSION="podman version 4.3.1", NO_BRIDGE="1") == (["build BUILDKIT= --iidfile"], False)
 
     checkout = run.where / "pushed/checkout"
     checkout.mkdir(parents=True)
