@@ -158,7 +158,9 @@ def test_an_update_of_the_system_reaches_the_openssl_of_the_archive(fleet):
         return text
 
     machine = fleet.machines[2]
-    assert "/jaco/" not in mapped() and not update().strip()
+    assert "/jaco/" not in mapped()
+    update()    # the upgrade that was undone has replaced the bundled libraries
+    assert not update().strip()
     machine.run("for f in /usr/lib/*-gnu/libssl.so.3; do cp $f $f.new; mv $f.new $f; done")
     assert "deleted" in mapped() and "jaco-proxyd" in update() and "deleted" not in mapped()
     machine.run("rm -r /usr/lib/jaco/system; systemctl restart jaco-proxyd")    # as if the system had lacked them
