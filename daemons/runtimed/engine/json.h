@@ -84,7 +84,6 @@ int engine_json_info(const char *data, size_t n, struct engine_info *info,
 		     char out_dir[static ENGINE_NAME_BYTES], struct jaco_err *err);
 
 /* "/system/df".  Malformed entries count as empty, and so does a malformed answer. */
-struct engine_largest engine_json_largest(const char *data, size_t n);
 struct engine_disk engine_json_disk(const char *data, size_t n, struct jaco_arena *arena);
 
 /* "/containers/<id>/stats". */

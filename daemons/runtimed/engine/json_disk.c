@@ -8,7 +8,7 @@
 
 #include "daemons/runtimed/engine/json_cursor.h"
 
-#define BYTES_MAX (1LL << 50) /* no sum of such sizes overflows */
+#define BYTES_MAX (1LL << 49) /* no sum of such sizes overflows */
 #define ITEMS_MAX 8192
 
 /* An engine reports -1 for a size that it does not know. */
@@ -77,9 +77,32 @@ static uint64_t disk_estimate_images(const json_t *images)
 	return own + base;
 }
 
+static void disk_keep_largest(struct engine_largest *largest, enum jaco_faults_id kind,
+			      const char *name, uint64_t bytes)
+{
+	if ((int64_t)bytes <= largest->bytes)
+		return;
+	*largest = (struct engine_largest){.kind = kind, .bytes = (int64_t)bytes};
+	json_cursor_copy_line(largest->name, sizeof(largest->name), name, strlen(name));
+}
+
+static struct engine_largest disk_find_largest(const struct engine_disk *disk)
+{
+	struct engine_largest largest = {.bytes = 0};
+
+	if (disk->containers.n)
+		disk_keep_largest(&largest, JACO_FAULTS_FULL_OF_FILES, disk->containers.v->name,
+				  disk->containers.v->bytes);
+	if (disk->volumes.n)
+		disk_keep_largest(&largest, JACO_FAULTS_FULL_OF_DATA, disk->volumes.v->name,
+				  disk->volumes.v->bytes);
+	disk_keep_largest(&largest, JACO_FAULTS_FULL_OF_CACHE, "", disk->cache_bytes);
+	return largest;
+}
+
 struct engine_disk engine_json_disk(const char *data, size_t n, struct jaco_arena *arena)
 {
-	struct engine_disk out = {.largest = engine_json_largest(data, n)};
+	struct engine_disk out = {.cache_bytes = 0};
 	json_auto_t *root = json_loadb(data, n, JSON_ALLOW_NUL, NULL);
 	const json_t *cache = json_object_get(root, "BuildCache");
 
@@ -88,8 +111,10 @@ struct engine_disk engine_json_disk(const char *data, size_t n, struct jaco_aren
 	out.images_bytes = disk_parse_bytes(root, "LayersSize");
 	if (!out.images_bytes)
 		out.images_bytes = disk_estimate_images(json_object_get(root, "Images"));
+	/* an image keeps the shared entries */
 	for (size_t i = 0; i < json_array_size(cache) && i < ITEMS_MAX; i++)
 		if (!json_is_true(json_object_get(json_array_get(cache, i), "Shared")))
 			out.cache_bytes += disk_parse_bytes(json_array_get(cache, i), "Size");
+	out.largest = disk_find_largest(&out);
 	return out;
 }

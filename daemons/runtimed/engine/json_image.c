@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * json_image.c - parses the engine's JSON for images and for its own version, settings and disk. */
+ * json_image.c - parses the engine's JSON for images and for its own version and settings. */
 #include "daemons/runtimed/engine/json.h"
 
 #include <string.h>
@@ -388,41 +388,6 @@ int engine_json_info(const char *data, size_t n, struct engine_info *info,
 	if (has_containerd_store(root) && jaco_str_eq(address, "/run/containerd/containerd.sock"))
 		jaco_str_copy(info->image_dir, sizeof(info->image_dir), ENGINE_CONTAINERD_DIR);
 	return jaco_err_pass(err);
-}
-
-static void parse_keep_largest(struct engine_largest *largest, enum jaco_faults_id kind,
-			       const json_t *name, json_int_t bytes)
-{
-	const char *text = json_is_string(name) ? json_string_value(name) : "";
-
-	if (bytes <= largest->bytes)
-		return;
-	*largest = (struct engine_largest){.kind = kind, .bytes = bytes};
-	text += *text == '/';
-	json_cursor_copy_line(largest->name, sizeof(largest->name), text, strlen(text));
-}
-
-struct engine_largest engine_json_largest(const char *data, size_t n)
-{
-	json_auto_t *root = json_loadb(data, n, JSON_ALLOW_NUL, NULL);
-	struct engine_largest largest = {.bytes = 0};
-	uint64_t cache = 0;
-	json_t *one;
-	size_t i;
-
-	json_array_foreach(json_object_get(root, "Containers"), i, one)
-		parse_keep_largest(&largest, JACO_FAULTS_FULL_OF_FILES,
-				   json_array_get(json_object_get(one, "Names"), 0),
-				   json_integer_value(json_object_get(one, "SizeRw")));
-	json_array_foreach(json_object_get(root, "Volumes"), i, one)
-		parse_keep_largest(&largest, JACO_FAULTS_FULL_OF_DATA, json_object_get(one, "Name"),
-				   json_integer_value(json_object_get(
-					   json_object_get(one, "UsageData"), "Size")));
-	json_array_foreach(json_object_get(root, "BuildCache"), i, one)
-		if (!json_is_true(json_object_get(one, "Shared"))) /* an image keeps those */
-			cache += (uint64_t)json_integer_value(json_object_get(one, "Size"));
-	parse_keep_largest(&largest, JACO_FAULTS_FULL_OF_CACHE, NULL, (json_int_t)cache);
-	return largest;
 }
 
 int engine_json_descriptor(const char *data, size_t n, char out_digest[static ENGINE_ID_BYTES],

@@ -468,11 +468,15 @@ JT_CASE(the_largest_user_of_the_disk_is_found)
 	static const char disk[] = "{\"Containers\":[{\"Names\":[\"/web\"],\"SizeRw\":70},7],"
 				   "\"Volumes\":[{\"Name\":\"data\",\"UsageData\":{\"Size\":20}}],"
 				   "\"BuildCache\":[{\"Size\":50},{\"Size\":60,\"Shared\":true}]}";
-	struct engine_largest largest = engine_json_largest(disk, strlen(disk));
+	static const char cache[] = "{\"BuildCache\":[{\"Size\":5},{\"Size\":-1},{\"Size\":6}]}";
+	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
+	struct engine_largest largest = engine_json_disk(disk, strlen(disk), &arena).largest;
 
 	JT_TRUE(largest.kind == JACO_FAULTS_FULL_OF_FILES && largest.bytes == 70);
 	JT_STR(largest.name, "web");
-	JT_TRUE(engine_json_largest("[", 1).bytes == 0);
+	largest = engine_json_disk(cache, strlen(cache), &arena).largest;
+	JT_TRUE(largest.kind == JACO_FAULTS_FULL_OF_CACHE && largest.bytes == 11);
+	JT_TRUE(engine_json_disk("[", 1, &arena).largest.bytes == 0);
 }
 
 JT_CASE(the_disk_of_the_engine_is_divided)
