@@ -185,6 +185,7 @@ def publish_index(host, own, foreign):
                        json.dumps({"schemaVersion": 2, "mediaType": INDEX_TYPES[kind], "manifests": entries})))
 
 
+@pytest.mark.newer_engine
 def test_an_apply_ignores_a_platform_that_is_not_in_use(host, tmp_path):
     for version in 1, 2:
         push(host, version, IMAGE.replace("latest", str(version)))
