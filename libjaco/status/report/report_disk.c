@@ -14,6 +14,7 @@
 #include "libjaco/wire/records.h"
 
 #define SMALL_PART 100 /* a container below this part of the used space gets no row */
+#define LARGE_PART 10  /* freeing this part of it lets a full node start containers again */
 
 const char *const jaco_report_disk_prefixes[] = {
 	"/deployment/", "/replica/",  "/obs/replica/", "/obs/node/",       "/node/", "/counter/",
@@ -198,8 +199,8 @@ static void disk_add_archives(struct division *d)
 
 /* --- containers --- */
 
-/* A new container has neither the files nor the log of its predecessor.  A restart fails no
- * request, but on a full disk it cannot start the successor. */
+/* A new container has neither the files nor the log of its predecessor.  A full node starts no
+ * successor, so a replica is removed there only if that frees enough. */
 static void disk_add_container(struct division *d, enum disk_kind kind,
 			       const struct wire_container_size *one)
 {
@@ -207,6 +208,7 @@ static void disk_add_container(struct division *d, enum disk_kind kind,
 		one->deployment ? jaco_keys_find_deployment(d->view, one->deployment) : NULL,
 		one->service);
 	bool is_replica = service && !service->job && !service->one_shot;
+	bool is_full = d->engine && jaco_str_eq(d->engine->state, "disk_full");
 	uint64_t bytes = kind == LOGS ? one->log_bytes : one->files_bytes;
 	const char *name = one->name, *template = "it goes when the container is removed";
 
@@ -216,7 +218,11 @@ static void disk_add_container(struct division *d, enum disk_kind kind,
 		disk_add(d, kind, "smaller containers", bytes, (struct jaco_remedy){.text = NULL});
 		return;
 	}
-	if (is_replica && d->engine && jaco_str_eq(d->engine->state, "disk_full")) {
+	if (kind == LOGS && one->log_path && (is_full || !is_replica)) {
+		template = "`truncate -s 0 {path}` on {node}";
+	} else if (is_replica && is_full && bytes < d->used_bytes / LARGE_PART) {
+		template = "free other parts first, since {node} could not replace it now";
+	} else if (is_replica && is_full) {
 		template = "unless files outside its volumes are needed: `docker rm -f {name}` on "
 			   "{node}";
 	} else if (is_replica) {
@@ -224,8 +230,6 @@ static void disk_add_container(struct division *d, enum disk_kind kind,
 		template = "unless files outside its volumes are needed: `jaco restart {name}`";
 	} else if (kind == CONTAINERS) {
 		template = "`docker diff {name}` on {node} lists its files";
-	} else if (one->log_path) {
-		template = "`truncate -s 0 {path}` on {node}";
 	}
 	disk_add(d, kind, name, bytes,
 		 disk_advise(d, NULL, template,

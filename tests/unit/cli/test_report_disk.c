@@ -44,8 +44,8 @@ static void begin_shop(struct world *world)
 	put_engine(world, "ready");
 }
 
-/* A line for each part, with its first command. */
-static const char *divide(struct world *world)
+/* A line for each part, with its first command.  @db has the sizes of the container of shop/db. */
+static const char *divide_with(struct world *world, struct wire_container_size db)
 {
 	struct wire_node_disk disk = {.path = "/", .used_bytes = 2000};
 	struct wire_data_size volumes[] = {{.place = "now", .bytes = 300},
@@ -53,7 +53,12 @@ static const char *divide(struct world *world)
 					   {.place = "now", .bytes = 999},
 					   {.place = "theirs", .bytes = 30}};
 	struct wire_container_size containers[] = {
-		{.name = "shop-db-0", .deployment = "shop", .service = "db", .files_bytes = 90},
+		{.name = "shop-db-0",
+		 .deployment = "shop",
+		 .service = "db",
+		 .files_bytes = db.files_bytes,
+		 .log_bytes = db.log_bytes,
+		 .log_path = "/db"},
 		{.name = "proxy", .log_bytes = 60, .log_path = "/log", .files_bytes = 5}};
 	struct wire_disk_usage usage = {.disks = {&disk, 1},
 					.volumes = {volumes, 4},
@@ -74,6 +79,11 @@ static const char *divide(struct world *world)
 	return jaco_arena_strdup(&world->arena, jaco_buf_str(&out));
 }
 
+static const char *divide(struct world *world)
+{
+	return divide_with(world, (struct wire_container_size){.files_bytes = 90});
+}
+
 JT_CASE(parts_add_up_to_the_used_space_and_have_their_commands)
 {
 	struct world world;
@@ -89,8 +99,21 @@ JT_CASE(parts_add_up_to_the_used_space_and_have_their_commands)
 			       "containers, shop/db, 90: jaco restart shop/db\n"
 			       "containers, smaller containers, 5:\n"
 			       "other, -, 845: du -xh -d 3 /\n");
+	end(&world);
+}
+
+JT_CASE(replica_on_a_full_node_is_removed_only_if_its_successor_can_start)
+{
+	struct wire_container_size large = {.files_bytes = 200, .log_bytes = 300};
+	struct world world;
+	const char *parts;
+
+	begin_shop(&world);
 	put_engine(&world, "disk_full");
-	JT_NOT_NULL(strstr(divide(&world), "shop-db-0, 90: docker rm -f shop-db-0\n"));
+	JT_NOT_NULL(strstr(divide(&world), "containers, shop-db-0, 90:\n"));
+	parts = divide_with(&world, large);
+	JT_NOT_NULL(strstr(parts, "containers, shop-db-0, 200: docker rm -f shop-db-0\n"));
+	JT_NOT_NULL(strstr(parts, "logs, shop-db-0, 300: truncate -s 0 /db\n"));
 	end(&world);
 }
 
@@ -159,6 +182,7 @@ JT_CASE(low_disk_is_an_alarm_that_stops_nothing_and_lasts_while_it_is_full)
 }
 
 JT_MAIN(JT_RUN(parts_add_up_to_the_used_space_and_have_their_commands),
+	JT_RUN(replica_on_a_full_node_is_removed_only_if_its_successor_can_start),
 	JT_RUN(copy_with_lost_writes_gets_no_command_that_removes_it),
 	JT_RUN(volume_has_a_size_once_it_is_measured),
 	JT_RUN(low_disk_is_an_alarm_that_stops_nothing_and_lasts_while_it_is_full))
