@@ -257,10 +257,10 @@ void jaco_conditions_node_add(struct jaco_conditions *list, const char *host)
 	node_check_daemons(list, host);
 	node_check_link(list, host);
 	node_check_engine(list, host);
-	node_check_disks(list, host);
 	node_check_intent(list, host);
 	jaco_conditions_overload_add(list, host);
 	node_check_hooks(list, host);
 	jaco_conditions_replacement_add(list, jaco_keys_find_node(list->view, host));
 	jaco_conditions_network_add(list, host);
+	node_check_disks(list, host); /* last, since some commands show only the first fault */
 }
