@@ -107,6 +107,7 @@ static void fill_nodes(struct world *world, const struct jaco_view *view, const 
 		const struct wire_obs_firewall *firewall;
 		const struct wire_obs_engine *engine;
 		const struct wire_obs_daemons *daemons;
+		const struct wire_obs_pressure *pressure;
 
 		*node = record_node(entry->msg, arena);
 		take_liveness(node, view, self, world->now_ms);
@@ -122,6 +123,9 @@ static void fill_nodes(struct world *world, const struct jaco_view *view, const 
 		/* a node that is behind would not receive a new replica */
 		node->is_overloaded =
 			jaco_shortage_find(view, node->name) || (daemons && daemons->behind);
+		pressure = jaco_view_getf(view, "/obs/node/%s/pressure", node->name);
+		for (size_t k = 0; pressure && k < pressure->disks.n; k++)
+			node->has_low_disk |= pressure->disks.v[k].low != NULL;
 		take_volumes(node, view, arena);
 	}
 }

@@ -297,6 +297,13 @@ def test_third_server_gets_its_share_of_the_new_standbys(application):
     assert sorted((standbys["n2"], standbys["n3"])) == [2, 3], standbys
 
 
+def test_standbys_avoid_a_node_whose_disk_is_nearly_full(application):
+    application.cluster.ask("low", "n2")
+    application.apply({name: app(name + ":/data") for name in ("web", "blog", "git", "wiki", "shop", "chat")})
+    rows = application.rows().values()
+    assert len(rows) == 6 and all(row["standby"] in ("n1", "n3") for row in rows), rows
+
+
 def test_status_names_a_missing_storage_until_the_setup(application, tmp_path):
     def find_notes(*words):
         return [row for row in json.loads(application.jaco("status", *words, "-o", "json")).get("conditions", ())

@@ -245,6 +245,7 @@ static const struct world_node *keeper_choose_node(const struct keeper *keeper,
 		if (n >= limit)
 			continue;
 		n += keeper_finds_files(keeper, node->name) ? limit : 0;
+		n += node->has_low_disk ? 2 * limit : 0;
 		if (n < least && !keeper_lacks_need(keeper, home->name, node->name)) {
 			least = n;
 			best = node;

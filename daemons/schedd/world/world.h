@@ -47,6 +47,7 @@ struct world_node {
 	bool has_engine;                        /* its container engine answers */
 	int64_t no_engine_since_ms;             /* when it does not; 0: not known */
 	bool is_full;                           /* and has no disk space for anything new */
+	bool has_low_disk;                      /* gets standbys only if no other node can */
 	bool is_overloaded;                     /* gets replicas only if no other node can */
 	bool is_reachable;                      /* by gossip */
 	bool is_down; /* its machine has failed unexpectedly, and the timeouts are auto */

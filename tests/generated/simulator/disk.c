@@ -110,6 +110,15 @@ void disk_set_full(struct sim_node *node, bool is_full)
 	runtimed_poke(&node->rt);
 }
 
+void disk_report_low(struct sim_node *node)
+{
+	struct wire_node_disk disk = {.path = "/", .used_permille = 950, .low = "space"};
+	struct wire_obs_pressure record = {.disks = {&disk, 1}};
+
+	SIM_MUST(jaco_daemon_publish_topic(node->rt.daemon, "pressure", &wire_obs_pressure_desc,
+					   &record, &err));
+}
+
 const char *disk_full(const struct runtimed *rt)
 {
 	return node_of(rt)->is_full ? "the engine's disk is full" : NULL;

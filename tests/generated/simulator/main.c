@@ -14,6 +14,7 @@
  *   ["off", NODE], ["on", NODE]
  *   ["cut", NODE], ["connect", NODE]
  *   ["fill", NODE], ["free", NODE]
+ *   ["low", NODE]             it reports a disk that is nearly full
  *   ["stall", NODE], ["flow", NODE]   copies to that node stand still, or continue
  *   ["share", NODE, PATH]     it mounts that path of a file server
  *   ["files", NODE, PATH]     the user puts the mark 0 into that directory, or plugs in that device
@@ -167,6 +168,8 @@ static bool sim_change_running(const char *verb, struct sim_node *node)
 		network_set_cut(node, jaco_str_eq(verb, "cut"));
 	else if (jaco_str_eq(verb, "fill") || jaco_str_eq(verb, "free"))
 		disk_set_full(node, jaco_str_eq(verb, "fill"));
+	else if (jaco_str_eq(verb, "low"))
+		disk_report_low(node);
 	else if (jaco_str_eq(verb, "stall") || jaco_str_eq(verb, "flow"))
 		node->is_stalled = jaco_str_eq(verb, "stall");
 	else

@@ -138,6 +138,7 @@ void disk_remount(struct sim_node *node);
 /* @node mounts the entry @name of a file server. */
 void disk_share(struct sim_node *node, const char *name);
 void disk_set_full(struct sim_node *node, bool is_full);
+void disk_report_low(struct sim_node *node);
 void disk_rename(struct sim_node *node, const char *from, const char *to);
 /* @original may be NULL. */
 void disk_copy_files(json_t *copy, const json_t *original);
