@@ -123,8 +123,10 @@ static int take_context(struct cli *cli, const char *name, struct context *out,
 		return -(int)err->code;
 	found = contexts_find(&contexts, name);
 	if (!found)
-		return jaco_err_set(err, JACO_VALIDATION_FAILED, "no context %.64s in %s: see jaco "
-				    "context list", name, contexts.path);
+		return jaco_err_set(err, JACO_VALIDATION_FAILED,
+				    "no context %.64s in %s: see jaco "
+				    "context list",
+				    name, contexts.path ? contexts.path : "$HOME");
 	*out = *found;
 	return 0;
 }
