@@ -5,6 +5,7 @@ import concurrent.futures
 import contextlib
 import pathlib
 import re
+import shlex
 import threading
 import time
 import traceback
@@ -13,6 +14,7 @@ from apps_applications import Blog, Git, Notes, Wiki, require
 from lab import Refused, wait_for
 from lab_firmware import firmware
 from lab_world import each
+from conditions import advised, find
 
 STEPS = {}      # name: function of the cluster and the applications, in the order of a full run
 ONLY = {}       # name: the classes of the applications that take this step
@@ -293,6 +295,35 @@ def cut_power(application):
         cluster.use([server])
         application.use()
         cluster.use(servers)
+
+
+@step
+@only(Notes)
+def fill_disk(application):
+    """A log that nobody rotates grows until the alarm.  The printed commands find it and free its space."""
+    def grow_log(percent):
+        size, free = map(int, server.run("df -B1 --output=size,avail /var/lib/docker").split()[-2:])
+        cluster.shell("jaco exec notes/web -- sh -c 'touch /app/debug.log; fallocate -o $(stat -c %%s /app/debug.log) "
+                      "-l %d /app/debug.log'" % max(free - size * (100 - percent) // 100, 1))
+
+    cluster = application.cluster
+    server, = cluster.servers_of("notes/web")
+    cluster.wait_until_well()
+    with no_failed_request(application, "the growth of the log and its removal"):
+        for percent in range(86, 100):
+            grow_log(percent)
+            time.sleep(20)
+            alarm = find(cluster.get("status"), "disk_full")
+            if alarm:
+                break
+        require(alarm and 90 <= percent <= 95, "%s at %d %%" % ("an alarm" if alarm else "no alarm", percent))
+        cluster.jaco("status")
+        view = shlex.join(advised(alarm, "jaco node disk")[1:])
+        cluster.jaco(view)
+        largest = max(cluster.get(view)["parts"], key=lambda row: row["size_bytes"])
+        cluster.jaco(shlex.join(advised(largest, "jaco")[1:]))
+        cluster.wait_until_well()
+    application.use()
 
 
 def start_first(application):
