@@ -26,7 +26,10 @@ FILES = {
   web:
     build: .
     depends_on: {db: {condition: service_healthy}}
-    environment: {DATABASE_URL: "postgres://app:secret@db/app?sslmode=disable", RUN_MIGRATIONS: 1}
+    environment:
+      DATABASE_URL: postgres://app:secret@db/app?sslmode=disable
+      RUN_MIGRATIONS: 1
+      LOG_LEVEL: ${LOG_LEVEL:-info}
   db:
     image: postgres:17
     environment: {POSTGRES_USER: app, POSTGRES_PASSWORD: secret}
@@ -98,7 +101,7 @@ def test_the_package_is_built_and_installed(desk):
 
 def test_the_example_is_served_over_https_by_three_servers(desk):
     window = desk.log_in(desk.machine, APP)
-    overlay, (*commands, request), _ = tutorial_page.read_readme(README, "Example")
+    overlay, (*commands, request), _, _ = tutorial_page.read_readme(README, "Example")
     desk.save("jaco.yaml", "\n".join(overlay) + "\n")
     for command in commands:
         follow(window, command)
@@ -116,6 +119,17 @@ def test_the_example_is_released_with_the_token_of_a_pipeline(desk):
     follow(window, "HOME=$(mktemp -d) JACO_TOKEN=$token jaco apply --build --wait",
            ["...; the node had the other layers"])
     assert "# two" in follow(window, "jaco exec my-app/web -- cat /Dockerfile")
+    check_every_server(desk.servers, desk.machine, "https://app.example.com/", "Miniflux")
+
+
+def test_the_example_gets_a_second_release_and_a_changed_variable(desk):
+    window = desk.log_in(desk.machine, APP)
+    release, change = tutorial_page.read_readme(README, "Example")[2]
+    desk.save("Dockerfile", FILES["Dockerfile"] + "# three\n")
+    follow(window, release)
+    assert "# three" in follow(window, "jaco exec my-app/web -- cat /Dockerfile")
+    follow(window, change)
+    follow(window, "jaco exec my-app/web -- printenv LOG_LEVEL", ["debug"])
     check_every_server(desk.servers, desk.machine, "https://app.example.com/", "Miniflux")
 
 
