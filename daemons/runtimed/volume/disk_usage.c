@@ -65,7 +65,7 @@ disk_usage_describe(struct runtimed *rt, const struct engine_size *seen, struct 
 	const char *log = jaco_arena_printf(arena, "%s/%s-json.log", dir, seen->id);
 	struct wire_container_size out = {.name = seen->name, .files_bytes = seen->bytes};
 
-	if (slot && !slot->is_once) {
+	if (slot && !slot->is_once && !slot->is_done) {
 		out.deployment = slot->deployment;
 		out.service = slot->service_name;
 	}

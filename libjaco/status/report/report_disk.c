@@ -204,10 +204,11 @@ static void disk_add_archives(struct division *d)
 static void disk_add_container(struct division *d, enum disk_kind kind,
 			       const struct wire_container_size *one)
 {
-	const struct wire_service *service = jaco_records_service(
-		one->deployment ? jaco_keys_find_deployment(d->view, one->deployment) : NULL,
-		one->service);
-	bool is_replica = service && !service->job && !service->one_shot;
+	const struct wire_deployment *record =
+		one->deployment ? jaco_keys_find_deployment(d->view, one->deployment) : NULL;
+	const struct wire_service *service = jaco_records_service(record, one->service);
+	bool is_replica =
+		service && !service->job && !jaco_records_is_migration(record, one->service);
 	bool is_full = d->engine && jaco_str_eq(d->engine->state, "disk_full");
 	uint64_t bytes = kind == LOGS ? one->log_bytes : one->files_bytes;
 	const char *name = one->name, *template = "it goes when the container is removed";
