@@ -129,13 +129,14 @@ def find_part(host, part, name=None):
 def test_nearly_full_disk_is_announced_and_divided_and_the_printed_commands_free_it(host):
     """`jaco node disk` checks the disks, which spares the waits for the next listing."""
     path = host.dir + "/" + DATA
-    host.exec("first-a-0", "sh", "-c", "head -c 2097152 /dev/zero >/data/f")
+    host.apply(apply(host, "grows"))
+    host.exec("grows-a-0", "sh", "-c", "head -c 2097152 /dev/zero >/data/f")
     docker(host, "run", "--name", "chatty", "--network", "none", "--log-driver", "json-file", "--entrypoint", "sh",
            "jaco/test:1", "-c", "head -c 500000 /dev/zero")
     assert is_well(host)
     used, free = map(int, sh(*host.enter("df", "-B1", "--output=used,avail", path)).split()[-2:])
-    host.exec("first-a-0", "sh", "-c", "head -c %d /dev/zero >/tmp/app.log" % (free - (used + free) * 8 // 100))
-    assert find_part(host, "data", "jaco_first_data")["size_bytes"] >> 20 == 2
+    host.exec("grows-a-0", "sh", "-c", "head -c %d /dev/zero >/tmp/app.log" % (free - (used + free) * 8 // 100))
+    assert find_part(host, "data", "jaco_grows_data")["size_bytes"] >> 20 == 2
     alarm = wait_full(host, "n9", "% full")
     assert "build cache" in host.do(*advised(alarm, "jaco node disk")[1:])
     for disks in host.get("get", "nodes")[0]["disks"], host.get("top")["disks"]:
@@ -146,10 +147,11 @@ def test_nearly_full_disk_is_announced_and_divided_and_the_printed_commands_free
     assert not find_part(host, "logs", "chatty")
     docker(host, "rm", "chatty")
     host.do(*advised(find_part(host, "images"), "jaco image prune")[1:])
-    host.do(*advised(find_part(host, "containers", "first/a"), "jaco restart")[1:])
-    wait_for_disk_check("all to be well", lambda: not find_part(host, "containers", "first/a")
-                        and host.running("first", 1) and is_well(host))
-    wait_for_disk_check("its size", lambda: host.get("volume", "list")[0].get("size_bytes", 0) >> 20 == 2)
+    host.do(*advised(find_part(host, "containers", "grows/a"), "jaco restart")[1:])
+    wait_for_disk_check("all to be well", lambda: not find_part(host, "containers", "grows/a")
+                        and host.running("grows", 1) and is_well(host))
+    wait_for_disk_check("its size", lambda: host.get("volume", "list", "grows")[0].get("size_bytes", 0) >> 20 == 2)
+    host.do("delete", "grows", "--volumes", "--yes", "--wait")
 
 
 def test_full_engine_disk_is_reported_and_containers_keep_running(host):
