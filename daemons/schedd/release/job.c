@@ -31,6 +31,9 @@
 /* A run fails when it has waited this long since the engine last refused to start it. */
 #define REFUSED_MS 30000
 
+/* Data may have returned since its node has last looked, which it does within ten seconds. */
+#define SURVEY_MS 12000
+
 /* Number of runs whose containers are kept for their logs, plus the last failed run. */
 #define LOGS_KEPT 5
 
@@ -222,6 +225,15 @@ static bool job_has_timed_out(struct jobs *jobs, const struct world_replica *rep
 			   run->started_ms + jobs->job->timeout_ms);
 }
 
+static bool job_lacks_data(struct jobs *jobs, const struct world_replica *replica)
+{
+	const struct world_run *run = job_find_run(jobs, replica->id);
+
+	return jobs->pass->service->lacks_data &&
+	       (replica->now.generation || !run ||
+		plan_is_due(jobs->pass->plan, jobs->pass->world, run->started_ms + SURVEY_MS));
+}
+
 /* A node never stops retrying, and an apply does not correct a run that has begun. */
 static bool job_cannot_start(const struct plan_pass *pass, const struct world_observed *seen)
 {
@@ -332,7 +344,7 @@ static void job_update_run(struct jobs *jobs, size_t i)
 			    "its data was moved: it runs again there");
 		job_repeat_run(jobs, i, 0);
 	} else if (jobs->job->is_backup &&
-		   (pass->service->lacks_data ||
+		   (job_lacks_data(jobs, replica) ||
 		    (seen && strcmp(seen->code, JACO_REPLICA_DATA_MISSING) == 0))) {
 		job_end_run(jobs, i, JACO_RUN_STOPPED, -1, JACO_RUN_DATA_MISSING);
 	} else if (data_is_replaced(pass->service, &replica->now)) {
@@ -354,7 +366,7 @@ static void job_update_run(struct jobs *jobs, size_t i)
 		job_end_run(jobs, i, JACO_RUN_FAILED, -1, seen->message);
 	} else if (job_has_timed_out(jobs, replica)) {
 		job_end_run(jobs, i, JACO_RUN_FAILED, -1, "it took longer than its timeout");
-	} else if (replica->now.generation == 0) {
+	} else if (replica->now.generation == 0 && !pass->service->lacks_data) {
 		job_place_run(jobs, i);
 	}
 	if (!pass->is_dropped[i] && !replica->is_done)
@@ -366,7 +378,7 @@ static void job_start_run(struct jobs *jobs, int64_t due_ms, unsigned retry)
 	size_t i = scale_add(jobs->pass);
 	struct world_run *run = job_add_run(jobs, JACO_RUN_RUNNING);
 
-	if (!jobs->pass->service->lacks_data) /* the next pass ends the run */
+	if (!jobs->pass->service->lacks_data) /* else see job_lacks_data() */
 		job_place_run(jobs, i);
 	run->replica = jobs->active = jobs->pass->work[i].id;
 	run->host = jobs->pass->work[i].now.host;
