@@ -298,6 +298,20 @@ struct engine_call *engine_container_stop(struct engine *engine, const char *id,
 	return request_plain(engine, CHANGE_MS, container_on_stop, id, done, ctx);
 }
 
+static void container_on_kill(struct request *request)
+{
+	program_end(request->node, request_container(request), 137);
+	request_succeed(request);
+}
+
+struct engine_call *engine_container_signal(struct engine *engine, const char *id,
+					    const char *signal, engine_done_fn *done, void *ctx)
+{
+	if (strcmp(signal, "KILL") != 0)
+		sim_die("the engine's model lacks the signal %s", signal);
+	return request_plain(engine, CHANGE_MS, container_on_kill, id, done, ctx);
+}
+
 static void container_on_remove(struct request *request)
 {
 	program_end(request->node, request_container(request), 137);
