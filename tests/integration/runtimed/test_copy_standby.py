@@ -278,6 +278,8 @@ def marked(tmp_path):
 
 
 def overwrite_in_secret(path):
+    """A mark allows for its own write for 100 ms, in which no container can start on the copy."""
+    wait_until("the end of the mark's write", lambda: time.time() > os.stat(path).st_ctime + 0.2)
     write(path, os.urandom(8), 1000)
     os.utime(path, (0, 0))
 
