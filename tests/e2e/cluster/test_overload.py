@@ -60,7 +60,7 @@ def test_new_replicas_avoid_an_overloaded_node(cluster):
         rpc = Rpc(n1.root + "/run/jaco.sock")
         value = rpc.call("kv.get", key="/obs/node/%s/pressure" % host.name)["entry"]["value"]
         rpc.close()
-        return msgpack.unpackb(value)
+        return {key: one for key, one in msgpack.unpackb(value).items() if key != "disks"}
 
     def says(*command):
         return " ".join(n1.do(*command).split())
