@@ -360,6 +360,7 @@ def test_nfs_volume_is_not_replaced_by_a_local_copy(cluster):
     wait_for("its data", lambda: "there is no node n9" in move(n1, "far/data", "n9").stderr)
     home = n1.replicas("far/db")[0]["node"]
     target = next(h for h in cluster.hosts if h.name != home)
+    wait_for("its volumes", lambda: {"jaco_far_data", "jaco_far_files"} <= set().union(*map(volumes, cluster.hosts)))
     before = [volumes(h) for h in cluster.hosts]
     moved = move(n1, "far/data", target.name, "--yes")
     assert moved.returncode == 1 and "volume old is on a server (nfs)" in moved.stderr, moved
