@@ -121,7 +121,7 @@ void builder_trim_cache(const struct builder *builder)
 	char limit[32];
 
 	if ((builder->kind != BUILDER_BUILDX && builder->kind != BUILDER_BUILT_IN) ||
-	    (!getenv("JACO_REPOSITORY") && !jaco_fs_exists(CLI_RUN_DIR)))
+	    (!getenv("JACO_REPOSITORY") && !jaco_fs_exists(CLI_SOCKET)))
 		return;
 	(void)jaco_str_format(limit, sizeof(limit), "%llu", builder_find_cache_limit());
 	for (size_t i = 0; i < JACO_ARRAY_SIZE(options); i++)
