@@ -303,8 +303,8 @@ def fill_disk(application):
     """A log that nobody rotates grows until the alarm.  The printed commands find it and free its space."""
     def grow_log(percent):
         size, free = map(int, server.run("df -B1 --output=size,avail /var/lib/docker").split()[-2:])
-        cluster.shell("jaco exec notes/web -- sh -c 'touch /app/debug.log; fallocate -o $(stat -c %%s /app/debug.log) "
-                      "-l %d /app/debug.log'" % max(free - size * (100 - percent) // 100, 1))
+        cluster.shell("jaco exec notes/web -- sh -c 'touch /tmp/debug.log; fallocate -o $(stat -c %%s /tmp/debug.log) "
+                      "-l %d /tmp/debug.log'" % max(free - size * (100 - percent) // 100, 1))
 
     cluster = application.cluster
     server, = cluster.servers_of("notes/web")
