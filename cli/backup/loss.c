@@ -56,8 +56,9 @@ static int loss_list(struct cli *cli, struct losses *out, struct jaco_err *err)
 	}
 	if (out->n == 0 && (part || text))
 		return jaco_err_set(err, JACO_PATH_NOT_FOUND,
-				    "%s has no %sloss. See: jaco status %s", cli_arg(cli, 0),
-				    text ? "such " : "", name);
+				    "%s has no %sloss%s. See: jaco status %s", cli_arg(cli, 0),
+				    text ? "such " : "", text ? ", or its node is unreachable" : "",
+				    name);
 	return 0;
 }
 
