@@ -220,6 +220,12 @@ static int set_stopped(struct raftd *raftd, struct jaco_call *call,
 	struct wire_deployment deployment;
 	uint64_t revision;
 
+	if (req->service && !is_stopped)
+		return jaco_err_set(err, JACO_VALIDATION_FAILED,
+				    "only a whole deployment can be started. For one service, run "
+				    "`jaco restart %s/%s`, or `jaco scale --reset %s/%s` if it was "
+				    "scaled to 0",
+				    req->deployment, req->service, req->deployment, req->service);
 	if (req->service)
 		return jaco_err_set(err, JACO_VALIDATION_FAILED,
 				    "only a whole deployment can be stopped and started. For one "

@@ -279,6 +279,10 @@ def test_advice_starts_a_container_that_a_tool_has_left_stopped(host):
     Advice(host, "cold", code="left_stopped")
     host.apply(path)
     assert wait_for("the start", lambda: host.running("cold/web", 1))[0]["container"] == row["container"]
+    docker(host, "stop", row["container"])
+    Advice(host, "cold", code="left_stopped")
+    host.do(*host.jaco("start", "cold/web").stderr.split("`")[1].split()[1:], "--wait")
+    assert host.running("cold/web", 1)
     host.delete("cold")
 
 
