@@ -1,11 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cli/backup/undo.h"
 
+#include <stdio.h>
+
 #include "cli/command/deployment_view.h"
 #include "cli/follow/revision.h"
 #include "cli/follow/wait.h"
 #include "cli/volume/operation.h"
 #include "libjaco/base/str.h"
+#include "libjaco/daemon/keys.h"
 #include "libjaco/rules/operation.h"
 
 /* The backup of @part, or with NULL the only one; NULL if there is none. */
@@ -51,6 +54,24 @@ static int undo_find_part(struct cli *cli, struct wire_operation_submit *req, st
 	       (last && (last->kind != JACO_OPERATION_RESTORE || last->backup_of));
 }
 
+/* Its owner may believe that the node can be switched off. */
+static void undo_warn_cordoned(struct cli *cli, const char *host)
+{
+	static const char *const prefixes[] = {"/node/", NULL};
+	jaco_auto(jaco_view) struct jaco_view view = {.n = 0};
+	struct jaco_err ignored = JACO_ERR_INIT;
+	const struct wire_node *node;
+
+	if (cli_view(cli, &view, prefixes, &ignored) < 0)
+		return;
+	node = jaco_keys_find_node(&view, host);
+	if (node && node->intent != JACO_NODE_INTENT_ACTIVE)
+		fprintf(stderr,
+			"warning: the data is back on %s, which is cordoned. Before you switch it "
+			"off, run: jaco node drain %s\n",
+			host, host);
+}
+
 int undo_run(struct cli *cli, const char *ref, int64_t ms, struct wire_operation *out,
 	     struct jaco_err *err)
 {
@@ -74,5 +95,7 @@ int undo_run(struct cli *cli, const char *ref, int64_t ms, struct wire_operation
 		  wait_converged(cli, req.deployment, NULL, ms, err) < 0))
 		return jaco_err_pass(err);
 	operation_await_guests(cli, out, ms);
+	if (out->switched)
+		undo_warn_cordoned(cli, out->node);
 	return 1;
 }

@@ -198,7 +198,7 @@ def test_undo_reaches_a_node_that_was_drained_since(gen, overlay):
     if not overlay:
         gen.run("volume", "move", "gen/data", "n2")
     gen.run("node", "drain", "n1")
-    undo(gen, said)
+    assert "is back on n1, which is cordoned" in undo(gen, said)
     assert before <= marks(gen) and before <= marks(gen, "web")
 
 
