@@ -4,6 +4,7 @@
  *
  * An import is an operation that gets its files from the command.  Once the node has the whole
  * archive, the cluster does the rest. */
+#include <stdio.h>
 #include <unistd.h>
 
 #include "cli/commands.h"
@@ -82,6 +83,7 @@ struct import {
 	struct tar_pass pass;
 	struct tar_reader reader;
 	bool has_entry; /* @reader has read one */
+	struct tar_entry top; /* the directory of the previous volume; zero: not known */
 };
 
 /* The node reports where the files go once it is ready for them. */
@@ -109,6 +111,9 @@ static int import_send(struct import *import, struct channel *channel, struct ja
 		.volume = jaco_operation_name_volume(record, record->part, &import->cli->arena),
 		.operation = record->id,
 		.into = true,
+		.uid = import->top.uid,
+		.gid = import->top.gid,
+		.mode = import->top.mode,
 		.inside = import->has_entry && !volume_is_export_format(&reader->entry)};
 	int rc = volume_open_channel(channel, import->cli, &import->volume, &open, err);
 
@@ -178,6 +183,30 @@ static int import_conclude(struct import *import, int64_t ms, struct jaco_err *e
 	return err->code == JACO_OK ? 0 : jaco_err_pass(err);
 }
 
+/* The service must still be able to write to its directory.  The files keep the owners of the
+ * archive, which on a laptop are seldom those of the service. */
+static void import_find_owner(struct import *import)
+{
+	struct cli *cli = import->cli;
+	struct tar_reader *old = jaco_arena_alloc(&cli->arena, sizeof(*old));
+	struct tar_entry *top = &import->top;
+	struct jaco_err err = JACO_ERR_INIT;
+	struct channel channel;
+
+	*old = (struct tar_reader){.read = stream_read_channel, .ctx = &channel};
+	if (volume_open_channel(&channel, cli, &import->volume,
+				&(struct wire_volume_open){.live = true}, &err) >= 0 &&
+	    tar_next(old, &err) > 0)
+		*top = old->entry;
+	channel_close(&channel);
+	if (top->uid != 0 && top->uid != import->reader.entry.uid)
+		fprintf(stderr,
+			"warning: %s belongs to user %u, and the archive to user %u. If the "
+			"service cannot change its files, import an archive of: tar --owner=%u "
+			"--group=%u --numeric-owner -C DIRECTORY -c .\n",
+			cli_arg(cli, 0), top->uid, import->reader.entry.uid, top->uid, top->gid);
+}
+
 /* The archive may take long to begin, so the operation is submitted after its first entry.  A
  * script that does not wait would never learn of a way back, so it gets none. */
 static int import_run(struct import *import, int64_t ms, struct jaco_err *err)
@@ -198,10 +227,13 @@ static int import_run(struct import *import, int64_t ms, struct jaco_err *err)
 	if (operation_check_version(cli, "jaco volume import", err) < 0 ||
 	    operation_check_reachable(cli, volume->node, err) < 0 ||
 	    data_check_local(cli, volume, err) < 0 || data_check_single(cli, volume, err) < 0 ||
-	    (rc = tar_next(&import->reader, err)) < 0 ||
-	    operation_submit(cli, &req, &import->record, err) < 0)
+	    (rc = tar_next(&import->reader, err)) < 0)
 		return jaco_err_wrap(err, "%s is unchanged", cli_arg(cli, 0));
 	import->has_entry = rc > 0;
+	if (import->has_entry && volume->exists && !volume_is_export_format(&import->reader.entry))
+		import_find_owner(import);
+	if (operation_submit(cli, &req, &import->record, err) < 0)
+		return jaco_err_wrap(err, "%s is unchanged", cli_arg(cli, 0));
 	return import_fill(import, err) < 0 ? jaco_err_pass(err) : import_conclude(import, ms, err);
 }
 

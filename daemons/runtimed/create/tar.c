@@ -47,6 +47,15 @@ bool tar_add(struct jaco_buf *out, const char *path, uint32_t mode, uint32_t uid
 	return tar_add_entry(out, path, jaco_tar_head('0', mode, uid, gid, n, 0), data, n);
 }
 
+bool tar_directory(struct jaco_buf *out, const char *path, uint32_t mode, uint32_t uid,
+		   uint32_t gid)
+{
+	if (!tar_add_entry(out, path, jaco_tar_head('5', mode, uid, gid, 0, 0), "", 0))
+		return false;
+	tar_end(out);
+	return true;
+}
+
 void tar_end(struct jaco_buf *out)
 {
 	static const char zeros[2 * JACO_TAR_BLOCK];

@@ -26,3 +26,7 @@ bool tar_files(const struct jaco_service *service, int64_t mtime_s, struct jaco_
 bool tar_add(struct jaco_buf *out, const char *path, uint32_t mode, uint32_t uid, uint32_t gid,
 	     const void *data, size_t n);
 void tar_end(struct jaco_buf *out);
+
+/* Append a whole archive that has only this directory.  False: as for tar_add(). */
+bool tar_directory(struct jaco_buf *out, const char *path, uint32_t mode, uint32_t uid,
+		   uint32_t gid);

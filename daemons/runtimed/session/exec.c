@@ -11,6 +11,7 @@
 #include <string.h>
 
 #include "daemons/runtimed/backup/browse.h"
+#include "daemons/runtimed/create/tar.h"
 #include "daemons/runtimed/volume/transfer.h"
 #include "daemons/runtimed/oneoff/once.h"
 #include "daemons/runtimed/operation/fill_local.h"
@@ -51,8 +52,11 @@ struct exec_session {
 	struct service_run run;    /* of that container, if it has no replica */
 	struct transfer *transfer; /* the volume being copied; NULL: none */
 	struct engine_call *flush; /* of that volume, once it is filled */
+	struct engine_call *chown; /* of its directory, before that */
+	const struct wire_volume_open *open; /* owned by the call */
+	const char *helper;                  /* the container of the transfer */
 	struct fill *import;       /* that waits for this archive; NULL: none */
-	bool is_filling, is_inside, is_holding;
+	bool is_filling, is_holding;
 	struct jaco_err why;                   /* final error, kept while the volume is released */
 	int status;                            /* exit status of a restore, kept likewise */
 	const struct wire_backup_open *backup; /* owned by the call */
@@ -87,6 +91,7 @@ static void session_end(struct exec_session *session)
 	service_run_stop(&session->run);
 	once_end(session->once);
 	engine_cancel(session->flush);
+	engine_cancel(session->chown);
 	if (session->import)
 		fill_local_finish(session->import, &over);
 	transfer_end(session->transfer, false, NULL, NULL);
@@ -573,22 +578,41 @@ int runtimed_on_backup_open(struct runtimed *rt, struct jaco_call *call,
 
 /* --- volumes --- */
 
-static void session_on_volume_ready(void *ctx, const char *container, const struct jaco_err *err)
+static void session_open_archive(void *ctx, const struct jaco_err *err)
 {
 	struct exec_session *session = ctx;
 
+	session->chown = NULL;
 	if (err) {
 		session_release_volume(session, err);
 		return;
 	}
 	session->attach = engine_archive(
-		session->rt->engine, container,
-		&(struct engine_archive_spec){.path = session->is_filling && !session->is_inside
+		session->rt->engine, session->helper,
+		&(struct engine_archive_spec){.path = session->is_filling && !session->open->inside
 							      ? TRANSFER_PARENT
 							      : TRANSFER_PATH,
 					      .is_written = session->is_filling,
 					      .on_kind = session_on_kind},
 		&ops, session);
+}
+
+/* Docker ignores the entry "." of an archive, so the directory would belong to root. */
+static void session_on_volume_ready(void *ctx, const char *container, const struct jaco_err *err)
+{
+	struct exec_session *session = ctx;
+	const struct wire_volume_open *req = session->open;
+	jaco_auto(jaco_buf) struct jaco_buf tar = JACO_BUF_INIT;
+
+	if (!err)
+		session->helper = jaco_arena_strdup(session->call->arena, container);
+	if (!err && req->into && req->inside && req->uid &&
+	    !engine_info(session->rt->engine)->is_podman &&
+	    tar_directory(&tar, TRANSFER_PATH, req->mode, req->uid, req->gid))
+		session->chown = engine_container_put(session->rt->engine, container, &tar,
+						      session_open_archive, session);
+	else
+		session_open_archive(session, err);
 }
 
 static void session_on_import_end(void *ctx)
@@ -648,7 +672,7 @@ int runtimed_on_volume_open(struct runtimed *rt, struct jaco_call *call,
 		return -(int)err->code;
 	session = session_new(rt, call, req->session);
 	session->is_filling = req->into;
-	session->is_inside = req->inside;
+	session->open = req;
 	session->is_holding = spec.is_leaving;
 	jaco_log_notice(req->into ? "writing to a volume" : "reading a volume",
 			KV_STR(deployment, req->deployment), KV_STR(identity, call->identity),

@@ -208,8 +208,14 @@ def test_volume_import_is_refused_when_two_nodes_have_the_volume(cluster):
 def test_volume_import_accepts_a_plain_tar_archive(cluster, tmp_path):
     (tmp_path / "f").write_text("three\n")
     made = subprocess.run(["tar", "-C", str(tmp_path), "-c", "."], capture_output=True, check=True).stdout
+    inside(cluster.n1, "chown 33:34 /data")
     r = jaco(cluster.n2, "volume", "import", "app/data", "--wait", stdin=made)
     assert r.returncode == 0, r.stderr
+    assert inside(cluster.n1, "stat -c %u:%g /data /data/f") == "33:34\n0:0\n"
+    advice = r.stderr.decode().partition("an archive of: ")[2].splitlines()[0].replace("DIRECTORY", str(tmp_path))
+    made = subprocess.check_output(advice.split())
+    assert jaco(cluster.n2, "volume", "import", "app/data", "--wait", stdin=made).returncode == 0
+    assert inside(cluster.n1, "stat -c %u:%g /data /data/f") == "33:34\n" * 2
     assert inside(cluster.n1, "cat /data/*") == "three\n"
     # the data stays what it is when the deployment changes, and when it goes and comes again
     path = write_manifest(cluster.n1, "app", APP.replace("[\"data", "[\"/tmp/x\", \"data"), HOSTS)
