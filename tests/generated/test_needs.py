@@ -82,6 +82,19 @@ def test_service_that_shares_new_data_goes_to_the_node_of_the_device(site):
     assert site.node_of("api") == site.node_of("web") == "n2"
 
 
+@pytest.mark.parametrize("node", NODES)
+def test_printed_moves_gather_two_volumes_at_a_new_device(site, node):
+    site.apply({"api": app("files:/data"), "web": app("more:/data")}, "")
+    site.cluster.put_files(node, STICK)
+    site.save({**site.shape, "mail": app("files:/data", "more:/more", devices=[STICK])}, "")
+    for _ in range(2):
+        errors = site.cluster.jaco("apply", "--dry-run")[2]
+        if "first run: jaco " in errors:
+            site.jaco(*errors.partition("first run: jaco ")[2].splitlines()[0].split())
+    site.apply(site.shape, "")
+    assert site.node_of("mail") == node
+
+
 def test_device_that_no_node_has_fails_the_apply_at_once_until_it_is_plugged_in(site):
     site.save(NEEDY[STICK], "")
     site.wait(1)

@@ -161,20 +161,35 @@ static const char *colocate_describe(const struct apply *apply, struct jaco_site
 				 colocate_find_node(&apply->copies, NULL, tie.nodes));
 }
 
-/* The command that brings @data to the node of @other and leaves nothing behind; or NULL. */
-static const char *colocate_find_move(const struct apply *apply, struct jaco_sites_tie data,
-				      struct jaco_sites_tie other)
+/* The node of @other, unless only another one has the devices and paths of @service. */
+static const char *colocate_choose_target(const struct jaco_copies *copies,
+					  const struct wire_service *service,
+					  struct jaco_sites_tie other)
+{
+	const char *host = colocate_find_node(copies, NULL, other.nodes);
+
+	if (!host || !jaco_needs_find_unmet(copies, service, host))
+		return host;
+	for (size_t i = 0; i < copies->n_members; i++)
+		if (!jaco_needs_find_unmet(copies, service, copies->members[i].node->host))
+			return copies->members[i].node->host;
+	return host;
+}
+
+/* The command that brings @data closer to @other and leaves nothing behind; or NULL. */
+static const char *colocate_find_move(const struct apply *apply, const struct wire_service *service,
+				      struct jaco_sites_tie data, struct jaco_sites_tie other)
 {
 	const struct wire_piece *piece = jaco_records_piece(&apply->old, data.place);
 	struct wire_operation move = {
 		.deployment = apply->old.name,
 		.part = piece ? piece->name : NULL,
 		.from_node = colocate_find_node(&apply->copies, NULL, data.nodes),
-		.node = colocate_find_node(&apply->copies, NULL, other.nodes)};
+		.node = colocate_choose_target(&apply->copies, service, other)};
 	struct jaco_err ignored = JACO_ERR_INIT;
 	struct move_plan plan;
 
-	if (!move.part ||
+	if (!move.part || jaco_str_eq(move.from_node, move.node) ||
 	    move_plan(apply->facts, &move, &apply->old, apply->old_manifest, &plan, &ignored) < 0 ||
 	    plan.questions.n > 0)
 		return NULL;
@@ -198,9 +213,9 @@ static int colocate_report(struct apply *apply, const struct wire_service *servi
 	const char *text = jaco_arena_printf(apply->arena, "%s and %s",
 					     colocate_describe(apply, site->conflict),
 					     colocate_describe(apply, site->tie));
-	const char *hint = colocate_find_move(apply, site->conflict, site->tie);
+	const char *hint = colocate_find_move(apply, service, site->conflict, site->tie);
 
-	hint = hint ? hint : colocate_find_move(apply, site->tie, site->conflict);
+	hint = hint ? hint : colocate_find_move(apply, service, site->tie, site->conflict);
 	if (guard_warns(apply, GUARD_SPLIT) || is_same_release(apply) || apply->req->no_adopt ||
 	    service->placement == JACO_PLACE_HOSTS || (cause->restored && !hint)) {
 		colocate_warn(apply, service->name, text);
