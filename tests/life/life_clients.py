@@ -56,12 +56,13 @@ class Browsers:
         threading.Thread(target=run, daemon=True).start()
         return future
 
-    def exchange(self, server, domain, path, method="GET", body=None, session="staff"):
+    def exchange(self, server, domain, path, method="GET", body=None, session="staff", on_connect=lambda: None):
         link = http.client.HTTPConnection(server.address)
         link.sock = sock = socket.socket()
         self.sockets.add(sock)
         try:
             sock.connect((server.address, 80))
+            on_connect()
             link.request(method, path, body, {"Host": domain, "Cookie": "session=" + session})
             response = link.getresponse()
             return response.status, response.read().decode(errors="replace").strip()

@@ -69,10 +69,12 @@ class Writers(Browsers):
             self.begin(self.write, store, server)
 
     def write(self, store, server):
-        name, start = "w%d" % next(self.numbers), time.monotonic()
-        status, writer = self.exchange(server, store + ".test", PATH + "?" + name)
+        """A write starts when it is sent.  Before that, the kernel may have tried a dead server for a minute."""
+        name, start = "w%d" % next(self.numbers), []
+        status, writer = self.exchange(server, store + ".test", PATH + "?" + name,
+                                       on_connect=lambda: start.append(time.monotonic()))
         if status == 200:
-            self.acks[store].append(Ack(name, start, time.monotonic(), writer))
+            self.acks[store].append(Ack(name, start[0], time.monotonic(), writer))
 
     def read(self, store, server):
         status, body = self.ask(server, store + ".test", PATH)
