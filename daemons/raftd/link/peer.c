@@ -214,12 +214,13 @@ static void peer_reconnect_now(struct link_peer *peer)
 	jaco_timer_arm(&peer->retry, 0);
 }
 
-/* Outbound connections fail: fall back to a connection that the peer opened, if there is one. */
+/* Outbound connections fail: fall back to a connection that the peer opened, if there is one.  That
+ * of a dead peer is silent, and outlasts ours by some seconds. */
 static void peer_use_inbound(struct link_peer *peer)
 {
 	struct link_conn *conn;
 
-	if (peer->back)
+	if (peer->back || (!peer->is_behind && !link_is_heard(peer, LINK_SILENCE_MS)))
 		return;
 	TAILQ_FOREACH(conn, &peer->link->conns, next)
 		if (conn->peer == peer && conn->kind->is_accepted && conn->is_ready &&
