@@ -9,6 +9,8 @@
 
 #define JACO_KEPT_FILES_MS (7 * 86400000L)
 
+#define JACO_KEPT_FILES_DIR "%s/kept" /* below the state of runtimed */
+
 struct jaco_kept_files {
 	struct jaco_kept_archive {
 		const char *node;

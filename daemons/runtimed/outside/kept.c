@@ -5,6 +5,7 @@
 #include "daemons/runtimed/outside/kept.h"
 
 #include <dirent.h>
+#include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
 #include <limits.h>
@@ -138,7 +139,8 @@ void kept_open(struct runtimed *rt)
 	const struct dirent *file;
 	DIR *dir;
 
-	(void)jaco_str_format(kept->dir, sizeof(kept->dir), "%s/kept", rt->daemon->state_dir);
+	(void)jaco_str_format(kept->dir, sizeof(kept->dir), JACO_KEPT_FILES_DIR,
+			      rt->daemon->state_dir);
 	dir = opendir(kept->dir);
 	if (!dir)
 		return;
@@ -178,9 +180,13 @@ int64_t kept_sweep(struct runtimed *rt, int64_t now_ms)
 		const struct wire_kept_files *one = &rt->kept->v[i].record;
 		int64_t left = (int64_t)one->id + CHAOS_NUMBER(kept_files_ms, JACO_KEPT_FILES_MS) -
 			       jaco_time_wall_ms();
+		char path[PATH_MAX];
 
 		if (left <= 0)
 			kept_remove(rt, i, "expired");
+		else if (access(kept_path(rt->kept, one->id, ".tar", path), F_OK) < 0 &&
+			 errno == ENOENT)
+			kept_remove(rt, i, "deleted by hand");
 		else if (is_sure &&
 			 !jaco_kept_files_belong(
 				 one, jaco_keys_find_deployment(rt->view, one->deployment)))

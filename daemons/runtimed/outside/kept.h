@@ -12,8 +12,8 @@
 void kept_open(struct runtimed *rt);
 void kept_close(struct runtimed *rt);
 
-/* Remove the archives that have expired, and those of deleted deployments.  Returns the next due
- * time, or INT64_MAX. */
+/* Remove the archives that have expired, and those of deleted deployments; forget those that are
+ * gone.  Returns the next due time, or INT64_MAX. */
 int64_t kept_sweep(struct runtimed *rt, int64_t now_ms);
 
 void kept_fill(const struct runtimed *rt, struct wire_obs_engine *record, struct jaco_arena *arena);

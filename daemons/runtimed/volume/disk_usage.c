@@ -12,6 +12,7 @@
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
 #include "libjaco/io/fs.h"
+#include "libjaco/rules/kept_files.h"
 
 #define VOLUMES_MAX    ((size_t)1000) /* as in disk_usage */
 #define CONTAINERS_MAX ((size_t)500)
@@ -91,6 +92,7 @@ static void disk_usage_fill(struct runtimed *rt, const struct engine_disk *seen,
 
 	out->disks.v = jaco_arena_alloc_n(arena, SPACE_DISKS, sizeof(*out->disks.v));
 	out->disks.n = space_list(&rt->space, out->disks.v);
+	out->kept_path = jaco_arena_printf(arena, JACO_KEPT_FILES_DIR, rt->daemon->state_dir);
 	out->images_bytes = seen->images_bytes;
 	out->cache_bytes = seen->cache_bytes;
 	out->journal_bytes = disk_usage_sum_logs(JOURNAL, 1, arena);

@@ -194,7 +194,11 @@ static void disk_add_archives(struct division *d)
 {
 	for (size_t i = 0; d->engine && i < d->engine->kept.n; i++)
 		disk_add(d, KEPT, "files of removed containers", d->engine->kept.v[i].bytes,
-			 disk_say(d, "JACO removes them after a week"));
+			 disk_advise(d, NULL,
+				     d->usage->kept_path ? "if you no longer need them: "
+							   "`rm -r {path}` on {node}"
+							 : "JACO removes them after a week",
+				     JACO_VALUES("path", d->usage->kept_path, "node", d->node)));
 }
 
 /* --- containers --- */

@@ -12,7 +12,7 @@ import pytest
 
 import lab_cluster
 from conditions import advised
-from lab import Host, wait_for, write_manifest
+from lab import Host, sh, wait_for, write_manifest
 from lab_stores import PodmanHost
 
 LONG = "n" * 150
@@ -119,6 +119,12 @@ def test_volume_that_exists_is_not_overwritten(host):
     replace(host, lambda: host.apply(write(host, "web-uploads:/srv/uploads")))
     assert inside(host, "cat /srv/uploads/a").split() == ["upload"]
     wait_for("the newer file", lambda: export(host)["srv/uploads/a"] == b"newer\n")
+
+
+def test_advice_frees_the_space_of_kept_files(host):
+    part, = (row for row in host.get("node", "disk", host.name)["parts"] if "removed" in row.get("name", ""))
+    sh(*host.enter(*advised(part, "rm -r " + host.root)))
+    wait_for("the end of the note", lambda: not host.condition("container_files_kept", "shop"))
 
 
 def test_files_with_old_times_are_kept(host):
