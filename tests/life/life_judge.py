@@ -203,7 +203,9 @@ def nothing_is_left(company, first_seen):
 def check_daemons(company):
     """systemd restarts a daemon that crashed so quickly that no other rule would notice."""
     for server in company.connected():
-        lines = server.run("journalctl -q -o cat -t systemd --cursor-file=/var/log/life-cursor")
+        # If journalctl cannot find the entry of its cursor, it fails without a word.  Then all lines count.
+        lines = server.run("read_new() { journalctl -q -o cat -t systemd --cursor-file=/var/log/life-cursor; }; "
+                           "read_new || { rm /var/log/life-cursor; read_new; }")
         for crash in re.finditer(CRASH, lines):
             if crash[0].split(":")[0] + ": Watchdog timeout" not in lines:
                 raise Violation(6, "on %s, %s" % (server.name, crash[0]))
