@@ -65,6 +65,19 @@ def count_audit(host, kind):
     return len(host.do("audit", "--type", kind, "-o", "json").splitlines())
 
 
+@pytest.mark.skipif(os.geteuid() != 0, reason="needs root: network namespaces and an engine")
+def test_a_server_is_down_although_its_own_connection_has_not_timed_out_yet():
+    """On a LAN, ARP fails new connections at once.  Its old one must not make it a server behind NAT."""
+    with Cluster(config="") as c:
+        wait_for("three voters", lambda: all(row.get("voter") for row in c.members().values()))
+        wait_liveness([c.n1, c.n2], c.n3, "alive")
+        c.wire.cut("n3")
+        for host in c.n1, c.n2:
+            sh(*host.enter("ip", "route", "add", "unreachable", c.n3.address))
+        wait_for("n3 to be down", lambda: all(
+            seen.get("down") for seen in wait_liveness([c.n1, c.n2], c.n3, "unreachable")))
+
+
 def test_a_server_whose_daemons_are_silent_keeps_its_replica(cluster):
     home, others = find_sides(cluster, "page")
     pid = home.pid("raftd")
@@ -174,13 +187,3 @@ def test_a_paused_site_answers_503_and_never_runs_when_docker_stops_until_its_ow
     cluster.wire.mend()
     wait_for("the audit record", lambda: "resume" in cluster.n1.do("audit", "--type", "operation"))
     assert "no service there is waiting" in wait_for("its end", lambda: home.jaco("node", "resume", "n3").stderr)
-
-
-def test_a_server_is_down_although_its_own_connection_has_not_timed_out_yet(cluster):
-    """On a LAN, ARP fails new connections at once.  Its old one must not make it a server behind NAT."""
-    gone, others = cluster.n3, [cluster.n1, cluster.n2]
-    wait_liveness(others, gone, "alive")
-    cluster.wire.cut("n3")
-    for host in others:
-        sh(*host.enter("ip", "route", "add", "unreachable", gone.address))
-    assert all(seen.get("down") for seen in wait_liveness(others, gone, "unreachable"))
