@@ -233,9 +233,6 @@ static void disk_add_container(struct division *d, enum disk_kind kind,
 	} else if (is_replica) {
 		name = jaco_arena_printf(d->arena, "%s/%s", one->deployment, one->service);
 		template = "unless files outside its volumes are needed: `jaco restart {name}`";
-		if (kind == CONTAINERS)
-			template = "`jaco restart {name}` frees its logs and temporary files; JACO "
-				   "may keep the rest for a week";
 	} else if (kind == CONTAINERS) {
 		template = "`docker diff {name}` on {node} lists its files";
 	}
