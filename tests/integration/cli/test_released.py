@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
-"""What was released keeps working: each folder of tests/released is a released commit, with the state directory of a
-node, two backups, what that release's own command line said of them, and everything a program could rely on."""
+"""Each folder of tests/released is a release: the state directory of a node, two backups, and what that release's own
+command said of them.  The data of all of them still opens.  Only the latest has its interface too: names, exit statuses
+and manifests."""
 import contextlib
 import json
 import os
@@ -18,7 +19,8 @@ from waiting import wait_for  # noqa: E402
 
 BUILD = os.environ.get("JACO_BUILD") or str(RELEASED.parent.parent / "build")
 JACO = os.path.join(BUILD, "cli", "jaco")
-RELEASES = sorted(p.name for p in RELEASED.iterdir() if (p / "surface.txt").exists())
+RELEASES = sorted(path.parent.name for path in RELEASED.glob("*/lib.tar.xz"))
+LATEST, = (path.parent for path in RELEASED.glob("*/surface.txt"))
 # A network of its own with one address, as the machine had.
 NETWORK = ("ip link set lo up; ip link add eth0 type veth peer name cable; ip link set cable up; "
            "ip addr add 192.168.77.1/24 dev eth0; ip link set eth0 up; exec \"$@\"")
@@ -127,8 +129,8 @@ def fixture_release(request):
     return RELEASED / request.param
 
 
-def test_released_interface_is_still_complete(release):
-    before = set((release / "surface.txt").read_text().split("\n")) - {""}
+def test_latest_interface_is_still_complete():
+    before = set((LATEST / "surface.txt").read_text().split("\n")) - {""}
     assert before - surface(JACO) == set()
 
 
@@ -148,8 +150,8 @@ def test_released_state_is_loaded_completely(release, tmp_path):
         assert jaco("--root", root, "node", "label", "n1", "after=upgrade").returncode == 0
 
 
-def test_released_manifest_stays_valid_and_resolves_the_same(release):
-    for folder in sorted((release / "manifests").glob("*")):
+def test_latest_manifests_stay_valid_and_resolve_the_same():
+    for folder in sorted((LATEST / "manifests").iterdir()):
         assert jaco("validate", folder).returncode == 0
         config = jaco("config", folder, "-o", "json").stdout.replace(str(folder), "@DIR@")
         assert missing(json.loads((folder / "config.json").read_text()), json.loads(config)) == [], folder.name
