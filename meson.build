@@ -1,6 +1,6 @@
 # jaco - build description.  Requirements, one block per option, subdirs in build order.
 project('jaco', 'c',
-    version: '0.2.0',
+    version: '0.3.0',
     license: 'Apache-2.0',
     meson_version: '>= 1.0.0',
     default_options: ['prefix=/usr', 'c_std=gnu17', 'warning_level=2', 'werror=true', 'buildtype=debugoptimized',

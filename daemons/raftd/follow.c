@@ -20,6 +20,7 @@
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/keys.h"
 #include "libjaco/io/fs.h"
+#include "libjaco/model/release.h"
 
 static void follow_on_change(void *ctx, const struct machine_change *change)
 {
@@ -36,8 +37,9 @@ static void follow_on_change(void *ctx, const struct machine_change *change)
 		certificate_review(raftd);
 }
 
-/* While an upgrade can still be undone, report only the feature level of the previous version, so
- * that nothing is stored that it would misread. */
+/* While an upgrade can still be undone, report only the level of the version before it, so that
+ * nothing is stored that it would misread.  If a single node has skipped a release, no gate knows
+ * what that is, so nothing is stored at all. */
 static void follow_limit_features(struct raftd *raftd)
 {
 	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
@@ -47,8 +49,12 @@ static void follow_limit_features(struct raftd *raftd)
 	raftd->is_on_trial = getenv("JACO_UPGRADE_TRIAL") &&
 			     store_get(&raftd->node.store, jaco_keys_node(&arena, raftd->node.host),
 				       &wire_node_desc, &arena, &self, NULL, &ignored) > 0;
-	if (raftd->is_on_trial)
-		raftd->node.knows = JACO_MIN(raftd->node.knows, self.knows);
+	if (!raftd->is_on_trial)
+		return;
+	raftd->node.knows = JACO_MIN(raftd->node.knows, self.knows);
+	if (jaco_release_is_too_old(self.knows))
+		raftd->node.store.refusal = "nothing can be changed until the upgrade of this node "
+					    "has ended. Try again in a minute";
 }
 
 /* A raft group becomes a cluster once /cluster/meta exists. */

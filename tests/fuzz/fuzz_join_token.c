@@ -18,7 +18,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t n)
 		return 0;
 	memcpy(text, data, n);
 	text[n] = '\0';
-	(void)join_version_is_older(text, JOIN_VERSION_OLDEST);
 	(void)join_token_compose(text, text, text, &token, &err);
 	if (join_token_parse(text, &token, &err) < 0)
 		return 0;

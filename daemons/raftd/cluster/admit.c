@@ -11,8 +11,6 @@
  * answer. */
 #include <string.h>
 
-#include "daemons/raftd/admission/env.h"
-#include "daemons/raftd/admission/masked.h"
 #include "daemons/raftd/cluster/join.h"
 #include "daemons/raftd/cluster/join_token.h"
 #include "daemons/raftd/member/ca.h"
@@ -26,11 +24,9 @@
 #include "libjaco/base/random.h"
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"
-#include "libjaco/daemon/keys.h"
 #include "libjaco/io/sock.h"
-#include "libjaco/model/feature.h"
 #include "libjaco/model/name.h"
-#include "libjaco/wire/records.h"
+#include "libjaco/model/release.h"
 
 #define TTL_MS     (24 * 3600 * 1000ll)
 #define TTL_MAX_MS (30 * TTL_MS)
@@ -166,163 +162,6 @@ static int check_token(struct raftd *raftd, struct jaco_arena *arena, const char
 	return 0;
 }
 
-/* Returns 1 if `jaco dashboard publish` is in effect, else 0. */
-static int admit_has_published_route(struct raftd *raftd, struct jaco_err *err)
-{
-	const struct jaco_view *census = store_census(&raftd->node.store, err);
-
-	if (!census)
-		return jaco_err_pass(err);
-	JACO_VIEW_FOREACH_RECORD(census, "/route/", wire_route, route)
-		if (jaco_str_eq(route->deployment, JACO_RECORDS_DASHBOARD))
-			return route->published;
-	return 0;
-}
-
-/* Returns 1 if a stored revision has sealed secrets for containers or, without @for_secrets,
- * volumes that older versions do not read; else 0. */
-static int admit_has_newer_revision(struct raftd *raftd, bool for_secrets, struct jaco_arena *arena,
-				    struct jaco_err *err)
-{
-	int rc;
-
-	RAFTD_FOREACH(raftd, "/revision/", wire_revision, revision, arena, rc, err)
-		if (for_secrets ? revision.specs.n > 0 : revision.volumes.n > 0)
-			return 1;
-	return rc;
-}
-
-static int admit_check_zone(struct raftd *raftd, struct jaco_arena *arena,
-			    const struct wire_raft_join *msg, struct jaco_err *err)
-{
-	struct wire_cluster_domain zone;
-	int rc;
-
-	if (jaco_feature_is_supported(JACO_FEATURE_DOMAIN, msg->knows))
-		return 0;
-	rc = store_get(&raftd->node.store, jaco_keys_cluster_domain(arena, ""),
-		       &wire_cluster_domain_desc, arena, &zone, NULL, err);
-	if (rc <= 0)
-		return rc;
-	return jaco_err_set(err, JACO_VALIDATION_FAILED,
-			    "%s runs jaco %s, which cannot serve %s. Install the version of the "
-			    "other nodes",
-			    msg->host, msg->version, zone.name);
-}
-
-static int admit_check_variables(struct raftd *raftd, struct jaco_arena *arena,
-				 const struct wire_raft_join *msg, struct jaco_err *err)
-{
-	bool is_used = false;
-	int rc;
-
-	if (jaco_feature_is_supported(JACO_FEATURE_VARIABLES, msg->knows))
-		return 0;
-	RAFTD_FOREACH(raftd, jaco_keys_revision(arena, ""), wire_revision, revision, arena, rc, err)
-		is_used |= revision.masked.n > 0;
-	if (rc < 0)
-		return rc;
-	RAFTD_FOREACH(raftd, env_key("", arena), wire_sealed, record, arena, rc, err)
-		is_used = true;
-	if (rc < 0 || !is_used)
-		return rc;
-	return jaco_err_set(err, JACO_VALIDATION_FAILED,
-			    "%s runs jaco %s, which cannot decrypt the variables of this cluster. "
-			    "Install the version of the other nodes",
-			    msg->host, msg->version);
-}
-
-/* An apply through an older version would write the routes without their password. */
-static int admit_check_overrides(struct raftd *raftd, struct jaco_arena *arena,
-				 const struct wire_raft_join *msg, struct jaco_err *err)
-{
-	const char *prefix = env_key("", arena);
-	char key[JACO_KEY_MAX + 1] = "";
-	struct wire_variables record = {.complete = false};
-	struct wire_sealed sealed;
-
-	if (jaco_feature_is_supported(JACO_FEATURE_OVERRIDES, msg->knows))
-		return 0;
-	while (record.uses.n == 0) {
-		int rc = store_next(&raftd->node.store, prefix, key, &wire_sealed_desc, arena,
-				    &sealed, NULL, err);
-
-		if (rc <= 0)
-			return rc;
-		if (masked_open(raftd->seal_key, key + strlen(prefix), &wire_variables_desc,
-				sealed.data, arena, &record, err) < 0)
-			return jaco_err_pass(err);
-	}
-	return jaco_err_set(err, JACO_VALIDATION_FAILED,
-			    "%s runs jaco %s, which would drop a password or maintenance page. "
-			    "Install the version of the other nodes",
-			    msg->host, msg->version);
-}
-
-/* An older version would mount the copies that the revisions name, which may have been replaced. */
-static int admit_check_data(struct raftd *raftd, const struct wire_raft_join *msg,
-			    struct jaco_err *err)
-{
-	const struct jaco_view *census = store_census(&raftd->node.store, err);
-
-	if (!census)
-		return jaco_err_pass(err);
-	if (jaco_feature_is_supported(JACO_FEATURE_DATA, msg->knows) ||
-	    !jaco_view_count(census, "/data/"))
-		return 0;
-	return jaco_err_set(
-		err, JACO_VALIDATION_FAILED,
-		"%s runs jaco %s, which would not find the restored or moved volumes of "
-		"this cluster. Upgrade it to the version of the other nodes",
-		msg->host, msg->version);
-}
-
-static int check_version(struct raftd *raftd, struct jaco_arena *arena,
-			 const struct wire_raft_join *msg, struct jaco_err *err)
-{
-	int rc;
-
-	if (join_version_is_older(msg->version, JOIN_VERSION_OLDEST))
-		return jaco_err_set(
-			err, JACO_VALIDATION_FAILED,
-			"%s runs jaco %s, which is too old for this cluster. Install %s or newer",
-			msg->host, msg->version, JOIN_VERSION_OLDEST);
-	if (admit_check_zone(raftd, arena, msg, err) < 0 ||
-	    admit_check_variables(raftd, arena, msg, err) < 0 ||
-	    admit_check_overrides(raftd, arena, msg, err) < 0 ||
-	    admit_check_data(raftd, msg, err) < 0)
-		return jaco_err_pass(err);
-	if (jaco_feature_is_supported(JACO_FEATURE_DASHBOARD, msg->knows))
-		return 0;
-	rc = admit_has_published_route(raftd, err);
-	if (rc < 0)
-		return rc;
-	if (rc > 0)
-		return jaco_err_set(err, JACO_VALIDATION_FAILED,
-				    "%s runs jaco %s, which would unpublish the dashboard of this "
-				    "cluster. Install the version of the other nodes",
-				    msg->host, msg->version);
-	if (jaco_feature_is_supported(JACO_FEATURE_VOLUMES, msg->knows))
-		return 0;
-	rc = admit_has_newer_revision(raftd, false, arena, err);
-	if (rc < 0)
-		return rc;
-	if (rc > 0)
-		return jaco_err_set(err, JACO_VALIDATION_FAILED,
-				    "%s runs jaco %s, which would not find the restored or moved "
-				    "volumes of this cluster. Install the version of the other "
-				    "nodes",
-				    msg->host, msg->version);
-	if (jaco_feature_is_supported(JACO_FEATURE_SECRETS, msg->knows))
-		return 0;
-	rc = admit_has_newer_revision(raftd, true, arena, err);
-	return rc <= 0 ? rc
-		       : jaco_err_set(err, JACO_VALIDATION_FAILED,
-				      "%s runs jaco %s, which cannot decrypt the secrets of this "
-				      "cluster. Install the version of the other nodes",
-				      msg->host, msg->version);
-}
-
 static int check_machine(struct raftd *raftd, struct jaco_arena *arena,
 			 const struct wire_raft_join *msg, struct jaco_err *err)
 {
@@ -332,8 +171,8 @@ static int check_machine(struct raftd *raftd, struct jaco_arena *arena,
 	struct wire_node node;
 	int rc;
 
-	if (check_version(raftd, arena, msg, err) < 0)
-		return -(int)err->code;
+	if (jaco_release_check(msg->host, msg->version, msg->knows, err) < 0)
+		return jaco_err_pass(err);
 	if (skew > LINK_SKEW_MAX_MS || skew < -LINK_SKEW_MAX_MS)
 		return jaco_err_set(err, JACO_VALIDATION_FAILED,
 				    "the clock of %s is %lld s %s the cluster's: set the clocks "

@@ -102,29 +102,3 @@ int join_token_compose(const char *ca_fingerprint, const char *secret, const cha
 		return jaco_err_set(err, JACO_VALIDATION_FAILED, "peer: not an address");
 	return 0;
 }
-
-/* The number at *@at, which moves behind it and a dot; UINT64_MAX: it is none. */
-static uint64_t take_number(const char **at)
-{
-	size_t n = strspn(*at, "0123456789");
-	uint64_t number = 0;
-	char digits[10];
-
-	if (n == 0 || n >= sizeof(digits))
-		return UINT64_MAX;
-	(void)jaco_str_format(digits, sizeof(digits), "%.*s", (int)n, *at);
-	(void)jaco_str_to_u64(digits, UINT32_MAX, &number);
-	*at += n + ((*at)[n] == '.');
-	return number;
-}
-
-bool join_version_is_older(const char *version, const char *oldest)
-{
-	for (size_t i = 0; i < 3; i++) {
-		uint64_t a = take_number(&version), b = take_number(&oldest);
-
-		if (a == UINT64_MAX || a != b)
-			return a == UINT64_MAX || a < b;
-	}
-	return false;
-}

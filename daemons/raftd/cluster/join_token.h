@@ -32,10 +32,3 @@ int join_token_parse(const char *text, struct join_token *out_token, struct jaco
  * long an address. */
 int join_token_compose(const char *ca_fingerprint, const char *secret, const char *address,
 		       struct join_token *out_token, struct jaco_err *err);
-
-/* The oldest version of JACO that may join: the one whose records and messages are read here. */
-#define JOIN_VERSION_OLDEST "0.1.0"
-
-/* Is the version @version ("1.2.3", what follows a number is ignored) before @oldest?  What is no
- * version is older than any. */
-bool join_version_is_older(const char *version, const char *oldest);

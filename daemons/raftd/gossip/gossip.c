@@ -38,48 +38,6 @@ static bool is_opinion(const char *key)
 	return jaco_str_starts(key, "/obs/node/") && jaco_str_ends(key, "/liveness");
 }
 
-typedef bool skip_fn(const char *key);
-
-/* The first release refuses, with a warning each time, what it does not know. */
-static bool is_unheard_of(const char *key)
-{
-	static const char *const known[] = {"/membership", "/state",  "/firewall",
-					    "/dns",        "/ingress", "/mesh",
-					    "/engine",     "/volumes", "/pressure"};
-
-	if (!jaco_str_starts(key, "/obs/node/"))
-		return !jaco_str_starts(key, "/obs/replica/");
-	for (size_t i = 0; i < JACO_ARRAY_SIZE(known); i++)
-		if (jaco_str_ends(key, known[i]))
-			return false;
-	return true;
-}
-
-/* Members that know a few kinds more do not all say so. */
-static bool is_newer(const char *key)
-{
-	return is_unheard_of(key) &&
-	       !(jaco_str_starts(key, "/obs/node/") &&
-		 (jaco_str_ends(key, "/daemons") || jaco_str_ends(key, "/certs") ||
-		  jaco_str_ends(key, "/hooks")));
-}
-
-/* What @peer is not told, nor asked about. */
-static skip_fn *skip_for(const struct link_peer *peer)
-{
-	if (peer->takes_any)
-		return is_opinion;
-	return peer->takes_more ? is_newer : is_unheard_of;
-}
-
-/* The first release passes on that such a record is gone, never what it said. */
-static void learn_kinds(struct link_peer *peer, const struct wire_raft_record *record)
-{
-	if (JACO_HAS(record, raft_record, value) && is_unheard_of(record->key) &&
-	    !is_newer(record->key))
-		peer->takes_more = true;
-}
-
 /* --- sending --- */
 
 struct batch {
@@ -94,12 +52,11 @@ struct batch {
 static void send_to(struct link_peer *peer, const struct batch *batch)
 {
 	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
-	skip_fn *skip = skip_for(peer);
 	struct wire_raft_gossip msg = {.has = 0};
 
 	msg.records.v = jaco_arena_alloc_n(&arena, batch->n + 1, sizeof(*msg.records.v));
 	for (size_t i = 0; i < batch->n; i++)
-		if (!skip(batch->records[i].key))
+		if (!is_opinion(batch->records[i].key))
 			msg.records.v[msg.records.n++] = batch->records[i];
 	if (msg.records.n > 0)
 		link_send(peer, "raft.gossip", &wire_raft_gossip_desc, &msg);
@@ -203,8 +160,7 @@ static void send_digest(struct gossip *gossip, struct link_peer *peer, bool is_f
 	struct records_summary own[OWNERS_MAX];
 	struct wire_raft_owner owners[OWNERS_MAX];
 	struct wire_raft_digest msg = {.answer = is_answer};
-	skip_fn *skip = skip_for(peer);
-	size_t n = is_full ? records_summarise(records, skip, own, OWNERS_MAX) : 0;
+	size_t n = is_full ? records_summarise(records, is_opinion, own, OWNERS_MAX) : 0;
 
 	for (size_t i = 0; i < n; i++)
 		owners[i] = (struct wire_raft_owner){
@@ -212,7 +168,7 @@ static void send_digest(struct gossip *gossip, struct link_peer *peer, bool is_f
 	msg.owners.v = owners;
 	msg.owners.n = n;
 	if (!is_full)
-		JACO_SET(&msg, raft_digest, sum, records_sum(records, skip));
+		JACO_SET(&msg, raft_digest, sum, records_sum(records, is_opinion));
 	link_send(peer, "raft.digest", &wire_raft_digest_desc, &msg);
 }
 
@@ -221,15 +177,14 @@ void gossip_on_digest(struct gossip *gossip, struct link_peer *peer,
 {
 	struct records *records = &gossip->node->records;
 	struct records_summary own[OWNERS_MAX];
-	skip_fn *skip = skip_for(peer);
 	size_t n, sent = 0;
 
 	if (JACO_HAS(msg, raft_digest, sum)) {
-		if (msg->sum != records_sum(records, skip))
+		if (msg->sum != records_sum(records, is_opinion))
 			send_digest(gossip, peer, true, false);
 		return;
 	}
-	n = records_summarise(records, skip, own, OWNERS_MAX);
+	n = records_summarise(records, is_opinion, own, OWNERS_MAX);
 	for (size_t i = 0; i < n && sent < ANSWER_BYTES; i++)
 		if (!is_same(msg, &own[i]))
 			sent += send_records(gossip, peer, own[i].owner, 0);
@@ -322,7 +277,6 @@ void gossip_on_records(struct gossip *gossip, struct link_peer *peer,
 
 		if (!is_credible(gossip, &msg->records.v[i]))
 			continue;
-		learn_kinds(peer, &msg->records.v[i]);
 		rc = merge_one(gossip, peer, &msg->records.v[i], &err);
 		if (rc < 0)
 			JACO_LOG_FAILURE(JACO_LOG_WARNING, "observed record rejected", &err,
@@ -347,7 +301,8 @@ static uint32_t gossip_count_outages(const struct link_peer *peer)
 static bool gossip_has_news(const struct link_peer *peer)
 {
 	return llabs(peer->skew_ms - peer->published_skew_ms) > JACO_SKEW_NOTICED_MS / 2 ||
-	       gossip_count_outages(peer) != peer->published_outages;
+	       gossip_count_outages(peer) != peer->published_outages ||
+	       link_is_too_old(peer) != peer->published_too_old;
 }
 
 /* On the wall clock; 0: it is not unreachable.  The start of this process counts as hearing it. */
@@ -371,6 +326,7 @@ static void publish_opinion(struct gossip *gossip, struct link_peer *peer)
 					     .skew_ms = peer->skew_ms,
 					     .indirect = peer->is_indirect,
 					     .down = peer->is_down,
+					     .too_old = link_is_too_old(peer),
 					     .heard = gossip_last_heard(peer),
 					     .outages = gossip_count_outages(peer)};
 	struct record opinion = {.incarnation = gossip->node->records.incarnation,
@@ -392,6 +348,7 @@ static void publish_opinion(struct gossip *gossip, struct link_peer *peer)
 	peer->is_published = true;
 	peer->published_skew_ms = liveness.skew_ms;
 	peer->published_outages = liveness.outages;
+	peer->published_too_old = liveness.too_old;
 }
 
 static enum jaco_liveness judge(const struct link_peer *peer, int64_t unreachable_after)

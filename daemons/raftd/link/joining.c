@@ -8,6 +8,7 @@
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"
 #include "libjaco/io/sock.h"
+#include "libjaco/model/release.h"
 #include "libjaco/wire/tls.h"
 
 struct link_joining {
@@ -47,6 +48,8 @@ static int check(struct link_conn *conn, const struct wire_raft_hello *hello, st
 	const struct node *node = conn->link->node;
 	int64_t skew = jaco_time_skew_ms(hello->clock);
 
+	if (jaco_release_check(hello->host, hello->version, hello->knows, err) < 0)
+		return jaco_err_pass(err);
 	if (skew > LINK_SKEW_MAX_MS || skew < -LINK_SKEW_MAX_MS)
 		return jaco_err_set(err, JACO_VALIDATION_FAILED,
 				    "the clock of %s is %lld s %s this node's: set the clocks "

@@ -73,16 +73,15 @@ struct link_peer {
 	uint64_t alive;           /* its number, raised when it is doubted */
 	int64_t skew_ms;
 	struct jaco_repeat outages;
-	int64_t published_skew_ms; /* these two as in its liveness record */
+	int64_t published_skew_ms; /* these three as in its liveness record */
 	uint32_t published_outages;
+	bool published_too_old;
 	bool has_beat; /* the next three are from its last heartbeat */
 	uint64_t applied, commit;
 	uint64_t leader;
 	uint64_t incarnation;
 	struct jaco_time incarnation_at; /* when we learned it */
-	int64_t knows;   /* as node.knows, by what it said itself; -1: nothing */
-	bool takes_any;  /* observed records of any kind; else those of the first release, */
-	bool takes_more; /* and a few that it has shown to know */
+	int64_t knows;                   /* as node.knows, by what it said itself; -1: nothing */
 	char boot_id[65];
 	char version[33];
 	enum jaco_liveness liveness;
@@ -200,6 +199,9 @@ struct link_peer *link_find_id(struct link *link, uint64_t raft_id);
 /* Was anything heard of it within @ms? */
 bool link_is_heard(const struct link_peer *peer, int64_t ms);
 bool link_is_up(const struct link_peer *peer);
+
+/* Was its last hello refused, because its release does not work with this one? */
+bool link_is_too_old(const struct link_peer *peer);
 
 /* Does its machine answer nothing?  The kernel of a slow one acknowledges what it receives, and
  * that of one without raftd refuses connections. */

@@ -15,6 +15,7 @@
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"
 #include "libjaco/io/fs.h"
+#include "libjaco/model/release.h"
 
 #define RETRY_FIRST_MS  50
 #define RETRY_MAX_MS    1000
@@ -59,6 +60,11 @@ bool link_is_dark(const struct link_peer *peer)
 {
 	return !peer->is_behind && !peer->has_kernel &&
 	       (!peer->conn || peer->conn->tls.chan.is_connecting);
+}
+
+bool link_is_too_old(const struct link_peer *peer)
+{
+	return peer->knows >= 0 && jaco_release_is_too_old(peer->knows);
 }
 
 bool link_is_heard(const struct link_peer *peer, int64_t ms)
@@ -134,7 +140,7 @@ void peer_send_heartbeat(struct link_peer *peer)
 
 /* --- identity --- */
 
-int peer_check_hello(const struct link_peer *peer, const struct wire_raft_hello *hello,
+int peer_check_hello(struct link_peer *peer, const struct wire_raft_hello *hello,
 		     struct jaco_err *err)
 {
 	const struct node *node = peer->link->node;
@@ -148,7 +154,9 @@ int peer_check_hello(const struct link_peer *peer, const struct wire_raft_hello 
 				    hello->host, hello->cluster_id);
 	/* The epoch is not checked: a lagging member may not know the new one yet.  A node that
 	 * stays in an old epoch is not a member, so its certificate is already refused. */
-	return 0;
+	peer->knows = hello->knows;
+	(void)jaco_str_copy(peer->version, sizeof(peer->version), hello->version);
+	return jaco_release_check(peer->host, peer->version, hello->knows, err);
 }
 
 void peer_learn(struct link_peer *peer, const struct wire_raft_hello *hello)
@@ -157,10 +165,6 @@ void peer_learn(struct link_peer *peer, const struct wire_raft_hello *hello)
 	if (peer->incarnation != hello->incarnation)
 		peer->incarnation_at = jaco_time_now();
 	peer->incarnation = hello->incarnation;
-	peer->knows = hello->knows; /* absent, so 0, in the first release */
-	peer->takes_any = hello->any_record;
-	peer->takes_more = false;
-	(void)jaco_str_copy(peer->version, sizeof(peer->version), hello->version);
 	(void)jaco_str_copy(peer->boot_id, sizeof(peer->boot_id),
 			    hello->boot_id ? hello->boot_id : "");
 }

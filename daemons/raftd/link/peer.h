@@ -21,8 +21,8 @@ void peer_on_inbound_closed(struct link_peer *peer, const struct link_conn *conn
 /* Send a heartbeat with this node's clock and its applied and commit indexes. */
 void peer_send_heartbeat(struct link_peer *peer);
 
-/* Check that @hello has the certificate's host name and our cluster id.
- * Errors: PERMISSION_DENIED. */
-int peer_check_hello(const struct link_peer *peer, const struct wire_raft_hello *hello,
+/* Check that @hello has the certificate's host name and our cluster id, note its version, and check
+ * that too.  Errors: PERMISSION_DENIED; those of jaco_release_check(). */
+int peer_check_hello(struct link_peer *peer, const struct wire_raft_hello *hello,
 		     struct jaco_err *err);
 void peer_learn(struct link_peer *peer, const struct wire_raft_hello *hello);

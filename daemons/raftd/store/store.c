@@ -369,8 +369,9 @@ int store_propose(struct store *store, const struct txn *txn, store_done_fn *on_
 
 	if (txn_check(txn, err) < 0)
 		return -(int)err->code;
-	if (store->full[0] != '\0')
-		return jaco_err_set(err, JACO_UNAVAILABLE, "%s", store->full);
+	if (store->refusal || store->full[0] != '\0')
+		return jaco_err_set(err, JACO_UNAVAILABLE, "%s",
+				    store->refusal ? store->refusal : store->full);
 	store->packed.n = 0;
 	txn_pack(txn, &store->packed);
 	if (store->packed.n > SEGMENT_DATA_MAX)

@@ -101,6 +101,7 @@ struct store {
 	struct jaco_time snapshots_from; /* chunks before that find no room and are ignored */
 	uint64_t snapshot_received; /* bytes of the furthest transfer since the last install */
 	char full[256];            /* why writes are refused, "" when they are not */
+	const char *refusal;       /* the owner's: why no write is accepted, or NULL */
 	char doubt[256]; /* the owner's: why no snapshot may be made of this state, or "" */
 	bool is_pumping;
 	uint64_t n_commits;

@@ -23,6 +23,7 @@ static const struct {
 } daemons[] = {
 #define CONDITION(...)
 #define DAEMON(id, stops, name, effect) {name, JACO_CONDITIONS_DAEMON_##id},
+#include "libjaco/model/release.h"
 #include "libjaco/status/conditions.def"
 };
 
@@ -54,6 +55,12 @@ static bool node_check_liveness(struct jaco_conditions *list, const char *host)
 	if (!jaco_keys_find_node(list->view, host))
 		(void)jaco_conditions_item_add(list, JACO_CONDITIONS_NODE_REMOVED, host, NULL, NULL,
 					       0);
+	else if (live && live->too_old)
+		(void)jaco_conditions_item_add(
+			list, JACO_CONDITIONS_NODE_TOO_OLD, host, JACO_RELEASE_PREVIOUS,
+			jaco_arena_printf(list->arena, "it runs JACO %s, which is too old",
+					  live->version ? live->version : "of an unknown version"),
+			0);
 	else if (!live || live->state != JACO_LIVENESS_UNREACHABLE)
 		return true;
 	else if (jaco_planned_is_absent(jaco_keys_find_node(list->view, host)))

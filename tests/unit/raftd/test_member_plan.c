@@ -162,13 +162,6 @@ static void test_a_token_by_parts_and_versions(void **state)
 	assert_string_equal(token.secret, secret);
 	secret[63] = 'x';
 	assert_true(join_token_compose(ca, secret, "10.0.0.1:7001", &token, &err) < 0);
-	assert_false(join_version_is_older("0.1.0", "0.1.0"));
-	assert_false(join_version_is_older("0.1.1-rc1", "0.1.0"));
-	assert_false(join_version_is_older("1.0", "0.1.0"));
-	assert_true(join_version_is_older("0.0.99", "0.1.0"));
-	assert_true(join_version_is_older("0.1", "0.1.0"));
-	assert_true(join_version_is_older("", "0.1.0"));
-	assert_true(join_version_is_older("x", "0.1.0"));
 }
 
 static void test_a_hosts_file_says_where_a_name_is(void **state)
