@@ -12,30 +12,12 @@
 #include "cli/terminal/out.h"
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"
-#include "libjaco/rules/gate.h"
 
 #define BROWSE_NO_PATH 66 /* exit status of the script */
 #define LINE_BYTES     (1u << 20)
 #define BARE           "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789./_-"
 
 /* --- opening --- */
-
-/* An older node would ignore the path, and send the whole backup. */
-static int browse_check_version(struct cli *cli, struct jaco_err *err)
-{
-	static const char *const nodes[] = {"/node/", NULL};
-	jaco_auto(jaco_view) struct jaco_view view = {.n = 0};
-	const char *old;
-
-	if (cli_view(cli, &view, nodes, err) < 0)
-		return jaco_err_pass(err);
-	old = jaco_gate_find_old_node(&view, JACO_FEATURE_UPDATES);
-	return !old ? 0
-		    : jaco_err_set(err, JACO_UNAVAILABLE,
-				   "the version of JACO on %s cannot read single files of a "
-				   "backup. Upgrade first: jaco server upgrade",
-				   old);
-}
 
 static int browse_find_part(struct cli *cli, struct browse *browse, struct jaco_err *err)
 {
@@ -59,7 +41,7 @@ static int browse_find_part(struct cli *cli, struct browse *browse, struct jaco_
 	if (restore_read(cli, &browse->restore, err) < 0)
 		return jaco_err_pass(err);
 	if (browse->restore.backup->kind == JACO_BACKUP_VOLUME)
-		return browse_check_version(cli, err);
+		return 0;
 	return jaco_err_set(
 		err, JACO_VALIDATION_FAILED,
 		"the backup of %s is a dump, which has no files. To download it, run: "

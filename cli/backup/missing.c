@@ -460,7 +460,6 @@ static int missing_list_names(const struct jaco_view *view, void *ctx, struct ja
 	return 1;
 }
 
-/* A released script expects a conflict here, and cannot have --yes. */
 static int missing_reset(struct cli *cli, const char *deployment, const char *part,
 			 struct jaco_err *err)
 {
@@ -468,14 +467,12 @@ static int missing_reset(struct cli *cli, const char *deployment, const char *pa
 		.deployment = deployment, .kind = JACO_OPERATION_RESET, .part = part};
 	struct wire_operation record;
 
-	if (!part || (!cli_opt(cli, "yes") && !ask_is_possible(cli)))
+	if (!part)
 		return jaco_err_set(err, JACO_CONFLICT,
-				    "no data of %s%s%s is missing. To set the current data aside "
-				    "and start empty, run: jaco start %s/%s --empty%s",
-				    deployment, part ? "/" : "", part ? part : "", deployment,
-				    part ? part : "SERVICE", part ? " --yes" : "");
-	if (operation_check_version(cli, "emptying data", err) < 0 ||
-	    operation_submit(cli, &req, &record, err) < 0)
+				    "no data of %s is missing. To set the current data aside and "
+				    "start empty, run: jaco start %s/SERVICE --empty",
+				    deployment, deployment);
+	if (operation_submit(cli, &req, &record, err) < 0)
 		return jaco_err_pass(err);
 	return operation_finish(cli, &record, err);
 }

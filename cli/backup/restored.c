@@ -37,7 +37,6 @@ struct restored restored_find_last(const json_t *list, struct jaco_arena *arena)
 	return last;
 }
 
-/* An older node lists the backups instead, which have no such tag. */
 int restored_read(struct cli *cli, const char *node, const struct backup_part *part,
 		  struct restored *out, struct jaco_err *err)
 {

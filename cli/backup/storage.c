@@ -31,7 +31,6 @@
 #include "libjaco/io/proc.h"
 #include "libjaco/io/sock.h"
 #include "libjaco/model/manifest/variables/dotenv.h"
-#include "libjaco/rules/gate.h"
 #include "libjaco/rules/liveness.h"
 #include "libjaco/status/conditions/conditions.h"
 
@@ -354,7 +353,6 @@ struct setup {
 	struct wire_backup_storage storage;
 	struct wire_strs nodes; /* that are reachable */
 	bool had_storage, has_tester;
-	bool has_old_node; /* it can test only the stored settings */
 	struct jaco_signal interrupt;
 };
 
@@ -425,7 +423,6 @@ static int storage_survey(struct setup *setup, struct jaco_err *err)
 	state = jaco_keys_find_deployment(&view, DEPLOYMENT);
 	setup->had_storage = state && !state->deleting;
 	setup->has_tester = jaco_keys_find_deployment(&view, TESTER) != NULL;
-	setup->has_old_node = jaco_gate_find_old_node(&view, JACO_FEATURE_UPDATES) != NULL;
 	storage_warn_inside(cli, &view);
 	return 0;
 }
@@ -433,10 +430,9 @@ static int storage_survey(struct setup *setup, struct jaco_err *err)
 /* The first node creates the repository; every node must reach it. */
 static int storage_probe_nodes(struct setup *setup, const char *deployment, struct jaco_err *err)
 {
-	struct wire_backup_open open = {.deployment = deployment, .part = "state"};
+	struct wire_backup_open open = {
+		.deployment = deployment, .part = "state", .storage = setup->storage.env};
 
-	if (!setup->has_old_node)
-		open.storage = setup->storage.env;
 	for (size_t i = 0; i < setup->nodes.n; i++) {
 		open.node = setup->nodes.v[i];
 		open.create = i == 0;
@@ -451,25 +447,6 @@ static int storage_store(struct setup *setup, struct jaco_err *err)
 	if (cli_call(setup->cli, &wire_raftd_backup_setup, &setup->storage, NULL, err) < 0)
 		return jaco_err_pass(err);
 	return cli_call(setup->cli, &wire_raftd_deploy_apply, &state_backup, NULL, err);
-}
-
-/* With older nodes: store the settings, and revert to the previous ones if they do not work. */
-static int storage_test_stored(struct setup *setup, struct jaco_err *err)
-{
-	struct wire_backup_storage before = {.has = 0};
-	struct wire_delete delete = {.deployment = DEPLOYMENT};
-	struct cli *cli = setup->cli;
-
-	if (cli_call(cli, &wire_raftd_backup_storage, NULL, &before, err) < 0 &&
-	    err->code != JACO_PATH_NOT_FOUND)
-		return jaco_err_pass(err);
-	jaco_err_clear(err);
-	if (storage_store(setup, err) >= 0 && storage_probe_nodes(setup, DEPLOYMENT, err) >= 0)
-		return 0;
-	(void)cli_call(cli, &wire_raftd_backup_setup, &before, NULL, NULL);
-	if (before.env.n == 0)
-		(void)cli_call(cli, &wire_raftd_deploy_delete, &delete, NULL, NULL);
-	return jaco_err_pass(err);
 }
 
 static void storage_on_tester_deleted(void *ctx, const void *reply, const struct jaco_err *err)
@@ -543,11 +520,11 @@ static int storage_replace(struct setup *setup, const char *path, const char *pe
 	if (storage_check_recovery(path, &text, err) < 0 || storage_survey(setup, err) < 0 ||
 	    storage_write_recovery(pending, &text, err) < 0)
 		return jaco_err_pass(err);
-	if ((setup->has_old_node ? storage_test_stored : storage_test)(setup, err) < 0)
+	if (storage_test(setup, err) < 0)
 		return jaco_err_wrap(err, "backups are not set up"); /* the repository may exist */
 	if (storage_write_recovery(path, &text, err) < 0)
 		return jaco_err_pass(err);
-	return setup->has_old_node ? 0 : storage_store(setup, err);
+	return storage_store(setup, err);
 }
 
 static int storage_set_repository(struct cli *cli, struct jaco_err *err)

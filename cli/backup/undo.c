@@ -83,8 +83,6 @@ int undo_run(struct cli *cli, const char *ref, int64_t ms, struct wire_operation
 		rc = undo_find_part(cli, &req, err);
 	if (rc <= 0)
 		return rc;
-	if (operation_check_version(cli, "--undo without point_in_time", err) < 0)
-		return operation_hint_return(err);
 	rc = operation_submit(cli, &req, out, err);
 	if (rc < 0)
 		return rc == -JACO_PATH_NOT_FOUND ? operation_hint_return(err) : rc;

@@ -197,8 +197,7 @@ static int begin_drain(struct cli *cli, const struct wire_node_ref *req, struct 
 	return rc;
 }
 
-/* One row for each service that cannot leave @host.  An older schedd lists what a handover would
- * leave there, which differs; a confined token may not ask. */
+/* One row for each service that cannot leave @host; a confined token may not ask. */
 static struct wire_without_answer drain_list_blockers(struct cli *cli, const char *host)
 {
 	struct wire_without_query req = {.host = host, .planned = true, .drain = true};
@@ -260,9 +259,9 @@ static int drain_print_plan(struct cli *cli, const struct wire_node_ref *req, st
 	const char *host = req->host, *names, *warning;
 	struct wire_without_answer blockers;
 	struct leftover_moves moves;
-	int rc = cli_call(cli, &wire_raftd_node_drain_plan, req, &plan, err);
 
-	if ((rc < 0 && rc != -JACO_UNKNOWN_METHOD) || cli_view_report(cli, &view, err) < 0)
+	if (cli_call(cli, &wire_raftd_node_drain_plan, req, &plan, err) < 0 ||
+	    cli_view_report(cli, &view, err) < 0)
 		return jaco_err_pass(err);
 	if (!jaco_keys_find_node(&view, host))
 		return jaco_err_set(err, JACO_NODE_NOT_FOUND, "there is no node %s", host);
@@ -283,8 +282,6 @@ static int drain_print_plan(struct cli *cli, const struct wire_node_ref *req, st
 			printf("%s/%s switches to its standby on %s\n",
 			       plan.standbys.v[i].deployment, plan.standbys.v[i].service,
 			       plan.standbys.v[i].node);
-	if (rc < 0)
-		out_say(cli, "this older JACO cannot tell which standbys would take over");
 	if (plan.refusal && !req->force)
 		printf("The drain would be refused: %s\n", plan.refusal);
 	else if (!warning && !moves.n && !plan.refusal && !blockers.replicas.n)

@@ -12,7 +12,6 @@
 #include "cli/terminal/out.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
-#include "libjaco/status/legacy.h"
 
 #define FIRST_RUN_MS 40000
 
@@ -77,15 +76,9 @@ static int registry_login_command(struct cli *cli, struct wire_registry_login *r
 				    "the command prints only the password: add --username");
 	if (cli_duration(cli, "every", NULL, &req->every_ms, err) < 0)
 		return jaco_err_pass(err);
-	req->password = NULL; /* an older raftd would ignore the command and store this */
-	if (cli_call_print(cli, &wire_raftd_registry_login, req, NULL, err) < 0)
-		return jaco_legacy_needs_password(err)
-			       ? jaco_err_set(
-					 err, JACO_UNAVAILABLE,
-					 "the cluster runs an older version of JACO, which does "
-					 "not support --command. Run: jaco server upgrade")
-			       : -(int)err->code;
-	if (registry_await(cli, req, err) < 0)
+	req->password = NULL;
+	if (cli_call_print(cli, &wire_raftd_registry_login, req, NULL, err) < 0 ||
+	    registry_await(cli, req, err) < 0)
 		return -(int)err->code;
 	out_say(cli, "logged in to %s; the cluster runs the command again every %s", req->registry,
 		every ? every : "30m");

@@ -59,6 +59,9 @@ struct cli_command {
 	bool is_local; /* about this machine, never about a cluster far away */
 };
 
+/* What is known of the versions of the cluster. */
+enum cli_release { CLI_RELEASE_UNKNOWN, CLI_RELEASE_OLDER, CLI_RELEASE_FITS };
+
 struct cli {
 	const struct cli_command *commands;      /* all there are, ended by words NULL */
 	const struct cli_option *global_options; /* of all of them */
@@ -67,6 +70,7 @@ struct cli {
 	struct jaco_client client;
 	bool has_loop;
 	bool is_connected;
+	enum cli_release release;
 	bool is_chosen;            /* target.c has decided */
 	struct jaco_err refused;   /* why it could not, or why a cluster far away was not reached */
 	struct jaco_err lost;      /* why a connection ended that stood */

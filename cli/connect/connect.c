@@ -11,7 +11,7 @@
 #include "cli/terminal/out.h"
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"
-#include "libjaco/status/legacy.h"
+#include "libjaco/model/release.h"
 #include "libjaco/status/report/report.h"
 
 #define CLI_ELECTION_MS 10000
@@ -44,9 +44,17 @@ static int connect_wait_up(struct cli *cli, struct jaco_client *client, struct j
 	return -(int)err->code;
 }
 
-/* An older raftd has no such method, and records the login only for revisions. */
 static void connect_on_claimed(void *ctx, const void *out, const struct jaco_err *err)
 {
+}
+
+static void connect_on_hello(void *ctx, const void *out, const struct jaco_err *err)
+{
+	const struct wire_hello *hello = out;
+	struct cli *cli = ctx;
+
+	cli->release = hello && strverscmp(hello->version, JACO_VERSION) < 0 ? CLI_RELEASE_OLDER
+									     : CLI_RELEASE_FITS;
 }
 
 static void connect_on_state(struct jaco_client *client, bool is_up, void *ctx)
@@ -142,8 +150,11 @@ int cli_connect(struct cli *cli, struct jaco_err *err)
 		return -(int)err->code;
 	}
 	cli->is_connected = true;
-	if (connect_open_client(cli, &cli->client, err) == 0)
+	if (connect_open_client(cli, &cli->client, err) == 0) {
+		(void)jaco_client_call(&cli->client, &wire_daemon_hello, NULL, CLI_CALL_MS,
+				       connect_on_hello, cli);
 		return 0;
+	}
 	/* cache a remote error for later callers; retrying a local socket is cheap */
 	jaco_client_close(&cli->client);
 	cli->is_connected = false;
@@ -164,25 +175,18 @@ static bool call_is_retryable(struct cli *cli, const struct jaco_method *method,
 	bool is_read = method->flags & METHOD_READ;
 
 	if (rc == -JACO_NO_LEADER)
-		return is_read ||
-		       !(jaco_err_get_detail(err, "uncertain") || jaco_legacy_is_uncertain(err));
+		return is_read || !jaco_err_get_detail(err, "uncertain");
 	return rc == -JACO_UNAVAILABLE && is_read && cli->is_remote && !cli->client.is_up;
 }
 
-int cli_call(struct cli *cli, const struct jaco_method *method, const void *req, void *out_msg,
-	     struct jaco_err *err)
+static int call_with_retries(struct cli *cli, const struct jaco_method *method, const void *req,
+			     void *out_msg, struct jaco_err *err)
 {
 	struct jaco_time give_up = jaco_time_add_ms(jaco_time_now(), CLI_ELECTION_MS);
 	int64_t limit_ms = cli->is_pulling && method == &wire_raftd_deploy_apply ? CLI_PULL_MS
 										 : CLI_CALL_MS;
-	struct jaco_err unread = JACO_ERR_INIT;
 	int rc;
 
-	err = err ? err : &unread;
-	if (cli_connect(cli, err) < 0)
-		return -(int)err->code;
-	if (!out_msg)
-		out_msg = jaco_arena_alloc(&cli->arena, method->out->size);
 	/* an election takes less than a second; a write that was proposed is never retried */
 	do {
 		rc = jaco_client_sync(&cli->client, method, req, limit_ms, &cli->arena, out_msg,
@@ -197,6 +201,60 @@ int cli_call(struct cli *cli, const struct jaco_method *method, const void *req,
 			return -(int)err->code;
 	} while (jaco_time_before(jaco_time_now(), give_up));
 	return rc;
+}
+
+static int connect_check_members(struct cli *cli, struct jaco_err *err)
+{
+	struct wire_range req = {.prefix = "/node/"};
+	struct wire_ranged got;
+	struct wire_node node;
+
+	if (call_with_retries(cli, &wire_raftd_kv_range, &req, &got, &JACO_ERR_INIT) < 0)
+		return 0; /* it has no cluster, and the request of the command says so */
+	for (size_t i = 0; i < got.entries.n; i++) {
+		struct wire_bin value = got.entries.v[i].value;
+
+		if (jaco_unpack(&wire_node_desc, value.data, value.n, &cli->arena, &node, err) < 0)
+			return jaco_err_pass(err);
+		if (jaco_release_check(node.host, node.version, node.knows, err) == 0)
+			continue;
+		jaco_err_detail(err, "hint", "run jaco server upgrade with %s",
+				got.entries.n > 1 ? "that release, and then with this one"
+						  : "this release: a single server may skip that one");
+		return jaco_err_pass(err);
+	}
+	return 0;
+}
+
+/* A raftd of this release refuses members that are too old itself.  An older one may have some, or
+ * be one, and would ignore the parts of a request that it does not know. */
+static int connect_check_release(struct cli *cli, struct jaco_err *err)
+{
+	while (cli->release == CLI_RELEASE_UNKNOWN && cli->client.is_up)
+		jaco_loop_once(&cli->loop, 1000);
+	if (cli->release != CLI_RELEASE_OLDER)
+		return 0;
+	if (connect_check_members(cli, err) < 0)
+		return jaco_err_pass(err);
+	cli->release = CLI_RELEASE_FITS;
+	return 0;
+}
+
+int cli_call(struct cli *cli, const struct jaco_method *method, const void *req, void *out_msg,
+	     struct jaco_err *err)
+{
+	bool is_read = method->flags & METHOD_READ;
+	struct jaco_err unread = JACO_ERR_INIT;
+	int rc;
+
+	err = err ? err : &unread;
+	/* a read does not wait for the answer to the hello, which would cost a round trip */
+	if (cli_connect(cli, err) < 0 || (!is_read && connect_check_release(cli, err) < 0))
+		return jaco_err_pass(err);
+	if (!out_msg)
+		out_msg = jaco_arena_alloc(&cli->arena, method->out->size);
+	rc = call_with_retries(cli, method, req, out_msg, err);
+	return connect_check_release(cli, err) < 0 ? jaco_err_pass(err) : rc;
 }
 
 int cli_call_print(struct cli *cli, const struct jaco_method *method, const void *req,
@@ -263,7 +321,7 @@ int cli_stream(struct cli *cli, const struct jaco_method *method, const void *re
 	struct jaco_err unread = JACO_ERR_INIT;
 	struct stream stream = {.on_event = on_event, .ctx = ctx, .err = err ? err : &unread};
 
-	if (cli_connect(cli, stream.err) < 0)
+	if (cli_connect(cli, stream.err) < 0 || connect_check_release(cli, stream.err) < 0)
 		return jaco_err_pass(stream.err);
 	(void)jaco_client_stream(&cli->client, method, req, call_on_stream_event,
 				 call_on_stream_end, &stream);
@@ -276,23 +334,6 @@ static void view_ignore_change(struct jaco_view *view, void *ctx)
 {
 }
 
-/* Returns @prefixes without the one that @refusal names; NULL if it names none.  A cluster with an
- * older version has no such records. */
-static const char *const *view_drop_unknown(struct cli *cli, const char *const *prefixes,
-					    const struct jaco_err *refusal)
-{
-	size_t n = 0, n_kept = 0;
-	const char **kept;
-
-	while (prefixes[n])
-		n++;
-	kept = jaco_arena_alloc_n(&cli->arena, n + 1, sizeof(*kept));
-	for (size_t i = 0; i < n; i++)
-		if (!jaco_legacy_refuses_prefix(refusal, prefixes[i]))
-			kept[n_kept++] = prefixes[i];
-	return n_kept > 0 && n_kept < n ? kept : NULL;
-}
-
 int cli_view_routes_of(struct cli *cli, struct jaco_view *view, const char *const *prefixes,
 		       const char *routes_of, struct jaco_err *err)
 {
@@ -303,26 +344,20 @@ int cli_view_routes_of(struct cli *cli, struct jaco_view *view, const char *cons
 	/* A view would wait for a cluster to exist; this call fails at once if there is none. */
 	if (cli_get(cli, "/cluster/meta", false, NULL, err) < 0)
 		return -(int)err->code;
-	while (prefixes) {
-		jaco_err_clear(err);
-		jaco_view_open(view, &cli->loop, &cli->client, prefixes, 20, NULL,
-			       view_ignore_change, NULL);
-		view->routes_of = routes_of;
-		while (!view->is_current && cli->client.is_up && view->refused.code == JACO_OK &&
-		       jaco_time_before(jaco_loop_now(&cli->loop), deadline))
-			jaco_loop_once(&cli->loop, 1000);
-		if (view->is_current)
-			return 0;
-		if (cli->client.is_up && view->refused.code == JACO_OK) {
-			jaco_view_close(view);
-			return jaco_err_set(err, JACO_TIMEOUT,
-					    "this node did not send the cluster's state in time. "
-					    "Run: jaco cluster status");
-		}
-		*err = view->refused;
-		jaco_view_close(view);
-		prefixes = view_drop_unknown(cli, prefixes, err);
-	}
+	jaco_view_open(view, &cli->loop, &cli->client, prefixes, 20, NULL, view_ignore_change, NULL);
+	view->routes_of = routes_of;
+	while (!view->is_current && cli->client.is_up && view->refused.code == JACO_OK &&
+	       jaco_time_before(jaco_loop_now(&cli->loop), deadline))
+		jaco_loop_once(&cli->loop, 1000);
+	jaco_err_clear(err);
+	if (view->is_current)
+		return 0;
+	*err = view->refused;
+	jaco_view_close(view);
+	if (cli->client.is_up && err->code == JACO_OK)
+		return jaco_err_set(err, JACO_TIMEOUT,
+				    "this node did not send the cluster's state in time. Run: jaco "
+				    "cluster status");
 	return err->code != JACO_OK ? -(int)err->code : cli_lost(cli, err);
 }
 

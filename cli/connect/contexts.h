@@ -8,7 +8,7 @@
 
 #define CONTEXTS_MAX         64
 #define CONTEXT_SERVERS_MAX  JACO_NODES_MAX
-#define CONTEXT_LINE_SERVERS 16 /* older versions import no more */
+#define CONTEXT_LINE_SERVERS 16 /* so that the line stays short */
 #define CONTEXT_NAME_MAX     63
 #define CONTEXT_STRING_MAX   8192
 #define CONTEXT_LOCAL        "local" /* the control socket; no context may be called so */

@@ -24,7 +24,6 @@
 #include "libjaco/base/time.h"
 #include "libjaco/io/proc.h"
 #include "libjaco/io/sock.h"
-#include "libjaco/status/legacy.h"
 
 /* Between searches for a host; servers may ban a client whose logins keep failing. */
 #define PAUSE_MIN_MS 1000
@@ -224,13 +223,6 @@ static const char *dial_choose_host(const char *const *hosts, size_t n, struct j
 	}
 	if (dial_lacks_password(err)) {
 		ssh_refuse_sudo(err);
-		return NULL;
-	}
-	if (jaco_legacy_lacks_dial(err)) {
-		jaco_err_set(err, JACO_UNAVAILABLE,
-			     "the servers run an older version of JACO, which does not work over "
-			     "SSH");
-		jaco_err_detail(err, "hint", "run: jaco server upgrade");
 		return NULL;
 	}
 	if (err->code == JACO_INTERNAL)

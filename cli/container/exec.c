@@ -289,18 +289,12 @@ static int exec_pick(struct exec *exec, struct jaco_err *err)
 	return 0;
 }
 
-/* An older node ignores the service in the request, and looks for the replica "-". */
 static int exec_explain_failure(const struct exec *exec, struct jaco_err *err)
 {
 	const struct wire_exec_open *open = &exec->open;
 
 	if (!open->service || exec->is_started)
 		return jaco_err_pass(err);
-	if (err->code == JACO_REPLICA_NOT_FOUND)
-		jaco_err_set(
-			err, JACO_REPLICA_NOT_FOUND,
-			"it has no replica, and a node runs an older version of JACO that needs "
-			"one. Start the service, or upgrade the cluster");
 	return jaco_err_wrap(err, "cannot run a command in %s/%s", open->deployment, open->service);
 }
 

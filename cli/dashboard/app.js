@@ -18,7 +18,7 @@ import { explain, post } from "./run.js";
 import { tokens } from "./tokens.js";
 import { duration } from "./words.js";
 
-const FIRST_MS = 25000; // for the first event; an older server sends one every ten seconds
+const FIRST_MS = 25000; // for the first event
 const SILENT_MS = 8000; // "beat" comes every two
 const RETRY_MS = 2000;
 
@@ -101,8 +101,7 @@ function setLink(next) {
 function takeState(next) {
   state = next;
   Object.assign(model, state);
-  // An older server sends status.replicas itself.
-  if (state.replicas) model.status = { ...state.status, replicas: Object.values(state.replicas).flat() };
+  model.status = { ...state.status, replicas: Object.values(state.replicas).flat() };
   for (const [name, draft] of drafts) if (draft.revision && !findDeployment(name)) drafts.delete(name);
   setLink(state.is_current === false ? "cluster" : "up");
   redraw();
@@ -136,7 +135,7 @@ function follow() {
   }
   drawVerdict();
   after(patience = FIRST_MS, lose);
-  news = new EventSource("news?patches=2");
+  news = new EventSource("news");
   news.onerror = lose;
   on("state", takeState);
   on("state-patch", (patch) => takeState(patched(state, patch)));
@@ -145,7 +144,6 @@ function follow() {
     patience = SILENT_MS;
   });
   on("load", (load) => {
-    if (!("is_current" in state)) setLink(load.is_up ? "up" : "cluster"); // an older server
     model.certs = load.certs?.items || [];
     redraw();
   });

@@ -218,10 +218,7 @@ static void load_on_end(void *ctx, const void *out, const struct jaco_err *err)
 	struct load_request *request = ctx;
 
 	request->pending = NULL;
-	if (err && err->code == JACO_UNKNOWN_METHOD)
-		load_reply(request, "this version of JACO keeps no history. Upgrade the cluster");
-	else
-		load_reply(request, err ? err->text : NULL);
+	load_reply(request, err ? err->text : NULL);
 }
 
 static void load_on_deadline(struct jaco_timer *timer, void *ctx)

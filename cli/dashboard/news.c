@@ -19,7 +19,6 @@ struct news_stream {
 	TAILQ_ENTRY(news_stream) link;
 	struct news *news;
 	struct jaco_httpd_call *http;
-	bool takes_patches;
 	bool is_current; /* it was sent news->state */
 };
 
@@ -56,13 +55,6 @@ static void news_send_state(struct news_stream *stream, const char *name, const 
 	news_send_event(stream, name, jaco_buf_str(&text));
 }
 
-static void news_send_whole(struct news_stream *stream, json_t *state)
-{
-	json_auto_t *whole = stream->takes_patches ? json_incref(state) : state_flatten(state);
-
-	news_send_state(stream, "state", whole);
-}
-
 /* Rebuild the state, and send each page what it lacks. */
 static void news_update_state(struct news *news)
 {
@@ -75,8 +67,8 @@ static void news_update_state(struct news *news)
 	json_object_set_new(state, "is_current", json_boolean(news->is_current));
 	patch = patch_make(news->state, state);
 	TAILQ_FOREACH(stream, &news->streams, link) {
-		if (!stream->is_current || (patch && !stream->takes_patches))
-			news_send_whole(stream, state);
+		if (!stream->is_current)
+			news_send_state(stream, "state", state);
 		else if (patch)
 			news_send_state(stream, "state-patch", patch);
 	}
@@ -217,7 +209,6 @@ void news_stream(struct news *news, struct jaco_httpd_call *http, const char *fi
 
 	stream->news = news;
 	stream->http = http;
-	stream->takes_patches = jaco_str_eq(jaco_httpd_query(http), "patches=2");
 	jaco_timer_arm(&news->tick, 0);
 	jaco_timer_arm(&news->beat, 0);
 	TAILQ_INSERT_TAIL(&news->streams, stream, link);
@@ -234,21 +225,9 @@ static void news_release(struct news *news)
 	jaco_doubts_fini(&news->doubts);
 }
 
-/* An older cluster does not report the rights.  It still enforces them. */
-static int news_read_caller(struct news *news, struct cli *cli, struct jaco_err *err)
-{
-	int rc = cli_call(cli, &wire_raftd_token_self, NULL, &news->caller, err);
-
-	if (rc != -JACO_UNKNOWN_METHOD)
-		return rc;
-	jaco_err_clear(err);
-	news->caller = (struct wire_caller){.identity = "", .allow_privileged = true};
-	return 0;
-}
-
 int news_open(struct news *news, struct cli *cli, struct jaco_err *err)
 {
-	int rc = news_read_caller(news, cli, err);
+	int rc = cli_call(cli, &wire_raftd_token_self, NULL, &news->caller, err);
 
 	if (rc < 0)
 		return rc;

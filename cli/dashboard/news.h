@@ -44,9 +44,8 @@ void news_check_connection(struct news *news);
  *
  *   state   on every change: that of state.h, and is_current
  *   beat    every two seconds: age_ms, the time since the state was known to be current
- *   load    every ten seconds: the certificates, and is_current as is_up
+ *   load    every ten seconds: the certificates
  *
- * With the query "patches=2", changes after the first state are sent as "state-patch" (patch.h).
- * Any other is from a page of an older version that is still open, and gets state_flatten().
+ * Changes after the first state are sent as "state-patch" (patch.h).
  * @fields: complete response header lines. */
 void news_stream(struct news *news, struct jaco_httpd_call *http, const char *fields);

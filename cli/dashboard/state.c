@@ -250,17 +250,3 @@ json_t *state_make(const struct jaco_view *view, const struct wire_cluster_info 
 			 state_rollouts(view, &facts), "services",
 			 state_services(view, &facts, &arena));
 }
-
-json_t *state_flatten(json_t *state)
-{
-	json_t *out = json_copy(state), *status = json_copy(json_object_get(state, "status"));
-	json_t *all = json_array(), *rows;
-	const char *deployment;
-
-	json_object_foreach(json_object_get(state, "replicas"), deployment, rows)
-		json_array_extend(all, rows);
-	json_object_set_new(status, "replicas", all);
-	json_object_set_new(out, "status", status);
-	json_object_del(out, "replicas");
-	return out;
-}

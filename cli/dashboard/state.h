@@ -27,6 +27,3 @@ void calm_fini(struct calm *calm);
  * them.  @view must have the prefixes of report.h.  It reads and extends @calm. */
 json_t *state_make(const struct jaco_view *view, const struct wire_cluster_info *cluster,
 		   const struct wire_caller *caller, struct calm *calm);
-
-/* Returns a new reference to @state as older pages expect it: all replicas in status.replicas. */
-json_t *state_flatten(json_t *state);

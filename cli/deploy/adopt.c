@@ -124,10 +124,9 @@ void adopt_print_leftovers(struct cli *cli, const struct jaco_manifest *manifest
 	jaco_auto(jaco_view) struct jaco_view view = {.n = 0};
 	struct wire_caller caller;
 
-	if (adoption->n_empty == 0 || cli_view_report(cli, &view, NULL) < 0)
+	if (adoption->n_empty == 0 || cli_view_report(cli, &view, NULL) < 0 ||
+	    cli_call(cli, &wire_raftd_token_self, NULL, &caller, NULL) < 0)
 		return;
-	if (cli_call(cli, &wire_raftd_token_self, NULL, &caller, NULL) < 0)
-		caller = (struct wire_caller){.identity = ""}; /* an older cluster does not tell */
 	for (size_t i = 0; i < adoption->n_empty; i++)
 		if (!wire_dict_get(&req->volumes, adoption->empty[i].name))
 			leftover_print(cli, &view, &adoption->seen, manifest, &adoption->empty[i],

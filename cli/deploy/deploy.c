@@ -29,7 +29,6 @@
 #include "cli/follow/revision.h"
 #include "cli/follow/traffic.h"
 #include "cli/follow/wait.h"
-#include "libjaco/rules/gate.h"
 #include "libjaco/model/recipe/initial.h"
 
 #define EXIT_CHANGES 10
@@ -126,27 +125,14 @@ static void deploy_set_files(struct cli *cli, const struct jaco_resolved *resolv
 	mounted_list_sources(cli, resolved, req);
 }
 
-/* An older raftd would ignore --pull, and apply the files. */
-static int deploy_announce_pull(struct cli *cli, const struct wire_apply *req,
-				const struct jaco_manifest *manifest, struct jaco_err *err)
+static void deploy_announce_pull(struct cli *cli, const struct wire_apply *req,
+				 const struct jaco_manifest *manifest)
 {
-	static const char *const nodes[] = {"/node/", NULL};
-	jaco_auto(jaco_view) struct jaco_view view = {.n = 0};
-	const char *old;
-
-	if (req->pull && deployment_view_load(cli, &view, nodes, NULL, err) < 0)
-		return jaco_err_pass(err);
-	old = jaco_gate_find_old_node(&view, JACO_FEATURE_PINS);
-	if (old)
-		return jaco_err_set(err, JACO_VALIDATION_FAILED,
-				    "%s runs an older version of JACO. Upgrade it to use --pull",
-				    old);
 	cli->is_pulling = req->pull;
 	for (size_t i = 0; i < manifest->n_services; i++)
 		cli->is_pulling |= manifest->services[i].pull_policy == JACO_PULL_ALWAYS;
 	if (cli->is_pulling)
 		out_say(cli, "%s: pulling images", manifest->deployment);
-	return 0;
 }
 
 /* A directory that was adopted before a deletion has another path, so the files are read again. */
@@ -189,8 +175,7 @@ static int deploy_answer(struct cli *cli, struct deploy_request *request,
 static bool deploy_answers_first(struct cli *cli, const struct deploy_request *request,
 				 const struct jaco_manifest *manifest, bool dry_run)
 {
-	bool may_answer = request->adopt.is_accepted ||
-			  (!dry_run && (cli->is_tty || questions_need_plan(cli)));
+	bool may_answer = request->adopt.is_accepted || (!dry_run && cli->is_tty);
 
 	return may_answer && !request->adopt.is_declined &&
 	       mounted_deployed(cli, manifest->deployment);
@@ -227,8 +212,8 @@ static int apply(struct cli *cli, struct deploy_request *request, struct traffic
 	deploy_set_files(cli, &resolved, &req);
 	req.provenance =
 		dry_run ? provenance_find_login(cli) : provenance_find(cli, &request->files);
-	if (deploy_announce_pull(cli, &req, resolved.manifest, err) < 0 ||
-	    mounted_check_deployed(cli, resolved.manifest, !dry_run, err) < 0 ||
+	deploy_announce_pull(cli, &req, resolved.manifest);
+	if (mounted_check_deployed(cli, resolved.manifest, !dry_run, err) < 0 ||
 	    pushed_check_nodes(cli, resolved.manifest, err) < 0 ||
 	    adopt_offer(cli, resolved.manifest, &req, request->adopt, &adoption, err) < 0)
 		return -(int)err->code;

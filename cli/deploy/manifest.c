@@ -31,7 +31,6 @@
 #include "libjaco/model/manifest/yaml/read.h"
 #include "libjaco/model/manifest/yaml/yaml.h"
 #include "libjaco/wire/finding.h"
-#include "libjaco/rules/gate.h"
 #include "libjaco/wire/fits.h"
 #include "libjaco/wire/print.h"
 
@@ -138,37 +137,14 @@ static int list(void *ctx, const char *path, struct jaco_arena *arena,
 	return entry ? -1 : 0;
 }
 
-static bool manifest_has_parcels(const struct jaco_manifest *manifest)
-{
-	for (size_t i = 0; manifest && i < manifest->n_services; i++)
-		for (size_t k = 0; k < manifest->services[i].n_mounts; k++) {
-			const struct jaco_mount *mount = &manifest->services[i].mounts[k];
-
-			if (mount->is_sent || (mount->directory && mount->directory->seed))
-				return true;
-		}
-	return false;
-}
-
-/* While a member is too old to receive files, their mounts stay paths of the node. */
 static int manifest_pack(void *ctx, const struct jaco_parcel *parcel, struct jaco_packed *out,
 			 struct jaco_err *err)
 {
 	struct cli *cli = ctx;
-	const struct jaco_manifest *deployed = mounted_deployed(cli, parcel->deployment);
-	const char *old = manifest_has_parcels(deployed) ? NULL : mounted_find_old_node(cli);
-	struct jaco_err ignored = JACO_ERR_INIT;
-	int rc = 0;
+	int rc = bundle_pack(cli, (enum bundle_mode)cli->bundle_mode,
+			     mounted_deployed(cli, parcel->deployment), parcel, out, err);
 
-	if (old)
-		(void)bundle_pack(cli, BUNDLE_CHECK, deployed, parcel, out, &ignored);
-	else
-		rc = bundle_pack(cli, (enum bundle_mode)cli->bundle_mode, deployed, parcel, out,
-				 err);
-	if (old && !out->obstacle)
-		out->obstacle =
-			jaco_arena_printf(&cli->arena, "%s runs an older version of JACO", old);
-	if (!old && parcel->is_seed && out->obstacle && mounted_find_own_node(cli))
+	if (parcel->is_seed && out->obstacle && mounted_find_own_node(cli))
 		out->obstacle = ""; /* the service stays on this node, which has the files */
 	return rc;
 }
@@ -326,15 +302,6 @@ static size_t count_nodes(struct cli *cli)
 	return target_choose(cli, NULL) == 0 && !cli->is_remote ? mounted_count_servers(cli) : 0;
 }
 
-static bool manifest_cluster_derives(void *ctx)
-{
-	const char *const nodes[] = {jaco_keys_node(&((struct cli *)ctx)->arena, ""), NULL};
-	jaco_auto(jaco_view) struct jaco_view view = {.n = 0};
-
-	return cli_view(ctx, &view, nodes, &JACO_ERR_INIT) == 0 && view.n > 0 &&
-	       !jaco_gate_find_old_node(&view, JACO_FEATURE_DERIVE);
-}
-
 static bool manifest_cluster_protects(void *ctx)
 {
 	struct cli *cli = ctx;
@@ -342,7 +309,7 @@ static bool manifest_cluster_protects(void *ctx)
 
 	(void)cli_get(cli, jaco_keys_cluster_protect(&cli->arena, ""), false, &setting,
 		      &JACO_ERR_INIT);
-	return setting.all && manifest_cluster_derives(cli);
+	return setting.all;
 }
 
 /* HEAD of the Git checkout that contains jaco.yaml; NULL if there is none. */
@@ -396,7 +363,7 @@ int manifest_resolve(struct cli *cli, const struct manifest_request *request,
 									  : NULL,
 		.count_servers = mounted_count_servers,
 		.is_shared = mounted_is_shared,
-		.is_derived_later = request->is_for_cluster ? manifest_cluster_derives : NULL,
+		.is_derived_later = request->is_for_cluster,
 		.protects_all = request->is_for_cluster ? manifest_cluster_protects : NULL,
 		.is_node_file = mounted_is_file,
 		.find_holders = mounted_find_holders,

@@ -15,7 +15,6 @@
 #include "libjaco/io/proc.h"
 #include "libjaco/io/sock.h"
 #include "libjaco/model/manifest/data/sources.h"
-#include "libjaco/rules/gate.h"
 
 #define SOURCES_MAX   256 /* def/raftd.def */
 #define SOURCES_BYTES (32u << 10)
@@ -77,18 +76,6 @@ int mounted_check_deployed(struct cli *cli, const struct jaco_manifest *manifest
 			    manifest->deployment,
 			    manifest->n_directories ? manifest->directories[0].source
 						    : manifest->paths[0].source);
-}
-
-const char *mounted_find_old_node(struct cli *cli)
-{
-	static const char *const prefixes[] = {"/node/", NULL};
-	jaco_auto(jaco_view) struct jaco_view view = {.n = 0};
-	const char *old;
-
-	if (!cli->is_connected || cli_view(cli, &view, prefixes, NULL) < 0)
-		return NULL;
-	old = jaco_gate_find_old_node(&view, JACO_FEATURE_DIRECTORIES);
-	return old ? jaco_arena_strdup(&cli->arena, old) : NULL;
 }
 
 const char *mounted_find_own_node(struct cli *cli)

@@ -15,9 +15,6 @@ int mounted_check_deployed(struct cli *cli, const struct jaco_manifest *manifest
 /* The warnings about the deployed files, which an earlier apply has printed. */
 struct jaco_findings mounted_deployed_warnings(struct cli *cli, const char *deployment);
 
-/* A member that cannot receive directories; NULL if there is none, or if that is unknown. */
-const char *mounted_find_old_node(struct cli *cli);
-
 /* The node that this command runs on; NULL for a remote cluster, or without one. */
 const char *mounted_find_own_node(struct cli *cli);
 

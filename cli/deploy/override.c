@@ -31,14 +31,8 @@ static int override_send(struct cli *cli, const char *name, const char *value,
 		wire_dict_add(&req.set, name, value, &cli->arena);
 	else
 		wire_strs_add(&req.unset, name, &cli->arena);
-	if (cli_call(cli, &wire_raftd_env_set, &req, &got, err) < 0) {
-		/* an older raftd takes it for a variable */
-		if (strstr(err->text, name))
-			return jaco_err_set(err, JACO_UNAVAILABLE,
-					    "the server runs an older version of JACO. Run: jaco "
-					    "server upgrade");
+	if (cli_call(cli, &wire_raftd_env_set, &req, &got, err) < 0)
 		return jaco_err_pass(err);
-	}
 	(void)out_message(cli, &wire_changed_desc,
 			  &(struct wire_changed){.revision = got.store_revision});
 	return deployment_view_load(cli, view, prefixes, req.deployment, err);

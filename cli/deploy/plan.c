@@ -167,10 +167,10 @@ bool plan_changes_protection(const struct wire_applied *got)
 	return false;
 }
 
-/* The plan is empty, but the files differ, if only in a comment.  An older raftd does not tell. */
+/* The plan is empty, but the files differ, if only in a comment. */
 static bool plan_is_only_edited(const struct wire_applied *got)
 {
-	return !got->changed && JACO_HAS(got, applied, same) && !got->same;
+	return !got->changed && !got->same;
 }
 
 const char *plan_describe(const struct wire_applied *got)

@@ -10,35 +10,8 @@
 #include "cli/deploy/pushed.h"
 #include "cli/terminal/out.h"
 #include "libjaco/base/str.h"
-#include "libjaco/base/version.h"
 
-bool questions_need_plan(struct cli *cli)
-{
-	const struct wire_cluster_info *info = cli_cluster(cli, NULL);
-
-	return !info || !jaco_str_eq(info->version, jaco_version);
-}
-
-/* An older raftd has only listed the data. */
-static void questions_complete(struct cli *cli, const struct jaco_manifest *manifest,
-			       struct wire_applied *plan)
-{
-	struct jaco_left left;
-
-	if (plan->questions.n > 0 || !plan->dry_run || cli_opt(cli, "no-adopt"))
-		return;
-	plan->questions.v = NULL;
-	for (size_t i = 0; i < plan->left.n; i++)
-		if (jaco_left_read(manifest, &plan->left.v[i], &left))
-			*JACO_ARENA_APPEND(&cli->arena, plan->questions.v, plan->questions.n) =
-				(struct wire_question){
-					.id = "",
-					.text = jaco_left_describe(&left, "would", &cli->arena),
-					.open = true,
-					.left = &plan->left.v[i]};
-}
-
-/* jaco diff lacks the options, and the hook of an earlier version passes on no answer. */
+/* jaco diff lacks the options.  A hook that an earlier release has written passes on no answer. */
 static const char *questions_advise(struct cli *cli, const struct jaco_manifest *manifest,
 				    const struct wire_question *question, bool dry_run)
 {
@@ -69,7 +42,6 @@ static void questions_print(struct cli *cli, const char *text)
 
 void questions_warn(struct cli *cli, const struct jaco_manifest *manifest, struct wire_applied got)
 {
-	questions_complete(cli, manifest, &got);
 	for (size_t i = 0; i < got.questions.n; i++) {
 		const struct wire_question *one = &got.questions.v[i];
 		const char *text = one->text;
@@ -124,7 +96,6 @@ int questions_answer(struct cli *cli, struct deploy_request *request,
 {
 	bool has_failed = false, has_new_paths = false;
 
-	questions_complete(cli, manifest, &plan);
 	for (size_t i = 0; i < plan.questions.n; i++) {
 		const struct wire_question *one = &plan.questions.v[i];
 		enum answer answer = ANSWER_NONE;

@@ -5,9 +5,6 @@
 
 #include "cli/deploy/deploy.h"
 
-/* May raftd be older?  It would not ask, but only list in its plan what is left. */
-bool questions_need_plan(struct cli *cli);
-
 /* Answer the questions of @plan in @req, by request->adopt or at the terminal.  A dry run leaves
  * them open.  Returns 1 if the files must be read again, else 0.
  * Errors: VALIDATION_FAILED - nobody has answered. */

@@ -31,7 +31,6 @@ static const char *rollback_name_commit(struct cli *cli, const struct wire_appli
 	return commit ? jaco_arena_printf(&cli->arena, " (commit %s)", commit) : "";
 }
 
-/* The cluster chose the revision; one of an older version does not tell which. */
 static const char *rollback_print_choice(struct cli *cli, const struct wire_applied *got)
 {
 	const struct wire_rolled_back *to = got->rolled_back;

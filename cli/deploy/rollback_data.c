@@ -21,10 +21,6 @@ static int rollback_data_call(struct cli *cli, struct wire_rollback_data *req,
 			      struct wire_rollback_plan *out, struct jaco_err *err)
 {
 	while (cli_call(cli, &wire_raftd_deploy_rollback_data, req, out, err) < 0) {
-		if (err->code == JACO_UNKNOWN_METHOD)
-			return jaco_err_set(err, JACO_UNAVAILABLE,
-					    "the cluster runs an older version of JACO. Run: jaco "
-					    "server upgrade");
 		if (upgrade_is_question(err))
 			jaco_err_detail(err, "hint",
 					"take back that major upgrade first: run the same command "

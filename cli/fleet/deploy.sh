@@ -40,14 +40,14 @@ check_earlier_name() {
 }
 
 # The cluster keeps the env file, which is here as env.push only during a push.  Earlier versions kept it as env, which
-# moves to the cluster once all members can store it.  $@: sudo, if that is needed.
+# moves to the cluster with the next push.  $@: sudo, if that is needed.
 fetch_env() {
 	set -- "$@" env JACO_REPOSITORY="$repository" jaco env
 	rm -f env.push
 	if [ -e env ]; then
 		cp -p env env.push
 		! "$@" set "$name" --env-file env --no-wait >/dev/null 2>&1 || rm env
-	elif jaco help | grep -q 'env export'; then
+	else
 		(umask 077; "$@" export "$name" >env.push) || die "Cannot read the variables of $name from the cluster."
 		[ -s env.push ] || rm env.push
 	fi

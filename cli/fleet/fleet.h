@@ -53,7 +53,7 @@ void fleet_add(struct cli *cli, struct fleet *fleet, const char *host,
 	       const struct member_node *node);
 void fleet_drop(struct fleet *fleet, size_t i);
 
-/* Tell the cluster that @host is the SSH address of that server.  Older versions keep none. */
+/* Tell the cluster that @host is the SSH address of that server. */
 void fleet_publish(struct cli *cli, const char *host);
 
 /* Save the context, merging concurrent changes; a context without servers is deleted. */

@@ -25,7 +25,6 @@
 /* Of --env-file. */
 struct git_env {
 	struct jaco_buf text; /* without data: there is none */
-	bool is_stored;       /* in the cluster; else in the repository, until the cluster can */
 	bool has_replaced;    /* values of jaco env set */
 };
 
@@ -50,8 +49,6 @@ static const char *git_server(const struct fanout_host *members, int n, const ch
 	return NULL;
 }
 
-#define SUPPORTS_HOOKS "jaco apply --help | grep -q -e --name"
-
 /* A new machine updates its package lists on its own, and apt-get does not wait for that lock. */
 static const char install_script[] =
 	"get() { if command -v apt-get; then DEBIAN_FRONTEND=noninteractive apt-get install -y -q "
@@ -68,14 +65,8 @@ static int git_prepare_server(struct cli *cli, const char *host, struct jaco_err
 {
 	jaco_auto(jaco_buf) struct jaco_buf output = JACO_BUF_INIT;
 
-	if (ssh_run(host, SUPPORTS_HOOKS " || echo old; command -v git >/dev/null || echo missing",
-		    -1, &output, err) < 0)
+	if (ssh_run(host, "command -v git >/dev/null || echo missing", -1, &output, err) < 0)
 		return -(int)err->code;
-	if (strstr(jaco_buf_str(&output), "old")) {
-		jaco_err_set(err, JACO_VALIDATION_FAILED, "it runs an older version of JACO");
-		jaco_err_detail(err, "hint", "run: jaco server upgrade");
-		return -JACO_VALIDATION_FAILED;
-	}
 	if (sudo_was_asked(host)) {
 		jaco_err_set(err, JACO_PERMISSION_DENIED,
 			     "a push deploys as root, and cannot ask for sudo's password");
@@ -121,9 +112,7 @@ static void git_write_script(struct jaco_buf *script, const char *name, const st
 			"[ -e %s/HEAD ] || git init -q --bare -b main %s; cd %s\n",
 			name, name, name);
 	if (env->text.data)
-		jaco_buf_add_str(script, env->is_stored
-						 ? "rm -f env\n"
-						 : "cat >env.new; sync env.new; mv env.new env\n");
+		jaco_buf_add_str(script, "rm -f env\n"); /* of an earlier release */
 	jaco_buf_add_str(script, "find . \\( -path './tree/*' -o -path './files/*' \\) -prune -o "
 				 "-exec chown -h \"${SUDO_USER:-root}\" {} +\n");
 	git_write_hooks(script);
@@ -134,8 +123,8 @@ int git_upgrade_hooks(const char *host, struct jaco_err *err)
 	jaco_auto(jaco_buf) struct jaco_buf script = JACO_BUF_INIT, output = JACO_BUF_INIT;
 
 	jaco_buf_add_str(&script, "set -e; for d in " REPOSITORIES "*/; do\n"
-				  "grep -qs 'jaco server git' \"$d/hooks/pre-receive\" && "
-				  SUPPORTS_HOOKS " || continue\ncd \"$d\"\n");
+				  "grep -qs 'jaco server git' \"$d/hooks/pre-receive\" || continue\n"
+				  "cd \"$d\"\n");
 	git_write_hooks(&script);
 	jaco_buf_add_str(&script, "\necho found; done");
 	if (ssh_run(host, jaco_buf_str(&script), -1, &output, err) < 0)
@@ -175,22 +164,23 @@ static const char env_script[] =
 	"done; printf wait";
 
 /* The file is the later word on its variables, so their values from jaco env set go. */
-static void git_store_env(struct cli *cli, const char *name, struct git_env *env)
+static int git_store_env(struct cli *cli, const char *name, struct git_env *env,
+			 struct jaco_err *err)
 {
 	jaco_auto(jaco_vars) struct jaco_vars vars = JACO_VARS_INIT(&cli->arena);
 	struct wire_env_set req = {.deployment = name, .pushed = {env->text.data, env->text.n}};
 	struct wire_variables before;
 
 	if (cli_call(cli, &wire_raftd_env_get, &(struct wire_deployment_ref){.deployment = name},
-		     &before, NULL) < 0)
-		return;
+		     &before, err) < 0)
+		return jaco_err_pass(err);
 	(void)jaco_dotenv_parse(".env", env->text.data, env->text.n, &vars, &JACO_ERR_INIT);
 	for (size_t i = 0; i < before.list.n; i++)
 		if (before.list.v[i].origin == JACO_ORIGIN_SET &&
 		    jaco_vars_get(&vars, before.list.v[i].name))
 			wire_strs_add(&req.unset, before.list.v[i].name, &cli->arena);
-	env->is_stored = cli_call(cli, &wire_raftd_env_set, &req, NULL, NULL) >= 0;
-	env->has_replaced = env->is_stored && req.unset.n > 0;
+	env->has_replaced = req.unset.n > 0;
+	return cli_call(cli, &wire_raftd_env_set, &req, NULL, err);
 }
 
 /* Run @script with the text of @env as its input. */
@@ -294,14 +284,14 @@ int server_git(struct cli *cli, struct jaco_err *err)
 	if (n < 0)
 		return n;
 	host = git_server(members, n, name, err);
-	if (!host)
+	if (!host || !cli_cluster(cli, err)) /* which refuses a cluster too old for the hooks */
 		return -(int)err->code;
 	if (git_prepare_server(cli, host, err) < 0)
 		return jaco_err_wrap(err, "%s", host);
-	if (path)
-		git_store_env(cli, name, &env);
+	if (path && git_store_env(cli, name, &env, err) < 0)
+		return jaco_err_wrap(err, "cannot store the variables");
 	git_write_script(&script, name, &env);
-	if (git_run(host, &script, &env, &output, err) < 0)
+	if (ssh_run(host, jaco_buf_str(&script), -1, &output, err) < 0)
 		return jaco_err_wrap(err, "%s", host);
 	git_print_remote(host, name);
 	n = path ? git_deploy_env(cli, host, name, &env, err) : 0;

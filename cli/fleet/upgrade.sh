@@ -199,7 +199,6 @@ restore_previous() {
 	restart_skipped "$new_pids" && await_health
 }
 
-# Earlier versions do not have this method.
 audit() {
 	ask rpc node.software "{\"type\": \"$1\", \"from\": \"$installed\", \"to\": \"$version\"}" >/dev/null
 }

@@ -45,7 +45,7 @@ static void await_pause(struct await *await, int64_t ms)
 }
 
 /* The view outlives its connection, since a new one would lack what a restarted raftd has not heard
- * again: a replica would seem to be gone.  But only a new one adapts to an older raftd. */
+ * again: a replica would seem to be gone. */
 static int await_subscribe(struct await *await, struct jaco_err *err)
 {
 	struct cli *cli = await->cli;

@@ -18,7 +18,7 @@ bool rebuilt_is_pending(const struct jaco_view *view, const struct wire_deployme
 	const struct wire_obs_gen *now = gen ? jaco_view_seen(view, replica->id, gen) : NULL;
 
 	return now && !replica->done && JACO_HAS(now, obs_gen, asked) &&
-	       (now->asked != deployment->asked || now->newer);
+	       now->asked != deployment->asked;
 }
 
 /* A new image of one replica reaches all of its service, and runs its migrations again. */

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * rebuilt.h - tells which replicas an apply may still start again, although their spec is the same.
- * Nodes retry failed ones.  An older cluster also replaces those whose image was rebuilt.  Pure. */
+ * Nodes retry failed ones.  Pure. */
 #pragma once
 
 #include "libjaco/daemon/view.h"
 
-/* Has the node of @replica not checked its image since the last apply, or found a new one? */
+/* Has the node of @replica not checked its image since the last apply? */
 bool rebuilt_is_pending(const struct jaco_view *view, const struct wire_deployment *deployment,
 			const struct wire_replica *replica);
 

@@ -178,8 +178,7 @@ static int print_past(struct events *events, struct wire_past_query req, struct 
 			req.since = event->time;
 			if (!is_about(events->only, event->deployment, event->object, event->what))
 				continue;
-			/* an older node has no summaries */
-			if (events->has_details || !got.summaries || event->kind ||
+			if (events->has_details || !req.summaries || event->kind ||
 			    jaco_str_ends(event->object, " fault"))
 				events_print(cli, event);
 			else

@@ -65,7 +65,7 @@ static void join_subnets(struct cli *cli, struct wire_scope_row *row)
 	row->subnets = (struct wire_dict){all, n + n6};
 }
 
-/* The networks of `jaco net create`.  A cluster of an older version refuses to read them. */
+/* The networks of `jaco net create`. */
 static int read_created(struct cli *cli, struct wire_strs *out, struct jaco_err *err)
 {
 	struct wire_range req = {.prefix = jaco_keys_network(&cli->arena, "")};
@@ -73,14 +73,8 @@ static int read_created(struct cli *cli, struct wire_strs *out, struct jaco_err 
 
 	*out = (struct wire_strs){.n = 0};
 	while (got.more) {
-		struct jaco_err failure = JACO_ERR_INIT;
-
-		if (cli_call(cli, &wire_raftd_kv_range, &req, &got, &failure) < 0) {
-			if (failure.code == JACO_VALIDATION_FAILED)
-				return 0;
-			*err = failure;
+		if (cli_call(cli, &wire_raftd_kv_range, &req, &got, err) < 0)
 			return jaco_err_pass(err);
-		}
 		for (size_t i = 0; i < got.entries.n; i++) {
 			req.after = got.entries.v[i].key;
 			*JACO_ARENA_APPEND(&cli->arena, out->v, out->n) =

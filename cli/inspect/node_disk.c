@@ -52,11 +52,6 @@ static int node_disk_measure(struct cli *cli, struct measurement *m, struct jaco
 	int rc = cli_stream(cli, &wire_runtimed_node_disk,
 			    &(struct wire_disk_query){.node = m->node}, node_disk_on_usage, m, err);
 
-	if (rc < 0 && err->code == JACO_UNKNOWN_METHOD)
-		return jaco_err_set(err, JACO_UNKNOWN_METHOD,
-				    "%s or the node that you reach runs an older version of JACO. "
-				    "Upgrade it, or run on %s: df -h; docker system df -v",
-				    m->node, m->node);
 	if (rc < 0)
 		return jaco_err_wrap(err, "cannot measure the disks of %s", m->node);
 	(void)cli_stream(cli, &wire_runtimed_volume_sizes,

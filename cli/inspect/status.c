@@ -2,8 +2,8 @@
  *
  * status.c - jaco status: prints the cluster's report, once or whenever it changes.
  *
- * hookd computes the report.  If it cannot, because it is down or of an older version, the same
- * code computes it here from raftd's state. */
+ * hookd computes the report.  If it cannot, because it is down, the same code computes it here from
+ * raftd's state. */
 #include <stdio.h>
 #include <string.h>
 

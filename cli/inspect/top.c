@@ -29,7 +29,7 @@ struct node {
 struct replica {
 	const char *id, *node;
 	double cpu_s, memory;
-	double seen_s; /* sample time on the node's own clock; 0: an older version */
+	double seen_s; /* sample time on the node's own clock */
 };
 
 struct route { /* per node */
@@ -193,13 +193,11 @@ static void top_parse_route(struct top_scrape *scrape, const char *host, const c
 	} else if (jaco_str_eq(name, "jaco_proxyd_requests_waiting")) {
 		route->waiting += value;
 	} else if (jaco_str_eq(name, "jaco_proxyd_requests_failed_total")) {
-		route->failed = value; /* follows the status classes, which older nodes go by */
+		route->failed = value;
 	} else if (jaco_str_eq(name, "jaco_proxyd_requests_total")) {
 		route->requests += value;
-		if (top_parse_label(labels, "class", class, sizeof(class)) && class[0] == '5') {
+		if (top_parse_label(labels, "class", class, sizeof(class)) && class[0] == '5')
 			route->failures += value;
-			route->failed += value;
-		}
 	}
 }
 
@@ -371,15 +369,6 @@ static uint32_t top_quantile(const struct route *sum, double share)
 	return 0;
 }
 
-static double top_count_up_to(const struct route *route, double bound)
-{
-	double count = 0;
-
-	for (size_t i = 0; i < route->n_buckets && route->bounds[i] <= bound; i++)
-		count = route->counts[i];
-	return count;
-}
-
 /* Add one node's increase between the two scrapes to @sum. */
 static void top_add_route(struct route *sum, const struct route *before, const struct route *now)
 {
@@ -388,18 +377,11 @@ static void top_add_route(struct route *sum, const struct route *before, const s
 	sum->failed += counter_increase(before->failed, now->failed);
 	sum->sent += counter_increase(before->sent, now->sent);
 	sum->waiting += now->waiting;
-	if (now->n_buckets > sum->n_buckets) { /* an older version has fewer */
-		const struct route fewer = *sum;
-
-		sum->n_buckets = now->n_buckets;
-		for (size_t i = 0; i < now->n_buckets; i++) {
-			sum->bounds[i] = now->bounds[i];
-			sum->counts[i] = top_count_up_to(&fewer, now->bounds[i]);
-		}
+	for (size_t i = 0; i < now->n_buckets; i++) {
+		sum->bounds[i] = now->bounds[i];
+		sum->counts[i] += counter_increase(before->counts[i], now->counts[i]);
 	}
-	for (size_t i = 0; i < sum->n_buckets; i++)
-		sum->counts[i] += counter_increase(top_count_up_to(before, sum->bounds[i]),
-						   top_count_up_to(now, sum->bounds[i]));
+	sum->n_buckets = JACO_MAX(sum->n_buckets, now->n_buckets);
 }
 
 /* Sum by route name.  Skip series missing from @before: they count from the daemon's start. */

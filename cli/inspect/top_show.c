@@ -212,10 +212,6 @@ static int top_show_paths(struct live *live, const struct wire_deployment_ref *r
 	else if (rc >= 0 && !out_message(live->cli, &wire_top_paths_desc, &report))
 		fwrite(out.data, 1, out.n, stdout);
 	top_paths_fini(&paths);
-	if (rc < 0 && err->code == JACO_UNKNOWN_METHOD)
-		return jaco_err_set(err, JACO_UNKNOWN_METHOD,
-				    "the cluster runs an older version of JACO, which counts no "
-				    "paths. Upgrade it, or run jaco top without a deployment");
 	return rc;
 }
 

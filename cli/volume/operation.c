@@ -14,7 +14,6 @@
 #include "libjaco/base/time.h"
 #include "libjaco/daemon/keys.h"
 #include "libjaco/rules/copies.h"
-#include "libjaco/rules/gate.h"
 #include "libjaco/rules/liveness.h"
 #include "libjaco/rules/operation.h"
 #include "libjaco/status/report/report_operation.h"
@@ -427,22 +426,6 @@ int operation_check_reachable(struct cli *cli, const char *node, struct jaco_err
 	return 0;
 }
 
-int operation_check_version(struct cli *cli, const char *what, struct jaco_err *err)
-{
-	jaco_auto(jaco_view) struct jaco_view view = {.n = 0};
-	const char *old;
-
-	if (cli_view(cli, &view, node_prefixes, err) < 0)
-		return jaco_err_pass(err);
-	old = jaco_gate_find_old_node(&view, JACO_FEATURE_DATA);
-	if (!old)
-		return 0;
-	return jaco_err_set(err, JACO_UNAVAILABLE,
-			    "%s: the version of JACO on %s does not support this. Upgrade first: "
-			    "jaco server upgrade",
-			    what, old);
-}
-
 /* Repeating the request is safe: raftd answers with the operation that it has started. */
 /* Wait for an election: the loss of a node is a common reason to submit or cancel. */
 static int operation_call(struct cli *cli, const struct jaco_method *method, const void *req,
@@ -456,10 +439,7 @@ static int operation_call(struct cli *cli, const struct jaco_method *method, con
 		jaco_err_clear(err);
 		jaco_loop_once(&cli->loop, PAUSE_MS);
 	}
-	if (rc != -JACO_UNKNOWN_METHOD)
-		return rc;
-	return jaco_err_set(err, JACO_UNAVAILABLE,
-			    "the cluster runs an older version of JACO. Run: jaco server upgrade");
+	return rc;
 }
 
 int operation_plan(struct cli *cli, const struct wire_operation_submit *req,

@@ -41,10 +41,6 @@ int operation_await_services(struct cli *cli, struct wire_operation *operation, 
 /* The cluster would wait minutes for a @node that is lost.  Errors: UNAVAILABLE. */
 int operation_check_reachable(struct cli *cli, const char *node, struct jaco_err *err);
 
-/* Call before an import, a reset or an undo, which the error calls @what.  An older raftd could not
- * even read the request.  Errors: UNAVAILABLE - a member must be upgraded first. */
-int operation_check_version(struct cli *cli, const char *what, struct jaco_err *err);
-
 /* "12.3 MB ", or "" if @operation has copied very little. */
 const char *operation_amount(struct cli *cli, const struct wire_operation *operation);
 

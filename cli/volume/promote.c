@@ -39,7 +39,7 @@ static void promote_say_pauses(struct cli *cli, const struct wire_operation *pla
 		(void)pauses_print(cli, &view, standby);
 }
 
-/* Without a plan, as from an older raftd, the standby's record names the node. */
+/* Without a plan, the standby's record names the node. */
 static int promote_find_node(struct cli *cli, struct wire_operation_submit *req,
 			     struct jaco_err *err)
 {

@@ -239,8 +239,7 @@ static int import_run(struct import *import, int64_t ms, struct jaco_err *err)
 	import->pass = (struct tar_pass){
 		.read = stream_read_stdin, .write = intake_write, .to = &import->intake};
 	import->reader = (struct tar_reader){.read = tar_pass, .ctx = &import->pass};
-	if (operation_check_version(cli, "jaco volume import", err) < 0 ||
-	    operation_check_reachable(cli, volume->node, err) < 0 ||
+	if (operation_check_reachable(cli, volume->node, err) < 0 ||
 	    data_check_local(cli, volume, err) < 0 || data_check_single(cli, volume, err) < 0 ||
 	    (rc = tar_next(&import->reader, err)) < 0)
 		return jaco_err_wrap(err, "%s is unchanged", cli_arg(cli, 0));

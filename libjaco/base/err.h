@@ -17,8 +17,6 @@
 
 /* In the text of an error that leaves open whether the change was made.  Clients look for it: a
  * request that is repeated then may make the change twice. */
-#define JACO_MAYBE "may or may not"
-
 /* X(NAME, wire string, exit status, sentence) */
 #define JACO_CODES(X)                                                                              \
 	X(CLUSTER_UNINITIALIZED, "cluster_uninitialized", 1,                                       \

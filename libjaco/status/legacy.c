@@ -108,25 +108,3 @@ struct wire_fault *jaco_legacy_replica(const char *message, struct jaco_arena *a
 	}
 	return id ? jaco_arena_memdup(arena, &fault, sizeof(fault)) : NULL;
 }
-
-bool jaco_legacy_is_uncertain(const struct jaco_err *err)
-{
-	return strstr(err->text, "may or may not") != NULL;
-}
-
-bool jaco_legacy_refuses_prefix(const struct jaco_err *err, const char *prefix)
-{
-	const char *words = strstr(err->text, "no keys below ");
-
-	return words && jaco_str_eq(words + strlen("no keys below "), prefix);
-}
-
-bool jaco_legacy_needs_password(const struct jaco_err *err)
-{
-	return jaco_str_starts(err->text, "registry_login.password");
-}
-
-bool jaco_legacy_lacks_dial(const struct jaco_err *err)
-{
-	return strstr(err->text, "no command \"dial-stdio\"") != NULL;
-}

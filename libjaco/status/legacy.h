@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * legacy.h - takes apart the faults and errors that come without values.
+ * legacy.h - takes apart the faults that come without values.
  *
- * Older nodes send only text.  So do the records that keep a message: a job's run, a rollout, and
- * the removal of a node.  The patterns are the words of released versions, and never change.
+ * A wrapped error is only text.  So is the message that a record keeps: of a job's run, a rollout,
+ * or the removal of a node.  The patterns are the words of stored records, and never change.
  * HACKING.md lists the few other places that read JACO's own output. */
 #pragma once
 
@@ -30,11 +30,3 @@ size_t jaco_legacy_summary_bytes(const char *text);
 struct wire_fault *jaco_legacy_replica(const char *message, struct jaco_arena *arena);
 /* The end of @text that quotes a container which exited or is unhealthy, or NULL. */
 const char *jaco_legacy_output(const char *text);
-
-/* Does @err leave open whether the change was made? */
-bool jaco_legacy_is_uncertain(const struct jaco_err *err);
-/* Does @err say that the store has no such @prefix? */
-bool jaco_legacy_refuses_prefix(const struct jaco_err *err, const char *prefix);
-/* Does @err say that raftd needs a password for a login, or that jaco(1) lacks dial-stdio? */
-bool jaco_legacy_needs_password(const struct jaco_err *err);
-bool jaco_legacy_lacks_dial(const struct jaco_err *err);

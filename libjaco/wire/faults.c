@@ -44,7 +44,7 @@ void jaco_faults_mark_uncertain(struct jaco_err *err)
 	size_t n = strlen(err->text);
 
 	(void)jaco_str_copy(err->text + n, sizeof(err->text) - n,
-			    "; the change " JACO_MAYBE " have been made");
+			    "; the change may or may not have been made");
 	jaco_err_detail(err, "uncertain", "true");
 }
 

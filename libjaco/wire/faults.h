@@ -15,7 +15,7 @@ const char *jaco_faults_export(const struct jaco_err *err, struct wire_fault **o
 void jaco_faults_import(struct jaco_err *out, const char *text, const struct wire_fault *fault);
 
 /* Add to @err that the change may have been made, so that a client does not repeat it: as the
- * detail "uncertain", and in the words that older clients look for. */
+ * detail "uncertain", and in words. */
 void jaco_faults_mark_uncertain(struct jaco_err *err);
 
 /* The values of @fault, including "output", as a list that borrows from it. */

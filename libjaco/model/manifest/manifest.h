@@ -369,8 +369,7 @@ struct jaco_manifest_options {
 	bool (*is_shared)(void *ctx, const char *path);
 	bool (*is_node_file)(void *ctx, const char *path);
 	enum jaco_holders (*find_holders)(void *ctx, const char *path); /* may be NULL */
-	/* Will the cluster add the keys that protect stands for?  NULL: no. */
-	bool (*is_derived_later)(void *ctx);
+	bool is_derived_later; /* the cluster will add the keys that protect stands for */
 	/* Is protect the default of the cluster?  NULL: no. */
 	bool (*protects_all)(void *ctx);
 	/* NULL: only small files are sent, in the document.  Errors: LIMIT_EXCEEDED, and others. */

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * A fault has the same condition and commands as values and as the text of an older node.  The
- * texts are those that version 6ccaa762 sends: never change them. */
+ * A fault has the same condition and commands as values and as text, which is all that a node has
+ * of a wrapped error, or of a fault of the next release. */
 #include "libjaco/status/legacy.h"
 
 #include <string.h>
@@ -88,7 +88,7 @@ static void check(const struct row *row, const char *text, struct wire_fault *fa
 	end(&world);
 }
 
-JT_CASE(the_text_of_an_older_node_is_enough)
+JT_CASE(the_text_is_enough)
 {
 	for (size_t i = 0; i < JACO_ARRAY_SIZE(rows); i++) {
 		check(&rows[i], rows[i].text, NULL);
@@ -127,18 +127,16 @@ JT_CASE(the_output_of_a_program_is_no_remedy)
 	JT_NULL(fault);
 }
 
-JT_CASE(old_and_new_clients_see_that_a_change_is_uncertain)
+JT_CASE(clients_see_that_a_change_is_uncertain)
 {
 	struct jaco_err err;
 
 	(void)jaco_err_set(&err, JACO_NO_LEADER, "no leader is known");
-	JT_FALSE(jaco_legacy_is_uncertain(&err));
 	jaco_faults_mark_uncertain(&err);
 	JT_NOT_NULL(jaco_err_get_detail(&err, "uncertain"));
 	JT_STR(err.text, "no leader is known; the change may or may not have been made");
-	JT_TRUE(jaco_legacy_is_uncertain(&err));
 }
 
-JT_MAIN(JT_RUN(the_text_of_an_older_node_is_enough), JT_RUN(values_count_instead_of_the_text),
+JT_MAIN(JT_RUN(the_text_is_enough), JT_RUN(values_count_instead_of_the_text),
 	JT_RUN(the_output_of_a_program_is_no_remedy),
-	JT_RUN(old_and_new_clients_see_that_a_change_is_uncertain))
+	JT_RUN(clients_see_that_a_change_is_uncertain))

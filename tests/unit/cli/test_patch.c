@@ -87,26 +87,6 @@ static void equals_a_new_state(struct world *world, struct calm *calm)
 	json_decref(fresh);
 }
 
-JT_CASE(older_pages_get_all_replicas_in_the_status)
-{
-	struct world world;
-	json_t *state, *flat, *rows;
-
-	begin(&world);
-	deploy(&world, "blog");
-	deploy(&world, "wiki");
-	state = make(&world, NULL);
-	flat = state_flatten(state);
-	rows = json_object_get(json_object_get(flat, "status"), "replicas");
-	JT_EQ(json_array_size(rows), 2);
-	JT_STR(json_string_value(json_object_get(json_array_get(rows, 1), "deployment")), "wiki");
-	JT_EQ(json_object_size(json_object_get(state, "replicas")), 2);
-	assert_null(json_object_get(json_object_get(state, "status"), "replicas"));
-	json_decref(flat);
-	json_decref(state);
-	end(&world);
-}
-
 JT_CASE(calm_deployments_are_kept_until_a_change_concerns_them)
 {
 	struct calm calm = {.rows.n = 0};
@@ -162,6 +142,5 @@ JT_CASE(a_restart_among_1000_deployments_sends_at_most_twice_the_bytes_as_among_
 }
 
 JT_MAIN(JT_RUN(a_patch_has_only_the_differences),
-	JT_RUN(older_pages_get_all_replicas_in_the_status),
 	JT_RUN(calm_deployments_are_kept_until_a_change_concerns_them),
 	JT_RUN(a_restart_among_1000_deployments_sends_at_most_twice_the_bytes_as_among_10))

@@ -156,12 +156,10 @@ static const struct jaco_yaml_node *protect_declare_all(struct jaco_client *clie
 	if (!jaco_derive_is_asked(client->jaco))
 		return client->jaco;
 	if (!options->preview) {
-		if (options->is_derived_later && options->is_derived_later(options->read_ctx)) {
+		if (options->is_derived_later) {
 			jaco_derive_declare(&in);
 			return jaco_derive_strip(client->arena, client->jaco);
 		}
-		in.needs_root = options->is_derived_later != NULL; /* so the cluster is old */
-		in.is_unshared = in.copies_remote = in.needs_root;
 		in.deployed = jaco_client_deployed(client);
 		in.n_servers =
 			options->count_servers ? options->count_servers(options->read_ctx) : 0;
