@@ -104,9 +104,9 @@ static void news_send_pulse(struct news *news)
 {
 	jaco_auto(jaco_buf) struct jaco_buf text = JACO_BUF_INIT;
 
-	jaco_buf_printf(&text, "{\"is_up\":%s", news->is_current ? "true" : "false");
+	jaco_buf_add_char(&text, '{');
 	if (news->certs.n) {
-		jaco_buf_add_str(&text, ",\"certs\":");
+		jaco_buf_add_str(&text, "\"certs\":");
 		jaco_buf_add(&text, news->certs.data, news->certs.n);
 	}
 	jaco_buf_add_char(&text, '}');

@@ -271,6 +271,6 @@ void adopt_add_directories(struct cli *cli, const struct jaco_manifest *manifest
 	for (size_t i = 0; i < adoption->n; i++)
 		if (!jaco_str_eq(adoption->offers[i].node, node))
 			return;
-	if (node && !mounted_find_old_node(cli))
+	if (node)
 		req->volumes_at = node;
 }

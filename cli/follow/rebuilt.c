@@ -4,7 +4,6 @@
 #include "libjaco/base/str.h"
 #include "libjaco/rules/liveness.h"
 #include "libjaco/status/conditions/conditions.h"
-#include "libjaco/wire/records.h"
 
 static const struct wire_replica_gen *rebuilt_last_generation(const struct wire_replica *replica)
 {
@@ -19,19 +18,6 @@ bool rebuilt_is_pending(const struct jaco_view *view, const struct wire_deployme
 
 	return now && !replica->done && JACO_HAS(now, obs_gen, asked) &&
 	       now->asked != deployment->asked;
-}
-
-/* A new image of one replica reaches all of its service, and runs its migrations again. */
-static bool rebuilt_affects(const struct wire_deployment *deployment, const char *rebuilt,
-			    const char *other)
-{
-	const struct wire_service *service = jaco_records_service(deployment, rebuilt);
-
-	for (size_t i = 0; service && i < service->depends_on.n; i++)
-		if (service->depends_on.v[i].condition == JACO_DEPEND_COMPLETED &&
-		    jaco_str_eq(service->depends_on.v[i].service, other))
-			return true;
-	return jaco_str_eq(rebuilt, other);
 }
 
 static bool rebuilt_is_from_this_apply(const struct wire_deployment *deployment,
@@ -62,8 +48,7 @@ bool rebuilt_may_retry(const struct jaco_view *view, const struct wire_deploymen
 		if (!is_pending && jaco_str_eq(replica->id, row->id) &&
 		    rebuilt_is_from_this_apply(deployment, replica, row->generation))
 			return false;
-		may_retry |=
-			is_pending && rebuilt_affects(deployment, replica->service, row->service);
+		may_retry |= is_pending && jaco_str_eq(replica->service, row->service);
 	}
 	return may_retry;
 }

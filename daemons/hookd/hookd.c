@@ -14,7 +14,6 @@
 #include "libjaco/io/fs.h"
 #include "libjaco/io/life.h"
 
-#include "libjaco/status/legacy.h"
 #include "libjaco/wire/faults.h"
 #include "libjaco/wire/pass_methods.h"
 #define METHOD(d, m, n, in, out, r, f) JACO_THUNK(struct hookd, d, m, in)
@@ -90,11 +89,9 @@ static bool hookd_can_call(const struct hook *hook, const char *host, bool *out_
 		*out_is_working = !notify_is_failing(hook);
 		return true;
 	}
-	if (!hooks || (hooks->hooks.n && !wire_strs_has(&hooks->hooks, hook->id)))
+	if (!hooks || !wire_strs_has(&hooks->hooks, hook->id))
 		return false;
-	/* An older hookd lists no hook ids and calls all hooks. */
-	*out_is_working =
-		hooks->hooks.n ? !wire_strs_has(&hooks->failing, hook->id) : !hooks->message;
+	*out_is_working = !wire_strs_has(&hooks->failing, hook->id);
 	return (!live || live->state != JACO_LIVENESS_UNREACHABLE) &&
 	       !jaco_conditions_node_silent(view, host, "hookd");
 }
@@ -161,8 +158,7 @@ static void hookd_merge_sent(struct hook *hook, const struct wire_obs_hooks *hoo
 		(void)jaco_str_format(sent.about, sizeof(sent.about), "%s", one->about);
 		(void)jaco_str_format(sent.event, sizeof(sent.event), "%s", one->event);
 		(void)jaco_str_format(sent.text, sizeof(sent.text), "%s", one->text);
-		sent.summary_bytes = one->summary_bytes ? one->summary_bytes
-							: jaco_legacy_summary_bytes(one->text);
+		sent.summary_bytes = one->summary_bytes;
 		(void)jaco_str_format(sent.begun, sizeof(sent.begun), "%.*s",
 				      (int)JACO_MIN(sent.summary_bytes, sizeof(sent.text)),
 				      sent.text);

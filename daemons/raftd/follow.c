@@ -46,10 +46,9 @@ static void follow_limit_features(struct raftd *raftd)
 	struct jaco_err ignored = JACO_ERR_INIT;
 	struct wire_node self;
 
-	raftd->is_on_trial = getenv("JACO_UPGRADE_TRIAL") &&
-			     store_get(&raftd->node.store, jaco_keys_node(&arena, raftd->node.host),
-				       &wire_node_desc, &arena, &self, NULL, &ignored) > 0;
-	if (!raftd->is_on_trial)
+	if (!getenv("JACO_UPGRADE_TRIAL") ||
+	    store_get(&raftd->node.store, jaco_keys_node(&arena, raftd->node.host), &wire_node_desc,
+		      &arena, &self, NULL, &ignored) <= 0)
 		return;
 	raftd->node.knows = JACO_MIN(raftd->node.knows, self.knows);
 	if (jaco_release_is_too_old(self.knows))

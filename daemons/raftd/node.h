@@ -14,7 +14,7 @@ struct node {
 	char host[JACO_HOST_MAX + 1];
 	char dir[512];                     /* raftd's directory below data_dir */
 	char peer_addr[JACO_ADDR_MAX + 1]; /* where members connect; "" while not listening */
-	uint32_t knows;                    /* its feature level (admission/feature_gate.h) */
+	uint32_t knows;                    /* its level (libjaco/model/release.h) */
 	bool is_initialised;               /* /cluster/meta exists */
 	char cluster_id[37];
 	uint64_t epoch;              /* cluster epoch; 0: none yet */

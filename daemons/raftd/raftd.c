@@ -18,7 +18,6 @@
 #include "daemons/raftd/cluster/leave.h"
 #include "daemons/raftd/cluster/recover.h"
 #include "daemons/raftd/deploy/certificate.h"
-#include "daemons/raftd/admission/feature_gate.h"
 #include "daemons/raftd/operation/refresh.h"
 #include "daemons/raftd/follow.h"
 #include "daemons/raftd/forward/daemon_health.h"
@@ -163,7 +162,7 @@ int raftd_open(struct raftd *raftd, struct jaco_daemon *daemon, struct jaco_err 
 				 KV_STR(option, daemon->config.idle));
 	(void)jaco_str_copy(raftd->node.dir, sizeof(raftd->node.dir), daemon->state_dir);
 	raftd_choose_name(raftd, daemon);
-	raftd->node.knows = feature_gate_level();
+	raftd->node.knows = member_get_level();
 	TAILQ_INIT(&raftd->leader_readers);
 	records_init(&raftd->node.records, raftd->node.host, (uint64_t)jaco_time_wall_ms());
 	watch_init(&raftd->node.hub, &daemon->loop, &raftd->node.store.machine,

@@ -91,10 +91,8 @@ struct raftd {
 	TAILQ_HEAD(, raftd_leader_reader) leader_readers;
 	TAILQ_HEAD(, audit_reader) audit_readers;
 	struct jaco_timer retention;
-	bool is_on_trial;               /* the upgrade to this version can still be undone */
 	struct jaco_timer refresh;      /* of what an older version made of manifests */
 	bool is_refreshed;              /* since it became the leader */
-	bool was_mixed; /* at the last look of refresh.c, a member had an older version */
 	struct jaco_timer certificates; /* deploy/certificate.h */
 	char api_addr[JACO_ADDR_MAX + 1];
 	struct raftd_remote remote;

@@ -16,9 +16,9 @@
 #include <sys/sysinfo.h>
 #include <unistd.h>
 
-#include "daemons/raftd/admission/feature_gate.h"
 #include "daemons/raftd/kv/machine.h"
 #include "daemons/raftd/link/identity.h"
+#include "daemons/raftd/member/member.h"
 #include "daemons/raftd/request/api.h"
 #include "daemons/raftd/request/deployment.h"
 #include "daemons/raftd/store/draft.h"
@@ -362,7 +362,7 @@ static int plan(struct restore *restore, const char *host, struct wire_cluster_m
 				 .intent = JACO_NODE_INTENT_ACTIVE,
 				 .labels = restore->labels,
 				 .version = jaco_version,
-				 .knows = feature_gate_level()};
+				 .knows = member_get_level()};
 	struct draft *txn = &restore->txn;
 
 	restore->result.cluster_epoch = ++cluster->cluster_epoch;

@@ -10,7 +10,6 @@
 #include "daemons/schedd/world/record.h"
 #include "daemons/schedd/world/requests.h"
 #include "libjaco/base/str.h"
-#include "libjaco/rules/gate.h"
 #include "libjaco/rules/group.h"
 #include "libjaco/rules/needs.h"
 #include "libjaco/rules/older_data.h"
@@ -519,9 +518,6 @@ void fill_world(struct world *world, const struct jaco_view *view, const char *s
 		int64_t reschedule_after_ms, struct jaco_arena *arena)
 {
 	*world = (struct world){.now_ms = now_ms, .reschedule_after_ms = reschedule_after_ms};
-	world->can_save_hourly = !jaco_gate_find_old_node(view, JACO_FEATURE_LIVE_BACKUPS);
-	world->can_roam = !jaco_gate_find_old_node(view, JACO_FEATURE_ROAMING);
-	world->can_look = !jaco_gate_find_old_node(view, JACO_FEATURE_LOOKS);
 	fill_nodes(world, view, self, arena);
 	if (!reschedule_after_ms)
 		world->reschedule_after_ms = RESCHEDULE_MS;

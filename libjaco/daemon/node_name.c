@@ -48,7 +48,6 @@ void jaco_node_name_choose(struct jaco_daemon *daemon)
 	daemon->host[strcspn(daemon->host, ".")] = '\0';
 }
 
-/* An older raftd announces nothing. */
 bool jaco_node_name_confirm(const struct jaco_daemon *daemon)
 {
 	struct jaco_err err = JACO_ERR_INIT;

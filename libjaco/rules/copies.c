@@ -18,7 +18,6 @@
 #include "libjaco/base/path.h"
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/keys.h"
-#include "libjaco/model/feature.h"
 #include "libjaco/rules/liveness.h"
 #include "libjaco/wire/records.h"
 
@@ -115,15 +114,13 @@ struct jaco_copies_found jaco_copies_look(const struct jaco_copies *copies,
 {
 	const struct wire_obs_place *seen =
 		*place == '/' ? jaco_copies_find_place(member, place) : NULL;
-	bool can_report = *place != '/' ||
-			  jaco_feature_is_supported(JACO_FEATURE_SURVEY, member->node->knows);
 
 	if (seen)
 		return (struct jaco_copies_found){seen->content, seen->id, .is_given = true,
 						  .is_shared = seen->shared, .is_file = seen->file};
 	if (*place != '/' && member->volumes)
 		return copies_find_volume(member->volumes, copies->deployment->name, place);
-	return (struct jaco_copies_found){.is_pending = can_report && !member->is_lost};
+	return (struct jaco_copies_found){.is_pending = !member->is_lost};
 }
 
 uint64_t jaco_copies_list_reporters(const struct jaco_copies *copies, const char *place,

@@ -69,7 +69,7 @@ void jaco_data_switch(struct wire_data *record, const char *place, const char *n
 bool jaco_data_is_replaced(const struct jaco_view *view, const struct wire_deployment *deployment,
 			   const struct wire_service *service, const struct wire_replica_gen *gen);
 
-/* --- data_legacy.c: while a member has an older version, each switch is a revision --- */
+/* --- data_legacy.c: the records of earlier releases, until raftd has converted them --- */
 
 /* What a view needs for the records in either form. */
 #define JACO_DATA_PREFIXES "/data/", "/volume/"

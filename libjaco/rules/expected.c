@@ -106,7 +106,7 @@ enum jaco_copy_state jaco_expected_check(const struct jaco_expected *one, const 
 	return worst;
 }
 
-/* The list of its data stays as it is, for members with an older version. */
+/* The list of its data, which earlier releases stored, stays as it is. */
 bool jaco_expected_update(const struct jaco_expected *one, const struct jaco_copies *copies,
 			  struct wire_expected *out)
 {

@@ -209,7 +209,7 @@ static const char *needs_find_unrecorded(const struct jaco_copies *copies,
 	}
 	JACO_VIEW_FOREACH_RECORD(copies->view, prefix, wire_replica, replica) {
 		(void)jaco_copies_find_container(copies->view, replica, &seen);
-		if (seen && seen->keeps_data && seen->volumes.n == 0) /* an older version */
+		if (seen && seen->keeps_data && seen->volumes.n == 0) /* it cannot list them */
 			return JACO_REPLICA_VOLUME_PREFIX;
 		for (size_t i = 0; from && seen && i < seen->volumes.n; i++) {
 			const struct wire_obs_place *files =

@@ -26,7 +26,6 @@
 struct jaco_operation_type {
 	const char *command; /* that cancels it with --cancel */
 	const char *done;    /* "moved" */
-	const char *message; /* of the revision of its switch; NULL: the user's own */
 	bool has_hold;       /* it reads the data in use, whose writers stop for the end of that */
 	bool changes_node;   /* of its services */
 	bool replaces;       /* they get other files, and an undo brings the previous ones back */

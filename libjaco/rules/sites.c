@@ -20,7 +20,6 @@
 
 #include "libjaco/base/assert.h"
 #include "libjaco/base/str.h"
-#include "libjaco/model/feature.h"
 #include "libjaco/model/manifest/data/pieces.h"
 #include "libjaco/rules/group.h"
 #include "libjaco/rules/needs.h"
@@ -89,17 +88,6 @@ static bool sites_follows(const struct wire_service *service, const struct wire_
 		!service->per_host);
 }
 
-/* The members whose version cannot look at a path.  Their replicas stay during an upgrade. */
-static uint64_t sites_list_blind(const struct jaco_copies *copies)
-{
-	uint64_t nodes = 0;
-
-	for (size_t i = 0; i < copies->n_members; i++)
-		if (!jaco_feature_is_supported(JACO_FEATURE_SURVEY, copies->members[i].node->knows))
-			nodes |= UINT64_C(1) << i;
-	return nodes;
-}
-
 /* The members that have the volume @place only from a container of @service that cannot start. */
 static uint64_t sites_list_unused(const struct jaco_copies *copies,
 				  const struct wire_service *service, const char *place)
@@ -136,8 +124,6 @@ static void sites_follow(const struct sites *sites, const struct wire_piece *pie
 
 	if (!nodes && is_path && !jaco_copies_is_recorded(copies, piece->place, false))
 		nodes = jaco_copies_list_providers(copies, piece->place);
-	if (nodes && is_path && is_given)
-		nodes |= sites_list_blind(copies);
 	if (nodes && binds) {
 		sites_narrow(site, (struct jaco_sites_tie){piece->place, nodes});
 		site->is_drawn |= jaco_copies_is_recorded(copies, piece->place, true) &&

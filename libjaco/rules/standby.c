@@ -406,7 +406,6 @@ static void standby_see_exits(const struct jaco_view *view, struct jaco_standby_
 		seen->heard_ms = standby_bound_ms(last) - standby_read_skew(primary.liveness);
 }
 
-/* An older raftd reports only since when it misses the primary. */
 static void standby_see_times(const struct jaco_view *view, struct jaco_standby_seen *seen)
 {
 	const struct wire_obs_liveness *primary =
@@ -414,7 +413,7 @@ static void standby_see_times(const struct jaco_view *view, struct jaco_standby_
 	const struct wire_obs_liveness *copy = standby_see_node(view, seen->record->node).liveness;
 
 	if (primary && primary->state == JACO_LIVENESS_UNREACHABLE)
-		seen->heard_ms = standby_bound_ms(primary->heard ? primary->heard : primary->since);
+		seen->heard_ms = standby_bound_ms(primary->heard);
 	else if (seen->facts.primary == JACO_TAKEOVER_NO_ENGINE)
 		standby_see_exits(view, seen);
 	seen->skew_ms = standby_read_skew(copy);

@@ -8,16 +8,10 @@
 #define LOGIN   "the login at "
 #define NETWORK "engine network "
 
-size_t jaco_legacy_summary_bytes(const char *text)
-{
-	const char *remedy = strstr(text, "; ");
-
-	return remedy ? (size_t)(remedy - text) : strlen(text);
-}
-
 struct jaco_reported jaco_legacy_split(const char *text, struct jaco_arena *arena)
 {
-	size_t n = jaco_legacy_summary_bytes(text);
+	const char *remedy = strstr(text, "; ");
+	size_t n = remedy ? (size_t)(remedy - text) : strlen(text);
 	char *summary = jaco_arena_strndup(arena, text, n), *colon = strstr(summary, ": ");
 
 	if (colon)

@@ -23,9 +23,6 @@ struct jaco_reported {
 struct jaco_reported jaco_legacy_split(const char *text, struct jaco_arena *arena);
 /* The same for an alarm of the cluster status, which also gets its id and subject. */
 struct jaco_reported jaco_legacy_alarm(const char *text, struct jaco_arena *arena);
-/* The length of such a text without its remedy. */
-size_t jaco_legacy_summary_bytes(const char *text);
-
 /* The fault in the @message of a replica, or NULL.  It borrows from @message, which may be NULL. */
 struct wire_fault *jaco_legacy_replica(const char *message, struct jaco_arena *arena);
 /* The end of @text that quotes a container which exited or is unhealthy, or NULL. */

@@ -614,8 +614,7 @@ const char *jaco_records_next_image(const struct wire_deployment *deployment, si
 	return NULL;
 }
 
-/* A proxyd that ignores forward_auth, for example one that still finishes connections after an
- * upgrade, asks for the password of this user.  No password has this hash. */
+/* With a user, the route counts as closed wherever basic_auth does.  No password has this hash. */
 static void set_forward_auth(struct wire_route *out, const struct jaco_forward_auth *auth,
 			     struct jaco_arena *arena)
 {

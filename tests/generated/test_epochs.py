@@ -92,32 +92,12 @@ def test_switch_does_not_continue_a_paused_release(site, switch):
     assert site.releases("db") == [1] and site.rollouts() == {"db": "paused"}
 
 
-@pytest.mark.parametrize("source", ["files", "./files"])
-def test_older_records_are_converted_once_all_members_are_upgraded(site, source):
-    services = {"db": server(volumes=[source + ":/data"])}
-    site.cluster.ask("version", "n3", "old")
-    site.apply(services)
-    move(site)
-    assert keys(site, "/volume/") and not keys(site, "/data/") and len(keys(site, "/revision/gen/")) == 2
-    before = site.running()
-    site.cluster.ask("version", "n3", "new")
-    site.settle()
+def test_deployment_that_an_earlier_release_has_deleted_finds_its_moved_data(site):
+    copy = "jaco_gen_files.1.1766370000"
+    site.cluster.put_files("n3", copy)
+    assert site.cluster.ask("store", "/volume/gen/files", {
+        "deployment": "gen", "volume": "files", "engine_name": copy, "node": "n3", "revision": 2})["status"] == 0
+    site.cluster.settle(10, None)
     assert len(keys(site, "/data/")) == 1 and not keys(site, "/volume/")
-    site.apply(services)
-    assert site.running() == before
-    move(site)
-    assert len(keys(site, "/revision/gen/")) == 2
-
-
-def test_deployment_that_was_deleted_before_the_conversion_finds_its_data(site):
-    site.cluster.ask("version", "n3", "old")
     site.apply({"db": server(volumes=FILES)})
-    move(site)
-    moved = find_mount(site)
-    site.run("delete", "gen", "--yes")
-    site.settle()
-    site.cluster.ask("version", "n3", "new")
-    site.settle()
-    assert not keys(site, "/volume/")
-    site.run("apply", "--wait")
-    assert find_mount(site) == moved
+    assert find_mount(site) == ("n3", copy)

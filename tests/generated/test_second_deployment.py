@@ -22,12 +22,11 @@ SWITCHES = {
     "takeover": lambda life: lose(life, random.Random(0))}
 
 
-@pytest.mark.parametrize("is_writer, version", [(False, "new"), (True, "new"), (True, "old")])
+@pytest.mark.parametrize("is_writer", [False, True])
 @pytest.mark.parametrize("switch", SWITCHES)
-def test_both_follow_a_switch(switch, is_writer, version):
+def test_both_follow_a_switch(switch, is_writer):
     with contextlib.closing(Simulated()) as cluster:
         life = Life(cluster)
-        cluster.ask("version", "n3", "new" if switch == "import" else version)
         life.apply(Project((Service("db", writes=("v1",), standby="failover"),)))
         volume = add_guest(life, "v1", is_writer)
         life.recover()

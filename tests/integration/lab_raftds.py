@@ -12,6 +12,7 @@ import pytest
 
 import conditions
 from jacorpc import BUILD, Raftd, RpcError
+from levels import LEVEL
 from ports import free_port
 from waiting import wait_for
 
@@ -111,7 +112,7 @@ class Peer:
 
     def hello(self, **fields):
         self.send([2, "raft.hello", [{"id": 0, "event": dict(
-            {"protocol": 1, "version": "0.1.0", "host": "x", "clock": int(time.time() * 1000)},
+            {"protocol": 1, "version": "0.1.0", "knows": LEVEL, "host": "x", "clock": int(time.time() * 1000)},
             **fields)}]])
 
     def recv(self):

@@ -11,8 +11,7 @@ IDLE = {"node_status_interval"}     # released, without effect: doctor and the l
 SHOWN = {
     "daemon_status": {"stale", "rss_bytes", "cpu_ms"}, "applied": {"store_revision"},
     "backup_result": {"sealed"}, "context_row": {"in_use", "has_token"}, "mesh_row": {"handshake"},
-    "deployment": {"has_pieces"},   # and the leaders of earlier versions
-    "rollback": {"failing"},        # earlier commands send it
+    "deployment": {"has_pieces"},
     "token": {"created_by"}, "revision": {"author"}, "restart": {"exhausted"},
     "service": {"max_restarts", "limit_cpu_milli", "limit_memory"}, "obs_engine": {"containers"},
     "obs_pressure": {"memory_used", "memory_total", "disk_permille"}, "obs_gen": {"retry_at"},
@@ -22,6 +21,8 @@ SHOWN = {
     "image_place": {"size_bytes"}, "run_row": {"took", "exit"}, "port_row": {"only_on"},
     "saved_row": {"modified"}, "saved_file": {"modified"},
     "volume_row": {"data_of"}, "protection_row": {"loss"}}
+# Only for the previous release, during a rolling upgrade.  They go with the next release.
+PREVIOUS = {"raft_hello": {"any_record"}}
 # These only carry values from one table to the next.
 CARRIERS = ("libjaco/model/manifest/", "libjaco/wire/records.c", "libjaco/daemon/config.c")
 
@@ -53,7 +54,7 @@ def check_messages(verdict: source.Verdict, reads: set[str]) -> None:
         text = source.text(name)
         for message, field in re.findall(r"^\s*\w+\s*\(\s*(\w+)\s*,\s*(\w+)\s*,\s*(?:REQ|OPT)", text, re.M):
             verdict.checked += 1
-            if field not in reads and field not in SHOWN.get(message, set()):
+            if field not in reads and field not in SHOWN.get(message, set()) | PREVIOUS.get(message, set()):
                 verdict.wrong(name, f"nothing reads {message}.{field}")
 
 

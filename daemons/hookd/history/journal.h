@@ -3,7 +3,7 @@
  * journal.h - records the cluster's state changes and faults in two files of at most 8 MiB each.
  *
  * Each line has the time, the object and the event, separated by tabs.  That of a summary begins
- * with "KIND BEGAN ", so older versions skip it. */
+ * with "KIND BEGAN ". */
 #pragma once
 
 #include "daemons/hookd/history/faults.h"

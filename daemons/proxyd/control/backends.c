@@ -431,8 +431,8 @@ static void backends_list_part(const struct backends_part *part, bool is_unsettl
 	}
 }
 
-bool backends_list_serving(const struct backends *backends, bool may_abridge, int64_t now_ms,
-			   struct jaco_arena *arena, struct wire_obs_ingress *out)
+bool backends_list_serving(const struct backends *backends, int64_t now_ms, struct jaco_arena *arena,
+			   struct wire_obs_ingress *out)
 {
 	size_t few = (size_t)CHAOS_NUMBER(serving_few, SERVING_FEW), n = 0;
 	bool is_brief;
@@ -442,7 +442,7 @@ bool backends_list_serving(const struct backends *backends, bool may_abridge, in
 		if (backends->v[i]->is_busy)
 			backends_list_part(backends->v[i], true, SERVING_MAX, arena, out);
 	}
-	is_brief = may_abridge && n >= few;
+	is_brief = n >= few;
 	for (size_t i = 0; i < backends->n; i++)
 		if (!is_brief || now_ms - backends->v[i]->changed_ms < RECENT_MS)
 			backends_list_part(backends->v[i], false, is_brief ? few : SERVING_MAX,

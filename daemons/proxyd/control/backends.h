@@ -86,10 +86,10 @@ const struct backends_service *backends_get(const struct backends *backends, con
 const char *backends_choose_service(const struct backends *backends,
 				    const struct wire_route *route);
 
-/* Fill in what obs_ingress says about serving replicas.  If @may_abridge and there are many, it
- * lists only those that somebody may wait for.  Returns whether it did. */
-bool backends_list_serving(const struct backends *backends, bool may_abridge, int64_t now_ms,
-			   struct jaco_arena *arena, struct wire_obs_ingress *out);
+/* Fill in what obs_ingress says about serving replicas.  If there are many, it lists only
+ * those that somebody may wait for.  Returns whether it did. */
+bool backends_list_serving(const struct backends *backends, int64_t now_ms, struct jaco_arena *arena,
+			   struct wire_obs_ingress *out);
 
 void backends_fini(struct backends *backends);
 #define backends_cleanup backends_fini

@@ -16,7 +16,6 @@
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/metrics.h"
 #include "libjaco/io/fs.h"
-#include "libjaco/rules/gate.h"
 #include "libjaco/wire/faults.h"
 
 #define RETRY_MS        2000
@@ -474,16 +473,9 @@ static bool live_list_draining(struct live *live, struct wire_obs_ingress *out)
 	return is_draining;
 }
 
-/* An older member takes a replica that is not listed for one that is not in use. */
-static bool live_may_abridge(const struct jaco_view *view)
-{
-	return !jaco_gate_find_old_node(view, JACO_FEATURE_BRIEF_INGRESS);
-}
-
 static void live_list_serving(struct live *live, struct wire_obs_ingress *out)
 {
-	if (!backends_list_serving(&live->backends, live_may_abridge(&live->daemon->view),
-				   jaco_time_now_ms(), &live->arena, out))
+	if (!backends_list_serving(&live->backends, jaco_time_now_ms(), &live->arena, out))
 		return;
 	for (size_t i = 0; i < live->backends.n; i++) {
 		const struct backends_part *part = live->backends.v[i];

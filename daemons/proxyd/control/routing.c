@@ -204,7 +204,7 @@ static int routing_copy_rules(struct builder *b, const struct wire_route *r, str
 {
 	struct jaco_netmatch *allow = jaco_arena_alloc_n(&b->arena, r->allow.n + 1, sizeof(*allow));
 
-	if (!r->forward_auth) /* then its user exists only for older versions */
+	if (!r->forward_auth) /* then its user only marks the route as closed */
 		routing_copy_users(b, r, out);
 	for (size_t i = 0; i < r->allow.n; i++)
 		if (jaco_netmatch_parse(r->allow.v[i], &allow[i], err) < 0)

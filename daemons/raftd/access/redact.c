@@ -242,7 +242,6 @@ void redact_obs_replica(void *record, struct jaco_arena *arena)
 		struct wire_obs_gen *gen = &replica->generations.v[i];
 
 		hide_words(&gen->message);
-		hide_words(&gen->not_pulled);
 		gen->fault = NULL;
 		gen->diagnosis = NULL;
 		gen->look = NULL;
@@ -250,7 +249,6 @@ void redact_obs_replica(void *record, struct jaco_arena *arena)
 		hide_words(&gen->not_followed);
 		redact_image(&gen->image);
 		hide_words(&gen->content);
-		hide_words(&gen->newer);
 	}
 }
 

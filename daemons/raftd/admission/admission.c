@@ -22,7 +22,6 @@
 #include "daemons/raftd/admission/database_files.h"
 #include "daemons/raftd/admission/expand.h"
 #include "daemons/raftd/admission/facts.h"
-#include "daemons/raftd/admission/feature_gate.h"
 #include "daemons/raftd/admission/followed.h"
 #include "daemons/raftd/admission/foresee.h"
 #include "daemons/raftd/admission/guard.h"
@@ -60,7 +59,6 @@
 
 #define PLAN_DIGITS_MIN 12 /* of its hash: what jaco diff shows */
 
-#define FIRST_ANCHOR "- &env1\n" /* of variables that services share, see yaml_render.c */
 
 /* @err has the first error of the findings.  Add the others to it, and fail. */
 static int admission_refuse(struct apply *apply, struct jaco_err *err)
@@ -116,9 +114,6 @@ static int admission_resolve(struct apply *apply, struct jaco_err *err)
 		return admission_refuse(apply, err);
 	if (scope_check(apply->call, apply->manifest->deployment, err) < 0 ||
 	    admission_check_volume_names(apply, err) < 0)
-		return jaco_err_pass(err);
-	if (apply->cluster.other_services + apply->manifest->n_services > JACO_SERVICES_MAX &&
-	    feature_gate_require(apply->facts, JACO_FEATURE_MANY_SERVICES, err) < 0)
 		return jaco_err_pass(err);
 	apply->cluster.own_paths = own_paths_list(apply);
 	return jaco_manifest_admit(apply->manifest, &apply->cluster, &apply->findings, err) < 0
@@ -231,9 +226,6 @@ static void admission_keep_images(struct apply *apply)
 
 static int admission_keep_anonymous(struct apply *apply, struct jaco_err *err)
 {
-	if (apply->req->anonymous.n > 0 &&
-	    feature_gate_require(apply->facts, JACO_FEATURE_ANONYMOUS, err) < 0)
-		return jaco_err_pass(err);
 	if (apply->manifest->preview_of)
 		return 0;
 	if (volume_list_anonymous(apply->facts, apply->manifest, apply->req,
@@ -286,8 +278,7 @@ static int admission_choose_volumes(struct apply *apply, struct jaco_err *err)
 {
 	if (volume_check_request(apply->call, apply->manifest, apply->req, err) < 0)
 		return jaco_err_pass(err);
-	if (feature_gate_is_open(apply->facts, JACO_FEATURE_ANONYMOUS))
-		colocate_adopt(apply);
+	colocate_adopt(apply);
 	volume_add_requests(apply->facts, apply->manifest, apply->old_manifest,
 			    apply->cause->restored != NULL, &apply->req->volumes);
 	admission_bind(apply);
@@ -334,9 +325,7 @@ static int admission_check_size(struct apply *apply, struct jaco_err *err)
 /* The files are final.  Write the compose document as it enters the state. */
 static int admission_write_compose(struct apply *apply, struct jaco_err *err)
 {
-	int is_sealed =
-		apply->may_seal ? secret_seal(apply->facts->seal_key, &apply->files, err) : 0;
-	const struct wire_bin *stored = &apply->stored;
+	int is_sealed = secret_seal(apply->facts->seal_key, &apply->files, err);
 	size_t n;
 
 	if (is_sealed < 0 || variables_mask(apply, err) < 0 ||
@@ -344,12 +333,7 @@ static int admission_write_compose(struct apply *apply, struct jaco_err *err)
 		return jaco_err_pass(err);
 	if (!is_sealed && apply->masked.n == 0)
 		return 0;
-	/* an older member writes out the aliases when it decrypts, and cannot read the result */
-	if (!apply->cause->restored &&
-	    memmem(stored->data, stored->n, FIRST_ANCHOR, strlen(FIRST_ANCHOR)) &&
-	    feature_gate_require(apply->facts, JACO_FEATURE_SHARED_ENV, err) < 0)
-		return jaco_err_pass(err);
-	n = stored->n + apply->files.jaco.n + apply->masked.n;
+	n = apply->stored.n + apply->files.jaco.n + apply->masked.n;
 	if (n <= JACO_DOCUMENTS_MAX)
 		return 0;
 	return jaco_err_set(err, JACO_LIMIT_EXCEEDED,
@@ -360,13 +344,11 @@ static int admission_write_compose(struct apply *apply, struct jaco_err *err)
 
 static int admission_check_pull(const struct apply *apply, struct jaco_err *err)
 {
-	if (!apply->req->pull)
-		return 0;
-	if (apply->call->read_only)
+	if (apply->req->pull && apply->call->read_only)
 		return jaco_err_set(err, JACO_PERMISSION_DENIED,
 				    "the token of %s is read-only, and --pull downloads images",
 				    apply->call->identity);
-	return feature_gate_require(apply->facts, JACO_FEATURE_PINS, err);
+	return 0;
 }
 
 static int admission_check_guests(const struct apply *apply, struct jaco_err *err)
@@ -397,10 +379,6 @@ static int admission_check(struct apply *apply, struct jaco_err *err)
 				    &apply->findings, err) < 0)
 		return admission_refuse(apply, err);
 	if (admission_write_compose(apply, err) < 0)
-		return jaco_err_pass(err);
-	/* what was in force before may come back, whoever has joined or stayed old since */
-	if (!cause->restored &&
-	    feature_gate_check(apply->facts, apply->manifest, apply->old_manifest, err) < 0)
 		return jaco_err_pass(err);
 	/* the switch of an upgrade mounts what its operation has filled */
 	if (!cause->upgrade &&
@@ -517,11 +495,10 @@ static int admission_check_hash(const char *asked, const char *hash, struct jaco
 	return 0;
 }
 
-/* The same files, images, volumes and shared networks, in a form that every member reads. */
+/* The same files, images, volumes and shared networks. */
 static bool admission_is_same(const struct apply *apply)
 {
-	if (!is_same_release(apply) || apply->sharing.is_changed ||
-	    (apply->old_text.volumes.n > 0 && !apply->may_record))
+	if (!is_same_release(apply) || apply->sharing.is_changed)
 		return false;
 	for (size_t i = 0; i < apply->manifest->n_volumes; i++)
 		if (!jaco_str_eq(apply->manifest->volumes[i].engine_name,
@@ -535,8 +512,7 @@ static int admission_plan(struct apply *apply, struct wire_applied *plan, struct
 	const struct deploy_cause *cause = apply->cause;
 
 	apply->diff = jaco_manifest_diff(apply->old_manifest, apply->manifest, apply->arena);
-	/* an older leader would take the derived hashes for changes */
-	if (!cause->restored && feature_gate_is_open(apply->facts, JACO_FEATURE_RERUN))
+	if (!cause->restored)
 		jaco_rerun_add(apply->manifest, &apply->diff, apply->arena);
 	protection_warn(apply);
 	override_warn(apply);
@@ -599,9 +575,7 @@ int admission_decide(const struct admission_request *request, const struct api_f
 		.arena = facts->arena,
 		.req = jaco_arena_memdup(facts->arena, request->options, sizeof(*apply->req)),
 		.files = request->files,
-		.looks = request->looks,
-		.may_record = feature_gate_is_open(facts, JACO_FEATURE_VOLUMES),
-		.may_seal = feature_gate_is_open(facts, JACO_FEATURE_SECRETS)};
+		.looks = request->looks};
 	if (admission_read(apply, err) < 0 || admission_complete(apply, err) < 0 ||
 	    admission_check(apply, err) < 0)
 		return jaco_err_pass(err);

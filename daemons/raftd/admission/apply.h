@@ -43,7 +43,7 @@ struct apply {
 	const struct jaco_manifest *manifest;
 	struct wire_strs kept_secrets;
 	struct wire_provenance *provenance;
-	struct env env;                  /* its deployment is NULL while a member is too old */
+	struct env env;
 	struct wire_variables variables; /* variables.h */
 	struct wire_masked masks;        /* of the scalars that have a value that was set */
 	struct wire_bin masked;          /* their texts, sealed */
@@ -52,8 +52,6 @@ struct apply {
 	struct wire_dict adopted; /* volumes that were anonymous, each with <service>:<path> */
 	struct wire_dict covered; /* anonymous volumes that keep their name, cover.h */
 	struct apply_upgrade upgrade;
-	bool may_record;        /* all members read the volumes from the revision */
-	bool may_seal;          /* all members can open sealed secrets */
 	struct wire_bin stored; /* the compose document, with secrets sealed */
 	char plan[JACO_HASH_MAX + 1]; /* the hash that jaco diff prints */
 	struct sharing sharing;

@@ -2,7 +2,7 @@
  *
  * carry.h - finds which uses of variables still hold in files that were copied from a revision.
  *
- * The dashboard edits such a copy, and scripts and older commands send files that are already
+ * The dashboard edits such a copy, and scripts send files that are already
  * interpolated.  A use holds if its scalar is unchanged.  If it has a value that was set, it also
  * holds where only that value differs, or where the mask was edited around it. */
 #pragma once

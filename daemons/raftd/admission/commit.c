@@ -57,8 +57,6 @@ static void put_revision(struct draft *txn, const struct apply *apply,
 		revision.data_of = apply->cause->restored->number;
 		revision.converts = apply->cause->replaced;
 	}
-	if (!apply->may_record)
-		appendix_move_volumes(&revision, txn->arena);
 	draft_put(txn, deploy_revision_key(txn->arena, now->name, now->revision),
 		  &wire_revision_desc, &revision);
 	revision_prune(txn, apply->facts, now);
@@ -136,7 +134,7 @@ static void commit_copy_placement(const struct apply *apply, struct wire_deploym
 	for (size_t i = 0; i < deployment->services.n; i++) {
 		struct wire_service *service = &deployment->services.v[i];
 
-		together_copy(apply->facts, service, &apply->after->services.v[i]);
+		together_copy(service, &apply->after->services.v[i]);
 		if (wire_dict_get(&apply->moves, service->name))
 			service->restart_nonce++; /* its spec may be the same */
 	}
@@ -169,8 +167,7 @@ static struct wire_deployment *commit_make_deployment(struct apply *apply, struc
 	struct wire_deployment *deployment = jaco_records_deployment(apply->manifest, apply->arena);
 
 	note_apply(apply, deployment);
-	if (apply->may_seal)
-		commit_set_hashes(apply, deployment);
+	commit_set_hashes(apply, deployment);
 	deployment->revision = 1;
 	deployment->undoes = apply->cause->undoes;
 	deployment->message = apply->req->message;
@@ -196,7 +193,6 @@ static int commit_put_data(const struct apply *apply, struct wire_deployment *de
 					     .volumes = apply->req->volumes,
 					     .adopted = apply->adopted,
 					     .node = apply->req->volumes_at,
-					     .who = commit_author(apply),
 					     .keeps_old = apply->cause->upgrade != NULL};
 
 	return volume_put(txn, apply->facts, deployment, &change, err);
@@ -213,14 +209,12 @@ int commit_revision(struct apply *apply, struct wire_applied *answer, struct dra
 	draft_replace(txn, deploy_key(apply->arena, deployment->name), apply->old_revision,
 		      &wire_deployment_desc, deployment);
 	put_revision(txn, apply, deployment);
-	if (apply->env.deployment)
-		env_put(txn, apply->facts, &apply->env);
+	env_put(txn, apply->facts, &apply->env);
 	renamed_put(txn, apply);
 	claim_ingress(txn, apply, deployment);
 	upgrade_put(txn, apply, deployment);
 	put_audit(txn, apply, deployment->revision);
-	if (apply->may_seal)
-		secret_seal_older(txn, apply->facts, deployment);
+	secret_seal_older(txn, apply->facts, deployment);
 	return 0;
 }
 
@@ -231,8 +225,6 @@ static void commit_keep_variables(const struct apply *apply, struct draft *txn)
 	struct wire_revision revision = apply->old_text;
 	struct wire_bin old = revision.variables;
 
-	if (!apply->env.deployment)
-		return;
 	env_put(txn, apply->facts, &apply->env);
 	revision.variables = variables_seal(apply, true);
 	if (revision.variables.n && (old.n != revision.variables.n ||

@@ -4,7 +4,6 @@
  * because protect has become the default of the cluster. */
 #include "daemons/raftd/admission/cover.h"
 #include "daemons/raftd/admission/expand.h"
-#include "daemons/raftd/admission/feature_gate.h"
 #include "daemons/raftd/admission/revision.h"
 #include "daemons/raftd/admission/secret.h"
 #include "daemons/raftd/admission/together.h"
@@ -123,8 +122,7 @@ bool cover_is_due(const struct api_facts *facts, const struct wire_deployment *d
 	cover_add_new(facts, deployment, NULL, &found);
 	return (has_new_server || found.anonymous.n > 0 ||
 		cover_lacks_default(facts, deployment)) &&
-	       !deployment->deleting && feature_gate_is_open(facts, JACO_FEATURE_COVER) &&
-	       cover_is_calm(facts, deployment);
+	       !deployment->deleting && cover_is_calm(facts, deployment);
 }
 
 static struct wire_dict cover_read_list(const struct documents *stored, const char *key)
@@ -223,7 +221,7 @@ static int cover_update_services(const struct api_facts *facts, struct wire_depl
 
 		if (before)
 			cover_keep_containers(now, before);
-		together_copy(facts, now, before ? before : now);
+		together_copy(now, before ? before : now);
 		if (now->scaled && deploy_may_scale(fresh, now, now->replicas, err) < 0)
 			return jaco_err_pass(err);
 		deploy_list_hash(jaco_manifest_service(manifest, now->name), now, &next->specs,

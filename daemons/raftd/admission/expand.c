@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "daemons/raftd/admission/expand.h"
 
-#include "daemons/raftd/admission/feature_gate.h"
 #include "daemons/raftd/admission/together.h"
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/keys.h"
@@ -10,6 +9,7 @@
 #include "libjaco/model/manifest/load/derive.h"
 #include "libjaco/model/manifest/load/load.h"
 #include "libjaco/model/manifest/yaml/read.h"
+#include "libjaco/model/recipe/recipe.h"
 #include "libjaco/wire/records.h"
 
 #define RENDERED_MAX (128u << 10) /* leaves room for the plan in the same answer */
@@ -91,7 +91,7 @@ static void expand_list_replicas(const struct api_facts *facts,
 		const struct jaco_service *before =
 			in->deployed ? jaco_manifest_service(in->deployed, now->name) : NULL;
 		bool is_scaled = old && old->scaled && before && before->replicas == now->replicas;
-		bool may_share = now->together && !in->is_unshared &&
+		bool may_share = now->together &&
 				 jaco_protect_may_share(jaco_manifest_service(manifest, now->name));
 
 		if (is_scaled && old->replicas == 0)
@@ -122,24 +122,16 @@ static struct jaco_derive expand_prepare(const struct api_facts *facts,
 		.deployed = deployed,
 		.is_default = files->is_protected_by_default,
 		.n_servers = paths->copies.n_members,
-		.needs_root = !feature_gate_is_open(facts, JACO_FEATURE_LIVE_BACKUPS),
-		.is_unshared = !feature_gate_is_open(facts, JACO_FEATURE_SHARES),
-		.copies_remote = !feature_gate_is_open(facts, JACO_FEATURE_DATA),
 		.is_shared = expand_is_shared,
 		.ctx = paths};
 }
 
-static bool expand_is_set(const struct api_facts *facts)
+bool expand_protects_all(const struct api_facts *facts)
 {
 	const struct wire_cluster_protect *setting =
 		jaco_keys_find_cluster_protect(facts->view, "");
 
 	return setting && setting->all;
-}
-
-bool expand_protects_all(const struct api_facts *facts)
-{
-	return expand_is_set(facts) && feature_gate_is_open(facts, JACO_FEATURE_PROTECT_ALL);
 }
 
 static void expand_set_compose(struct documents *files, struct jaco_yaml_node *root)
@@ -191,8 +183,7 @@ static void expand_add_default(const struct api_facts *facts, const struct jaco_
 	expand_set_compose(files, paths.root);
 }
 
-/* The text is that of an older command.  So the same files remain the same revision, and such a
- * command finds the keys in it. */
+/* The text is that of jaco config, and of stored revisions: the same files remain the same one. */
 static void expand_add_asked(const struct api_facts *facts, const struct jaco_manifest *deployed,
 			     struct documents *files)
 {
@@ -211,7 +202,7 @@ void expand_files(const struct api_facts *facts, const struct jaco_manifest *dep
 {
 	const struct jaco_yaml_node *root = files->compose_tree;
 	bool keeps_default = jaco_load_has_default(stored->jaco_tree, stored->compose_tree) &&
-			     (!is_by_user || expand_is_set(facts));
+			     (!is_by_user || expand_protects_all(facts));
 
 	if (!root || root->kind != JACO_YAML_MAP)
 		return;
@@ -236,6 +227,20 @@ struct wire_bin expand_render(const struct documents *files)
 	return (struct wire_bin){jaco_arena_memdup(files->arena, text.data, text.n), text.n};
 }
 
+/* Does @manifest dump a database without root's login? */
+static bool expand_uses_own_login(const struct jaco_manifest *manifest)
+{
+	for (size_t i = 0; i < manifest->n_services; i++) {
+		const struct jaco_backup *backup = manifest->services[i].backup;
+
+		if (backup && backup->recipe &&
+		    jaco_recipe_uses_own_login(jaco_recipe_find_type(backup->recipe),
+					       jaco_manifest_service(manifest, backup->service)))
+			return true;
+	}
+	return false;
+}
+
 void expand_derive(const struct api_facts *facts, const struct jaco_manifest *manifest,
 		   const struct jaco_manifest *deployed, struct documents *files)
 {
@@ -245,12 +250,11 @@ void expand_derive(const struct api_facts *facts, const struct jaco_manifest *ma
 	struct jaco_yaml_node *keys;
 	struct jaco_derive in;
 
-	if (!manifest->is_protected || !(sent || is_default) ||
-	    !feature_gate_is_open(facts, JACO_FEATURE_COVER))
+	if (!manifest->is_protected || !(sent || is_default))
 		return;
 	in = expand_prepare(facts, deployed, files, &paths);
 	/* Only an apply changes files to dumps, since it keeps the earlier backups: renamed.h. */
-	in.needs_root |= manifest == deployed && !feature_gate_uses_own_login(deployed);
+	in.needs_root = manifest == deployed && !expand_uses_own_login(deployed);
 	expand_list_replicas(facts, manifest, &in);
 	keys = jaco_derive_keys(&in);
 	if (!is_default)
@@ -261,7 +265,6 @@ void expand_derive(const struct api_facts *facts, const struct jaco_manifest *ma
 
 bool expand_is_complete(const struct api_facts *facts)
 {
-	return feature_gate_is_open(facts, JACO_FEATURE_COVER) &&
-	       jaco_view_count(facts->view, jaco_keys_node(facts->arena, "")) >=
-		       JACO_DERIVE_SERVERS;
+	return jaco_view_count(facts->view, jaco_keys_node(facts->arena, "")) >=
+	       JACO_DERIVE_SERVERS;
 }

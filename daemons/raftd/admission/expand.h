@@ -13,7 +13,7 @@ bool expand_protects_all(const struct api_facts *facts);
  *
  * The keys of the cluster's default are only in @files->derived, so each revision decides anew.
  * @stored is the revision in force, or empty.  Only a user's files end the protection of a default
- * that was turned off; a member with an older version does not. */
+ * that was turned off. */
 void expand_files(const struct api_facts *facts, const struct jaco_manifest *deployed,
 		  const struct documents *stored, bool is_by_user, struct documents *files);
 

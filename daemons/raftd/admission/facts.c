@@ -6,7 +6,6 @@
 #include <string.h>
 
 #include "daemons/raftd/access/scope.h"
-#include "daemons/raftd/admission/feature_gate.h"
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/keys.h"
 #include "libjaco/model/ids.h"
@@ -39,7 +38,6 @@ struct facts {
 	struct jaco_cidr pool;
 	struct taken *taken;
 	size_t n_taken, n_hosts;
-	bool shares_ports;
 	struct jaco_port *own; /* what this deployment has published */
 	size_t n_own;
 	struct sshd_fact *sshds;
@@ -111,8 +109,7 @@ static const char *port_owner(void *ctx, const struct jaco_port *port)
 
 		if (!jaco_port_shared(taken, port))
 			continue;
-		if (!facts->shares_ports || !port->host_ip || !taken->host_ip || port->more ||
-		    taken->more)
+		if (!port->host_ip || !taken->host_ip || port->more || taken->more)
 			return facts->taken[i].owner;
 		if (!is_same_ip(taken->host_ip, port->host_ip) ||
 		    facts_is_published(facts, port, port->published))
@@ -477,7 +474,6 @@ void facts_gather(const struct api_facts *all, const struct jaco_call *call, con
 	gather_hosts(facts, out_facts);
 	gather_ports(facts);
 	facts->n_hosts = out_facts->n_hosts;
-	facts->shares_ports = feature_gate_is_open(all, JACO_FEATURE_PROTECT);
 	gather_others(facts, out_facts);
 	gather_engines(facts, out_facts);
 	if (call->role & ROLE_ADMIN) /* automatic rollbacks and updates publish no new port */

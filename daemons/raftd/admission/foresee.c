@@ -4,7 +4,6 @@
 #include <inttypes.h>
 #include <string.h>
 
-#include "daemons/raftd/admission/feature_gate.h"
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/keys.h"
 #include "libjaco/wire/records.h"
@@ -241,9 +240,5 @@ int foresee_change(const struct api_facts *facts, const struct wire_deployment *
 		foresee_count_ports(view, &foresee);
 	foresee_count_replicas(view, &foresee);
 	foresee_count_subnets(view, &foresee, is_running);
-	if (foresee_grows(foresee.replicas) &&
-	    foresee.other_replicas + foresee.replicas.after > JACO_REPLICAS_MAX &&
-	    feature_gate_require(facts, JACO_FEATURE_MANY_REPLICAS, err) < 0)
-		return jaco_err_pass(err);
 	return foresee_check(&foresee, err);
 }

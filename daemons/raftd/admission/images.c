@@ -3,7 +3,6 @@
 
 #include <string.h>
 
-#include "daemons/raftd/admission/feature_gate.h"
 #include "libjaco/daemon/keys.h"
 #include "libjaco/model/imageref.h"
 #include "libjaco/model/manifest/advice.h"
@@ -28,7 +27,7 @@ static bool images_had_tag(const struct apply *apply, const struct jaco_service 
 	       jaco_str_eq(old->platform, service->platform);
 }
 
-/* A node with an older version reports the image of a container, but records no pin. */
+/* A revision of an earlier release has no pin, but its containers show their image. */
 static const struct wire_pin *images_find_running(const struct apply *apply,
 						  const struct jaco_service *service)
 {
@@ -134,8 +133,7 @@ static const char *images_choose_puller(const struct apply *apply, const char *s
 			jaco_liveness_topic(view, node->host, "engine");
 
 		if (!engine || !jaco_str_eq(engine->state, "ready") ||
-		    jaco_str_eq(node->host, except) ||
-		    !jaco_feature_is_supported(JACO_FEATURE_PINS, node->knows))
+		    jaco_str_eq(node->host, except))
 			continue;
 		if (images_has_replica_on(apply, service, node->host))
 			return jaco_arena_strdup(apply->arena, node->host);
@@ -174,18 +172,6 @@ void images_list_questions(const struct apply *apply, struct admission_tags *out
 
 /* --- their answers --- */
 
-/* An older node sends no pin, and does not tell who has named the image. */
-static struct wire_pin images_read_row(const struct wire_image_row *row)
-{
-	if (row->pin)
-		return *row->pin;
-	return (struct wire_pin){.content = row->digest ? row->digest : row->id,
-				 .id = row->id,
-				 .node = row->node,
-				 .time = row->created,
-				 .given = !row->digest};
-}
-
 static bool images_fits_platform(const struct wire_image_row *row, const char *platform)
 {
 	return !platform || !row->platform || strstr(row->platform, platform) ||
@@ -197,7 +183,7 @@ static bool images_fits_platform(const struct wire_image_row *row, const char *p
 static bool images_is_given_since(const struct apply *apply, const struct jaco_service *service,
 				  const struct wire_image_row *row, const struct wire_pin *current)
 {
-	struct wire_pin found = images_read_row(row);
+	struct wire_pin found = *row->pin;
 	bool is_replaced =
 		jaco_str_eq(row->node, current->node) && !jaco_pins_is_same(&found, current);
 
@@ -219,7 +205,7 @@ static struct wire_pin images_find_candidate(const struct apply *apply,
 
 	for (size_t i = 0; i < tag->n_rows; i++) {
 		const struct wire_image_row *row = &tag->rows[i];
-		struct wire_pin found = images_read_row(row);
+		struct wire_pin found = *row->pin;
 
 		latest = JACO_MAX(latest, found.time);
 		if (tag->is_pulled || !images_fits_platform(row, service->platform) ||

@@ -120,7 +120,7 @@ void inherit_revision(struct apply *apply, struct wire_deployment *deployment, s
 	inherit_overrides(apply, deployment);
 	keep_retired(apply, deployment);
 	revision_previous(apply->facts, old, restored, &apply->next);
-	if (apply->may_record && apply->req->volumes.n > 0 && is_same_release(apply)) {
+	if (apply->req->volumes.n > 0 && is_same_release(apply)) {
 		apply->next.previous = apply->old.previous;
 		deployment->release = old->release ? old->release : old->revision;
 		deployment->rejected = old->rejected;

@@ -3,7 +3,6 @@
 
 #include <string.h>
 
-#include "daemons/raftd/admission/feature_gate.h"
 #include "daemons/raftd/request/deployment.h"
 #include "libjaco/base/str.h"
 #include "libjaco/model/ingress.h"
@@ -112,8 +111,6 @@ static int override_check(const struct api_facts *facts, const struct wire_env_s
 				    req->deployment);
 	if (req->set.n == 0)
 		return 0;
-	if (feature_gate_require(facts, JACO_FEATURE_OVERRIDES, err) < 0)
-		return jaco_err_pass(err);
 	if (is_login)
 		return override_check_login(req->set.v[0].value, err);
 	return jaco_str_eq(req->set.v[0].value, "on")

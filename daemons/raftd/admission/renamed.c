@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "daemons/raftd/admission/renamed.h"
 
-#include "daemons/raftd/admission/feature_gate.h"
 #include "daemons/raftd/admission/looks.h"
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/keys.h"
@@ -104,7 +103,7 @@ static size_t renamed_count_heirs(const struct apply *apply, const struct jaco_s
 	return n;
 }
 
-/* The job whose files the dumps of @job replace, or NULL.  Older nodes cannot restore both. */
+/* The job whose files the dumps of @job replace, or NULL. */
 static const struct jaco_service *renamed_find_files(const struct apply *apply,
 						     const struct jaco_service *job)
 {
@@ -114,7 +113,7 @@ static const struct jaco_service *renamed_find_files(const struct apply *apply,
 	const struct jaco_mount *data = database ? jaco_mounts_find_only_data(database) : NULL;
 	const char *place = data ? jaco_pieces_place(data) : NULL;
 
-	if (!place || !feature_gate_is_open(apply->facts, JACO_FEATURE_LIVE_BACKUPS))
+	if (!place)
 		return NULL;
 	for (size_t i = 0; i < apply->old_manifest->n_services; i++) {
 		const struct jaco_service *old = &apply->old_manifest->services[i];
@@ -227,8 +226,6 @@ void renamed_put(struct draft *txn, const struct apply *apply)
 {
 	struct wire_expected record;
 
-	if (!feature_gate_is_open(apply->facts, JACO_FEATURE_EXPECTED_DATA))
-		return;
 	for (size_t i = 0; i < apply->manifest->n_services; i++)
 		if (renamed_is_job(&apply->manifest->services[i]) &&
 		    renamed_read(apply, &apply->manifest->services[i], &record))

@@ -3,7 +3,6 @@
 
 #include <string.h>
 
-#include "daemons/raftd/admission/feature_gate.h"
 #include "libjaco/base/str.h"
 #include "libjaco/rules/targets.h"
 
@@ -82,8 +81,7 @@ void retarget_route(const struct apply *apply, const struct wire_deployment *dep
 {
 	const struct wire_service *before, *after;
 
-	if (!apply->old_manifest || apply->old.stopped || !retarget_is_served(route) ||
-	    !feature_gate_is_open(apply->facts, JACO_FEATURE_RETARGET))
+	if (!apply->old_manifest || apply->old.stopped || !retarget_is_served(route))
 		return;
 	if (retarget_is_served(old) && retarget_has_same_terms(old, route))
 		retarget_inherit(apply, old, route);

@@ -4,7 +4,6 @@
 #include <string.h>
 
 #include "daemons/raftd/access/scope.h"
-#include "daemons/raftd/admission/feature_gate.h"
 #include "daemons/raftd/request/network_members.h"
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/keys.h"
@@ -80,9 +79,7 @@ static bool sharing_is_possible(const struct candidate *c)
 		(void)jaco_err_set(&why, JACO_CONFLICT, "previews never join shared networks");
 	else if (wire_strs_has(&taken, c->name))
 		(void)jaco_err_set(&why, JACO_CONFLICT, "another network has the same name");
-	else if (jaco_name_check_shared_network(c->name, &why) == 0 &&
-		 (c->before ||
-		  feature_gate_require(sharing->facts, JACO_FEATURE_NETWORKS, &why) == 0))
+	else if (jaco_name_check_shared_network(c->name, &why) == 0)
 		return true;
 	if (c->network->is_external)
 		SHARING_WARN(c, NULL, "network \"%.63s\" stays private to this deployment: %s",

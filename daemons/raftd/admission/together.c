@@ -3,7 +3,6 @@
  * together.c - see together.h. */
 #include "daemons/raftd/admission/together.h"
 
-#include "daemons/raftd/admission/feature_gate.h"
 #include "daemons/raftd/request/deployment.h"
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/keys.h"
@@ -119,19 +118,17 @@ static bool together_is_spread(const struct jaco_copies *copies, const struct wi
 
 /* --- decisions --- */
 
-/* An older scheduler would start the second container on another node too. */
-static void together_set_shares(struct wire_service *record, bool is_allowed)
+/* Without shares, the second container of a single service would start on another node. */
+static void together_set_order(struct wire_service *record)
 {
-	record->shares &= is_allowed;
 	if (record->single && !record->shares)
 		record->rollout->order = JACO_ORDER_STOP_FIRST;
 }
 
 /* @old: the record so far, or NULL.  If it is together, replicas are on several nodes only while
- * they move.  An older scheduler would spread them. */
-static void together_set(const struct api_facts *facts, const struct jaco_copies *copies,
-			 const struct jaco_manifest *manifest, struct wire_service *record,
-			 const struct wire_service *old)
+ * they move. */
+static void together_set(const struct jaco_copies *copies, const struct jaco_manifest *manifest,
+			 struct wire_service *record, const struct wire_service *old)
 {
 	const struct jaco_service *service = jaco_manifest_service(manifest, record->name);
 	bool can_share = service && together_find_data(manifest, service) &&
@@ -140,8 +137,7 @@ static void together_set(const struct api_facts *facts, const struct jaco_copies
 	if (!can_share || (old && old->together))
 		record->together = can_share;
 	else
-		record->together = feature_gate_is_open(facts, JACO_FEATURE_TOGETHER) &&
-				   !together_is_spread(copies, record,
+		record->together = !together_is_spread(copies, record,
 						       old && old->stateful ? old->replicas : 0);
 }
 
@@ -154,17 +150,16 @@ void together_decide(const struct api_facts *facts, const struct jaco_manifest *
 	for (size_t i = 0; i < after->services.n; i++) {
 		struct wire_service *record = &after->services.v[i];
 
-		together_set(facts, &copies, manifest, record,
+		together_set(&copies, manifest, record,
 			     before ? deploy_service(before, record->name) : NULL);
-		together_set_shares(record, feature_gate_is_open(facts, JACO_FEATURE_SHARES));
+		together_set_order(record);
 	}
 }
 
-void together_copy(const struct api_facts *facts, struct wire_service *record,
-		   const struct wire_service *decided)
+void together_copy(struct wire_service *record, const struct wire_service *decided)
 {
 	record->together = decided->together;
-	together_set_shares(record, feature_gate_is_open(facts, JACO_FEATURE_SHARES));
+	together_set_order(record);
 }
 
 int together_check_standbys(const struct wire_deployment *deployment, struct jaco_err *err)
@@ -193,7 +188,7 @@ int together_scale(const struct api_facts *facts, const struct jaco_manifest *ma
 		facts->arena);
 
 	if (!obstacle || replicas <= 1 || record->replicas > 1 || service->replicas > 1) {
-		together_set(facts, &copies, manifest, record, record);
+		together_set(&copies, manifest, record, record);
 		return 0;
 	}
 	if (together_is_spread(&copies, record, record->replicas))

@@ -19,8 +19,7 @@ void together_decide(const struct api_facts *facts, const struct jaco_manifest *
 		     const struct wire_deployment *before, struct wire_deployment *after);
 
 /* Give the new @record of a service what was @decided for another record of it. */
-void together_copy(const struct api_facts *facts, struct wire_service *record,
-		   const struct wire_service *decided);
+void together_copy(struct wire_service *record, const struct wire_service *decided);
 
 /* A standby has one copy of the data.  Errors: VALIDATION_FAILED - a service has several. */
 int together_check_standbys(const struct wire_deployment *deployment, struct jaco_err *err);

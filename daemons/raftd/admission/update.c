@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "daemons/raftd/admission/update.h"
 
-#include "daemons/raftd/admission/feature_gate.h"
 #include "libjaco/base/str.h"
 #include "libjaco/model/imageref.h"
 #include "libjaco/model/manifest/data/pieces.h"
@@ -91,8 +90,7 @@ static bool update_may_back_up(const struct apply *apply)
 {
 	return apply->manifest->is_protected && !apply->manifest->preview_of &&
 	       !apply->cause->restored && !apply->upgrade.plan.service &&
-	       apply->facts->has_storage &&
-	       feature_gate_is_open(apply->facts, JACO_FEATURE_UPDATES);
+	       apply->facts->has_storage;
 }
 
 /* A log restores nothing until its base backup is complete, as just after a restore. */

@@ -4,7 +4,6 @@
 #include <inttypes.h>
 
 #include "daemons/raftd/access/exec.h"
-#include "daemons/raftd/admission/feature_gate.h"
 #include "daemons/raftd/admission/variables.h"
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"
@@ -243,7 +242,7 @@ static int upgrade_check_database(const struct apply *apply, const struct databa
 	if (jaco_mounts_check(apply->old_manifest, db->before, err) < 0 ||
 	    jaco_mounts_check(apply->manifest, db->after, err) < 0)
 		return jaco_err_pass(err);
-	return feature_gate_require(apply->facts, JACO_FEATURE_UPGRADE, err);
+	return 0;
 }
 
 static int upgrade_plan(struct apply *apply, const struct database *db, struct jaco_err *err)

@@ -5,7 +5,6 @@
 
 #include "daemons/raftd/admission/authors.h"
 #include "daemons/raftd/admission/carry.h"
-#include "daemons/raftd/admission/feature_gate.h"
 #include "daemons/raftd/admission/logins.h"
 #include "daemons/raftd/admission/masked.h"
 #include "libjaco/base/str.h"
@@ -558,10 +557,6 @@ int variables_fill(struct apply *apply, struct jaco_err *err)
 		.apply = apply, .arena = apply->arena, .table = &apply->variables};
 	struct jaco_yaml_node *before = NULL;
 
-	/* a member may have been downgraded after a value was set */
-	if (!feature_gate_is_open(apply->facts, JACO_FEATURE_VARIABLES) &&
-	    !api_facts_get_version(apply->facts, env_key(apply->files.deployment, apply->arena)))
-		return 0;
 	filling.scalars = variables_list_all(&apply->files, apply->arena);
 	filling.old = variables_list_all(&apply->old_files, apply->arena);
 	if (variables_read(&filling, err) < 0 || variables_change_env(&filling, err) < 0)

@@ -11,7 +11,6 @@
 #include <openssl/evp.h>
 
 #include "daemons/raftd/deploy/certificate.h"
-#include "daemons/raftd/deploy/feature.h"
 #include "daemons/raftd/request/api.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
@@ -440,8 +439,7 @@ int raftd_on_cert_remove(struct raftd *raftd, struct jaco_call *call,
 	uint64_t revision;
 	int rc;
 
-	if (jaco_name_check_domain(req->domain, true, err) < 0 ||
-	    feature_require(raftd, call->arena, JACO_FEATURE_CERT_REMOVE, err) < 0)
+	if (jaco_name_check_domain(req->domain, true, err) < 0)
 		return jaco_err_pass(err);
 	rc = store_get(&raftd->node.store, key, &wire_cert_desc, call->arena, &record, &revision,
 		       err);
@@ -569,19 +567,7 @@ static bool cert_uses_dns01(struct txt_query *r)
 	return *r->raftd->node.daemon->config.acme_dns_server && !is_stuck && !r->out.items.n;
 }
 
-/* The message is for older clients, which do not support the `server` field. */
-static struct wire_cert_records cert_dns01_reply(const struct txt_query *r, const char *server)
-{
-	return (struct wire_cert_records){
-		.server = server,
-		.message = jaco_arena_printf(r->arena,
-					     "no record is needed: JACO sets the records of %s at "
-					     "%s itself",
-					     r->domain, server)};
-}
-
-/* Find the CNAME into the public zone; the message is for older clients.  Returns 1, or 0 if the
- * cluster has no such zone. */
+/* Find the CNAME into the public zone.  Returns 1, or 0 if the cluster has no such zone. */
 static int cert_find_cname(struct txt_query *r, struct jaco_err *err)
 {
 	struct wire_dns_record *cname = jaco_arena_alloc(r->arena, sizeof(*cname));
@@ -594,12 +580,9 @@ static int cert_find_cname(struct txt_query *r, struct jaco_err *err)
 	cname->name = jaco_domain_challenge_name(r->domain, r->arena);
 	cname->type = "CNAME";
 	cname->value = jaco_domain_challenge_target(zone.name, r->domain, r->arena);
-	r->out = (struct wire_cert_records){
-		.cname = cname,
-		.message = jaco_arena_printf(r->arena, "create this record, once: %s. CNAME %s.",
-					     cname->name, cname->value)};
+	r->out = (struct wire_cert_records){.cname = cname};
 	if (jaco_str_eq(cname->name, cname->value))
-		r->out = cert_dns01_reply(r, zone.name);
+		r->out = (struct wire_cert_records){.server = zone.name};
 	return 1;
 }
 
@@ -654,7 +637,7 @@ int raftd_on_cert_dns(struct raftd *raftd, struct jaco_call *call, const struct 
 	if (!config->acme_enabled)
 		r.out.message = "acme_enabled is off: JACO requests no certificates";
 	else if (cert_uses_dns01(&r))
-		r.out = cert_dns01_reply(&r, config->acme_dns_server);
+		r.out = (struct wire_cert_records){.server = config->acme_dns_server};
 	else if (cert_find_cname(&r, err) < 0)
 		return jaco_err_pass(err);
 	else if (!r.out.items.n && !r.out.message)

@@ -9,7 +9,6 @@
 
 #include <string.h>
 
-#include "daemons/raftd/deploy/feature.h"
 #include "daemons/raftd/forward/daemon_health.h"
 #include "daemons/raftd/request/api.h"
 #include "daemons/raftd/store/draft.h"
@@ -177,7 +176,6 @@ int raftd_on_dashboard_publish(struct raftd *raftd, struct jaco_call *call,
 
 	jaco_name_fold_domain(domain);
 	if (jaco_name_check_domain(domain, false, err) < 0 ||
-	    feature_require(raftd, call->arena, JACO_FEATURE_DASHBOARD, err) < 0 ||
 	    dashboard_check_domain(&txn, domain, err) < 0 ||
 	    dashboard_read_route(&txn, &old, err) < 0)
 		return jaco_err_pass(err);

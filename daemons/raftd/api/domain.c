@@ -4,7 +4,6 @@
 #include <libpsl.h>
 #include <string.h>
 
-#include "daemons/raftd/deploy/feature.h"
 #include "daemons/raftd/raftd.h"
 #include "daemons/raftd/request/api.h"
 #include "libjaco/base/str.h"
@@ -60,8 +59,7 @@ static int domain_check_name(struct draft *txn, const char *name, const char *cu
 			     struct jaco_err *err)
 {
 	if (jaco_name_check_domain(name, false, err) < 0 ||
-	    (!jaco_str_eq(current, name) && domain_check_new(txn, name, err) < 0) ||
-	    feature_require(txn->raftd, txn->arena, JACO_FEATURE_DOMAIN, err) < 0)
+	    (!jaco_str_eq(current, name) && domain_check_new(txn, name, err) < 0))
 		return jaco_err_pass(err);
 	if (current && !jaco_str_eq(current, name))
 		return jaco_err_set(

@@ -3,7 +3,6 @@
  * hooks.c - keeps the URLs of the cluster's hooks sealed in the store; only hookd gets them. */
 #include <string.h>
 
-#include "daemons/raftd/deploy/feature.h"
 #include "daemons/raftd/request/api.h"
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/keys.h"
@@ -69,8 +68,7 @@ int raftd_on_hooks_change(struct raftd *raftd, struct jaco_call *call,
 	struct draft txn = api_begin(raftd, call);
 	uint64_t revision = 0;
 
-	if (feature_require(raftd, call->arena, JACO_FEATURE_HOOKS, err) < 0 ||
-	    api_get_sealed(raftd, key, &wire_hook_list_desc, call->arena, &old, &revision, err) < 0)
+	if (api_get_sealed(raftd, key, &wire_hook_list_desc, call->arena, &old, &revision, err) < 0)
 		return jaco_err_pass(err);
 	for (size_t i = 0; i < old.items.n; i++) {
 		struct wire_hook_item *item = &old.items.v[i];

@@ -8,11 +8,13 @@
 
 #include "daemons/raftd/access/scope.h"
 #include "daemons/raftd/admission/masked.h"
-#include "daemons/raftd/data/legacy.h"
+#include "daemons/raftd/data/appendix.h"
 #include "daemons/raftd/kv/access.h"
 #include "daemons/raftd/request/api.h"
+#include "daemons/raftd/request/deployment.h"
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"
+#include "libjaco/daemon/keys.h"
 
 #define REPLY_BYTES_MAX (JACO_MESSAGE_MAX - 65536)
 
@@ -206,6 +208,34 @@ void api_veil(const struct jaco_call *call, struct wire_entry *entry, struct jac
 	scope_veil(call, entry, arena);
 }
 
+/* A switch of data makes no revision.  So the current one in @entry gets the names of the current
+ * copies, and whoever loads its manifest finds the data. */
+static int kv_name_copies(struct raftd *raftd, struct wire_entry *entry, struct jaco_arena *arena,
+			  struct jaco_err *err)
+{
+	const struct jaco_view *census = store_census(&raftd->node.store, err);
+	jaco_auto(jaco_buf) struct jaco_buf packed = JACO_BUF_INIT;
+	const struct jaco_manifest *manifest = NULL;
+	const struct wire_deployment *deployment;
+	struct wire_revision revision;
+
+	if (!census || jaco_unpack(&wire_revision_desc, entry->value.data, entry->value.n, arena,
+				   &revision, err) < 0)
+		return jaco_err_pass(err);
+	deployment = jaco_keys_find_deployment(census, revision.deployment);
+	if (deployment && deployment->epoch && deployment->revision == revision.number)
+		manifest = deploy_manifest(&revision, arena, &JACO_ERR_INIT);
+	if (!manifest)
+		return 0;
+	deploy_resolve(census, deployment, manifest, arena);
+	revision.compose = appendix_strip_volumes(revision.compose, arena);
+	revision.volumes = appendix_list_volumes(manifest, arena);
+	if (jaco_pack(&packed, &wire_revision_desc, &revision, err) < 0)
+		return jaco_err_pass(err);
+	entry->value = (struct wire_bin){jaco_arena_memdup(arena, packed.data, packed.n), packed.n};
+	return 0;
+}
+
 static int answer_get(struct raftd *raftd, struct jaco_call *call, const void *request,
 		      struct jaco_err *err)
 {
@@ -213,11 +243,8 @@ static int answer_get(struct raftd *raftd, struct jaco_call *call, const void *r
 	struct wire_entry entry = {.key = req->key};
 	struct wire_got got = {.revision = raftd->node.store.machine.applied};
 	struct kv_bytes value = {.data = NULL};
-	const struct jaco_view *census = NULL;
 	int rc = 0;
 
-	if (legacy_completes(req->key) && !(census = store_census(&raftd->node.store, err)))
-		return jaco_err_pass(err);
 	if (is_observed(req->key)) {
 		const struct record *record = records_find(&raftd->node.records, req->key);
 
@@ -232,11 +259,11 @@ static int answer_get(struct raftd *raftd, struct jaco_call *call, const void *r
 	}
 	if (rc < 0)
 		return rc;
-	if (rc > 0)
+	if (rc > 0) {
 		JACO_SET(&entry, entry, value, ((struct wire_bin){value.data, value.n}));
-	if (census)
-		legacy_answer(census, &entry, call->is_remote, call->arena);
-	if (rc > 0 || entry.value.data) {
+		if (jaco_str_starts(req->key, "/revision/") &&
+		    kv_name_copies(raftd, &entry, call->arena, err) < 0)
+			return jaco_err_pass(err);
 		api_veil(call, &entry, call->arena);
 		got.entry = &entry;
 	}

@@ -2,7 +2,6 @@
  *
  * protect.c - serves backup.protect, which makes protect the default of the cluster.
  * admission/cover.h then protects the existing deployments. */
-#include "daemons/raftd/admission/feature_gate.h"
 #include "daemons/raftd/data/storage.h"
 #include "daemons/raftd/request/api.h"
 #include "daemons/raftd/request/api_facts.h"
@@ -31,8 +30,7 @@ static int protect_check(struct raftd *raftd, struct jaco_arena *arena, struct j
 	const struct api_facts *facts = api_facts_read(raftd, "", arena, err);
 	const char *token;
 
-	if (!facts ||
-	    feature_gate_require_for(facts, JACO_FEATURE_PROTECT_ALL, "--protect-all", err) < 0)
+	if (!facts)
 		return jaco_err_pass(err);
 	if (!storage_exists(raftd))
 		return jaco_err_set(

@@ -12,7 +12,6 @@
 #include "daemons/raftd/operation/operation_draft.h"
 #include "daemons/raftd/request/api.h"
 #include "daemons/raftd/request/deployment.h"
-#include "daemons/raftd/admission/feature_gate.h"
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/keys.h"
 #include "libjaco/model/ids.h"
@@ -176,7 +175,7 @@ static int relayed_check_put(struct raftd *raftd, struct jaco_call *call,
 	struct wire_deployment deployment;
 	struct wire_operation plan;
 
-	if (!facts || feature_gate_require(facts, JACO_FEATURE_UPDATES, err) < 0 ||
+	if (!facts ||
 	    deploy_read(facts, open->deployment, &deployment, NULL, err) < 0 ||
 	    operation_draft(raftd, facts, call, &req, &deployment, 0, &plan, &questions, &warnings,
 			    err) < 0)

@@ -12,7 +12,6 @@
 #include <sys/utsname.h>
 #include <unistd.h>
 
-#include "daemons/raftd/admission/feature_gate.h"
 #include "daemons/raftd/deploy/registry.h"
 #include "daemons/raftd/follow.h"
 #include "daemons/raftd/forward/daemon_health.h"
@@ -109,7 +108,7 @@ static void put_node(struct init *init, struct draft *txn, uint64_t now)
 				 .intent = JACO_NODE_INTENT_ACTIVE,
 				 .version = jaco_version,
 				 .settings = member_read_settings(raftd),
-				 .knows = feature_gate_level()};
+				 .knows = member_get_level()};
 
 	if (identity_get_life(init->node.cert, &life, &txn->err) >= 0)
 		JACO_SET(&node, node, cert_not_after, (uint64_t)life.not_after * 1000);
@@ -347,7 +346,7 @@ static void add_alarm(struct raftd *raftd, struct jaco_arena *arena, const char 
 	if (!doubt)
 		return;
 	info->alarms.v[info->alarms.n++] = jaco_arena_printf(arena, "%s: %s", host, doubt);
-	/* an older member reports its damage as text only */
+	/* a wrapped error has no values */
 	info->faults.v[info->faults.n++] = fault ? *fault : (struct wire_fault){.code = "unknown"};
 }
 

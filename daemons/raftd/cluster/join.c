@@ -14,7 +14,6 @@
 #include <unistd.h>
 
 #include "daemons/raftd/cluster/join_token.h"
-#include "daemons/raftd/admission/feature_gate.h"
 #include "daemons/raftd/follow.h"
 #include "daemons/raftd/member/member.h"
 #include "daemons/raftd/member/removed.h"
@@ -255,7 +254,7 @@ static void fill_request(struct joining *joining)
 					.request = raftd->joining_key->cert,
 					.version = jaco_version,
 					.settings = member_read_settings(raftd),
-					.knows = feature_gate_level(),
+					.knows = member_get_level(),
 					.peer_addr = raftd->node.peer_addr,
 					.api_addr = raftd->api_addr[0] ? raftd->api_addr : NULL,
 					.cpus = (uint32_t)get_nprocs(),

@@ -3,7 +3,6 @@
  * node.c - changes a member's record: cordon, drain, handover, labels and SSH address. */
 #include <string.h>
 
-#include "daemons/raftd/deploy/feature.h"
 #include "daemons/raftd/member/absence.h"
 #include "daemons/raftd/member/member.h"
 #include "daemons/raftd/operation/promotion.h"
@@ -210,8 +209,7 @@ int raftd_on_node_handover(struct raftd *raftd, struct jaco_call *call,
 		api_reply_changed(raftd, call, revision, NULL);
 		return 0;
 	}
-	if (feature_require(raftd, call->arena, JACO_FEATURE_ABSENCE, err) < 0 ||
-	    (req->alone && !node.absent && node_check_alone(raftd, &txn, err) < 0))
+	if (req->alone && !node.absent && node_check_alone(raftd, &txn, err) < 0)
 		return jaco_err_pass(err);
 	raftd->is_going_down = true;
 	absence_begin(&node);

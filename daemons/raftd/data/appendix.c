@@ -64,13 +64,6 @@ struct wire_bin appendix_add(struct wire_bin compose, const char *mark,
 	return (struct wire_bin){jaco_arena_memdup(arena, text.data, text.n + 1), text.n};
 }
 
-void appendix_move_volumes(struct wire_revision *revision, struct jaco_arena *arena)
-{
-	revision->compose =
-		appendix_add(revision->compose, OVERRIDES_MARK, &revision->volumes, arena);
-	revision->volumes.n = 0;
-}
-
 struct wire_dict appendix_list_volumes(const struct jaco_manifest *manifest,
 				       struct jaco_arena *arena)
 {

@@ -14,8 +14,7 @@
 /* The time keeps epochs above the numbers of revisions, and rising after a restore of the state. */
 struct ledger ledger_open(struct draft *txn, const struct api_facts *facts)
 {
-	struct ledger ledger = {txn, facts, .epoch = facts->now_ms,
-				.is_legacy = legacy_is_needed(facts->view)};
+	struct ledger ledger = {txn, facts, .epoch = facts->now_ms};
 
 	JACO_VIEW_FOREACH_RECORD(facts->view, "/data/", wire_data, record) {
 		*JACO_ARENA_APPEND(txn->arena, ledger.data.v, ledger.data.n) = *record;
@@ -85,10 +84,8 @@ static void ledger_edit_names(const struct ledger *ledger, struct wire_data *rec
 	record->names.n = n;
 }
 
-/* A directory is known by its path, so a deployment has one name for it.  The older form has
- * room for only one name: of a volume. */
-static const struct wire_data_name *ledger_find_rival(const struct ledger *ledger,
-						      const struct wire_data *other,
+/* A directory is known by its path, so a deployment has one name for it. */
+static const struct wire_data_name *ledger_find_rival(const struct wire_data *other,
 						      const struct wire_data *record,
 						      const struct wire_data_name *name)
 {
@@ -97,13 +94,9 @@ static const struct wire_data_name *ledger_find_rival(const struct ledger *ledge
 			       ? JACO_FIND(other->names.v, other->names.n, .deployment,
 					   name->deployment)
 			       : NULL;
-	for (size_t i = 0; i < other->names.n; i++) {
-		struct wire_data_name one = other->names.v[i];
-
-		one.instead = ledger->is_legacy ? name->instead : one.instead;
-		if (jaco_data_is_same_name(&one, name))
+	for (size_t i = 0; i < other->names.n; i++)
+		if (jaco_data_is_same_name(&other->names.v[i], name))
 			return &other->names.v[i];
-	}
 	return NULL;
 }
 
@@ -112,7 +105,7 @@ void ledger_bind(struct ledger *ledger, struct wire_data *record, struct wire_da
 	name.epoch = record->epoch;
 	for (size_t i = 0; i < ledger->data.n; i++) {
 		struct wire_data *other = &ledger->data.v[i];
-		const struct wire_data_name *old = ledger_find_rival(ledger, other, record, &name);
+		const struct wire_data_name *old = ledger_find_rival(other, record, &name);
 
 		if (!old)
 			continue;
@@ -139,7 +132,6 @@ void ledger_transfer(struct ledger *ledger, const char *deployment, struct wire_
 void ledger_leave(struct ledger *ledger, struct wire_deployment *deployment)
 {
 	struct jaco_arena *arena = ledger->txn->arena;
-	struct jaco_data own = {.n = 0};
 
 	deployment->data = (struct wire_strs){.n = 0};
 	for (size_t i = 0; i < ledger->data.n; i++) {
@@ -147,24 +139,17 @@ void ledger_leave(struct ledger *ledger, struct wire_deployment *deployment)
 
 		if (!ledger_names(record, deployment->name))
 			continue;
-		if (ledger->is_legacy) {
-			*JACO_ARENA_APPEND(arena, own.v, own.n) = *record;
-			continue;
-		}
 		wire_strs_add(&deployment->data, record->id, arena);
 		deployment->epoch = JACO_MAX(deployment->epoch, record->epoch);
 	}
-	for (size_t i = 0; i < deployment->services.n; i++) {
-		if (ledger->is_legacy)
-			deployment->services.v[i].epoch = 0;
+	for (size_t i = 0; i < deployment->services.n; i++)
 		deployment->epoch = JACO_MAX(deployment->epoch, deployment->services.v[i].epoch);
-	}
-	legacy_put(ledger->txn, ledger->facts, deployment, &own);
+	legacy_delete(ledger->txn, ledger->facts, deployment->name);
 }
 
 void ledger_close(struct ledger *ledger)
 {
-	for (size_t i = 0; !ledger->is_legacy && i < ledger->data.n; i++) {
+	for (size_t i = 0; i < ledger->data.n; i++) {
 		const struct wire_data *record = &ledger->data.v[i];
 		const struct wire_data *stored =
 			jaco_keys_find_data(ledger->facts->view, record->id);

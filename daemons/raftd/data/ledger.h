@@ -15,7 +15,6 @@ struct ledger {
 	const struct api_facts *facts;
 	struct jaco_data data; /* working copies of all records; adding one moves them */
 	uint64_t epoch;        /* for the switches of this transaction */
-	bool is_legacy;        /* a member needs the older form */
 };
 
 struct ledger ledger_open(struct draft *txn, const struct api_facts *facts);

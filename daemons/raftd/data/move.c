@@ -289,7 +289,7 @@ static int move_check_part(struct move move, const struct jaco_group_part *part,
 	return 0;
 }
 
-/* An older member stores neither the table of data nor the sharers. */
+/* The record of an earlier release has neither the table of data nor the sharers. */
 static struct jaco_group move_find_group(const struct move *move)
 {
 	struct wire_deployment *own =

@@ -2,7 +2,6 @@
 #include "daemons/raftd/data/switch.h"
 
 #include "daemons/raftd/data/expected.h"
-#include "daemons/raftd/data/legacy.h"
 #include "daemons/raftd/request/deployment.h"
 #include "libjaco/base/assert.h"
 #include "libjaco/base/str.h"
@@ -164,7 +163,7 @@ static bool switch_reaches(const struct wire_service *service, const struct wire
 	return service && wire_strs_has(users, service->name);
 }
 
-struct wire_strs switch_services(const struct ledger *ledger, struct wire_deployment *deployment,
+void switch_services(const struct ledger *ledger, struct wire_deployment *deployment,
 				 const struct jaco_manifest *manifest,
 				 const struct data_switch *change)
 {
@@ -192,7 +191,6 @@ struct wire_strs switch_services(const struct ledger *ledger, struct wire_deploy
 		    switch_reaches(deploy_service(deployment, job->prepares), &users))
 			job->required = ++job->asked;
 	}
-	return users;
 }
 
 /* The record of a deployment has the places of its data resolved. */
@@ -222,19 +220,15 @@ static int switch_deployment(struct ledger *ledger, struct wire_deployment *depl
 {
 	const struct api_facts *facts = ledger->facts;
 	const char *key = deploy_key(facts->arena, deployment->name);
-	struct wire_strs users = switch_services(ledger, deployment, manifest, change);
-	uint64_t revision = deployment->revision;
 
+	switch_services(ledger, deployment, manifest, change);
 	if (change->places.n > 0 && !change->is_in_place) {
 		jaco_data_resolve(&ledger->data, ledger->epoch, manifest, facts->arena);
 		switch_copy_places(deployment, jaco_records_deployment(manifest, facts->arena));
 		deployment->updated = facts->now_ms;
-		deployment->release = deployment->release ? deployment->release : revision;
-		if (ledger->is_legacy && legacy_revise(ledger->txn, facts, deployment, manifest,
-						       &users, change->who, change->why, err) < 0)
-			return jaco_err_pass(err);
+		if (!deployment->release)
+			deployment->release = deployment->revision;
 	}
-	JACO_ASSERT(ledger->is_legacy || deployment->revision == revision); /* rule 3 */
 	ledger_leave(ledger, deployment);
 	draft_replace(ledger->txn, key, api_facts_get_version(facts, key), &wire_deployment_desc,
 		      deployment);

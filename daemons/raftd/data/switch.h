@@ -19,7 +19,6 @@ struct data_switch {
 	bool is_alone;    /* other deployments keep the copies so far, as their own data */
 	bool keeps_old;   /* a rollback can return to the copies so far */
 	bool is_older;    /* so jobs with the schedule @older-data run first */
-	const char *who, *why; /* for the history, while members have an older version */
 };
 
 /* The services of other deployments that use @places of @owner, each as <deployment>/<service>.
@@ -36,9 +35,8 @@ int switch_records(struct ledger *ledger, const struct wire_deployment *owner,
 		   const struct jaco_manifest *manifest, const struct data_switch *change,
 		   struct jaco_err *err);
 
-/* Give the new epoch to the services of @deployment that mount the replaced copies in @manifest.
- * Returns their names. */
-struct wire_strs switch_services(const struct ledger *ledger, struct wire_deployment *deployment,
+/* Give the new epoch to the services of @deployment that mount the replaced copies in @manifest. */
+void switch_services(const struct ledger *ledger, struct wire_deployment *deployment,
 				 const struct jaco_manifest *manifest,
 				 const struct data_switch *change);
 

@@ -350,9 +350,7 @@ int volume_put(struct draft *txn, const struct api_facts *facts, struct wire_dep
 	struct data_switch data = {.places = volume_list_switched(change->old, change->manifest,
 								  &change->volumes, txn->arena),
 				   .node = change->node,
-				   .keeps_old = change->keeps_old,
-				   .who = change->who,
-				   .why = "shared data was switched"};
+				   .keeps_old = change->keeps_old};
 
 	(void)deploy_read(facts, now->name, &before, NULL, &JACO_ERR_INIT);
 	ledger_enter(&ledger, &before, change->old);
@@ -367,7 +365,7 @@ int volume_put(struct draft *txn, const struct api_facts *facts, struct wire_dep
 		wire_strs_add(&now->sharers, facts->sharers.v[i], txn->arena);
 	if (switch_records(&ledger, &before, change->old, &data, err) < 0)
 		return jaco_err_pass(err);
-	(void)switch_services(&ledger, now, change->old, &data);
+	switch_services(&ledger, now, change->old, &data);
 	for (size_t i = 0; i < change->volumes.n; i++) {
 		const struct wire_pair *pair = &change->volumes.v[i];
 

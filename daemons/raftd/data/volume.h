@@ -53,7 +53,6 @@ struct volume_change {
 	struct wire_dict volumes;                   /* name in the compose file -> in the engine */
 	struct wire_dict adopted;     /* those that were anonymous, each with <service>:<path> */
 	const char *node;             /* that has them all; NULL: they stay where they are */
-	const char *who;
 	bool keeps_old;               /* a rollback returns to the volumes so far */
 };
 

@@ -4,7 +4,6 @@
 #include <string.h>
 
 #include "daemons/raftd/admission/env.h"
-#include "daemons/raftd/admission/feature_gate.h"
 #include "daemons/raftd/admission/masked.h"
 #include "daemons/raftd/admission/override.h"
 #include "daemons/raftd/deploy/deploy.h"
@@ -97,14 +96,10 @@ int raftd_on_env_set(struct raftd *raftd, struct jaco_call *call, const struct w
 	const struct api_facts *facts =
 		env_api_read(raftd, call, req->deployment, &env, &current, err);
 
-	if (facts && override_is_requested(req))
-		return env_api_override(raftd, call, facts, &env, req, err);
-	if (!facts || feature_gate_require(facts, JACO_FEATURE_VARIABLES, err) < 0)
+	if (!facts)
 		return jaco_err_pass(err);
-	for (size_t i = 0; i < req->set.n; i++)
-		if (jaco_variables_find_service(req->set.v[i].key, call->arena) &&
-		    feature_gate_require(facts, JACO_FEATURE_SERVICE_ENV, err) < 0)
-			return jaco_err_pass(err);
+	if (override_is_requested(req))
+		return env_api_override(raftd, call, facts, &env, req, err);
 	if (req->pushed.data && call->scope)
 		return jaco_err_set(err, JACO_PERMISSION_DENIED,
 				    "the token of %s may not change the .env of a repository",

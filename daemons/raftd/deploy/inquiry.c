@@ -58,7 +58,7 @@ static void inquiry_on_row(void *ctx, const void *event)
 	struct admission_tag *tag = lane->tag;
 
 	row.layers.n = 0;
-	if (!row.id || tag->n_rows > JACO_NODES_MAX ||
+	if (!row.id || !row.pin || tag->n_rows > JACO_NODES_MAX ||
 	    jaco_copy_msg(&wire_image_row_desc, &row, arena, &row, NULL) < 0)
 		return;
 	if (lane->is_pulling)

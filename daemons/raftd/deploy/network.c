@@ -4,8 +4,8 @@
  *
  * An apply may join a network while it is removed.  The network then lives on through that member,
  * as it would if the apply had come first and its declarer had left. */
-#include "daemons/raftd/admission/feature_gate.h"
 #include "daemons/raftd/request/api.h"
+#include "daemons/raftd/request/api_facts.h"
 #include "daemons/raftd/request/network_members.h"
 #include "libjaco/base/time.h"
 #include "libjaco/daemon/keys.h"
@@ -20,8 +20,7 @@ int raftd_on_network_create(struct raftd *raftd, struct jaco_call *call,
 	const struct api_facts *facts = api_facts_read(raftd, NULL, call->arena, err);
 	struct network_members members;
 
-	if (!facts || jaco_name_check_shared_network(req->name, err) < 0 ||
-	    feature_gate_require(facts, JACO_FEATURE_NETWORKS, err) < 0)
+	if (!facts || jaco_name_check_shared_network(req->name, err) < 0)
 		return jaco_err_pass(err);
 	members = network_members_read(facts->view, req->name, NULL);
 	if (members.created) {

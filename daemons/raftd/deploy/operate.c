@@ -7,7 +7,6 @@
 #include "daemons/raftd/admission/claim.h"
 #include "daemons/raftd/admission/colocate.h"
 #include "daemons/raftd/admission/env.h"
-#include "daemons/raftd/admission/feature_gate.h"
 #include "daemons/raftd/admission/foresee.h"
 #include "daemons/raftd/admission/masked.h"
 #include "daemons/raftd/admission/override.h"
@@ -277,8 +276,7 @@ static int set_stopped(struct raftd *raftd, struct jaco_call *call,
 				    "only a whole deployment can be stopped and started. For one "
 				    "service, run: jaco scale %s/%s 0",
 				    req->deployment, req->service);
-	if (!facts || (is_stopped && feature_gate_require(facts, JACO_FEATURE_STOP, err) < 0) ||
-	    deploy_read(facts, req->deployment, &deployment, &revision, err) < 0)
+	if (!facts || deploy_read(facts, req->deployment, &deployment, &revision, err) < 0)
 		return -(int)err->code;
 	if (deployment.stopped == is_stopped) {
 		api_reply_changed(raftd, call, raftd->node.store.machine.applied, NULL);

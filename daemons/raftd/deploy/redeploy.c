@@ -6,7 +6,6 @@
 
 #include <string.h>
 
-#include "daemons/raftd/admission/feature_gate.h"
 #include "daemons/raftd/admission/revision.h"
 #include "daemons/raftd/data/volume.h"
 #include "daemons/raftd/deploy/deploy.h"
@@ -117,7 +116,7 @@ int raftd_on_secret_set(struct raftd *raftd, struct jaco_call *call,
 	struct wire_deployment now;
 	struct wire_revision text;
 
-	if (!facts || feature_gate_require(facts, JACO_FEATURE_SECRET_SET, err) < 0 ||
+	if (!facts ||
 	    deploy_read(facts, req->deployment, &now, NULL, err) < 0 ||
 	    deploy_refuse_stopped(&now, err) < 0 ||
 	    deploy_read_revision(facts, now.name, now.revision, &text, err) < 0)

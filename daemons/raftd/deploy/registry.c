@@ -7,7 +7,6 @@
 #include <string.h>
 
 #include "daemons/raftd/access/redact.h"
-#include "daemons/raftd/deploy/feature.h"
 #include "daemons/raftd/request/api.h"
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"
@@ -40,7 +39,7 @@ static int registry_seal(struct raftd *raftd, struct jaco_arena *arena, const ch
 }
 
 /* Who sets one runs programs on the nodes, as containers with all rights could. */
-static int registry_check_command(struct raftd *raftd, const struct jaco_call *call,
+static int registry_check_command(const struct jaco_call *call,
 				  const struct wire_registry_login *req, struct jaco_err *err)
 {
 	if (!call->allow_privileged)
@@ -60,7 +59,7 @@ static int registry_check_command(struct raftd *raftd, const struct jaco_call *c
 	if (req->every_ms && (req->every_ms < EVERY_MIN_MS || req->every_ms > EVERY_MAX_MS))
 		return jaco_err_set(err, JACO_VALIDATION_FAILED,
 				    "a login can be renewed every 5s to 30d");
-	return feature_require(raftd, call->arena, JACO_FEATURE_LOGIN_COMMAND, err);
+	return 0;
 }
 
 int raftd_on_registry_login(struct raftd *raftd, struct jaco_call *call,
@@ -76,7 +75,7 @@ int raftd_on_registry_login(struct raftd *raftd, struct jaco_call *call,
 	int rc = 0;
 
 	if (registry_read(req->registry, registry, err) < 0 ||
-	    (req->command && registry_check_command(raftd, call, req, err) < 0))
+	    (req->command && registry_check_command(call, req, err) < 0))
 		return -(int)err->code;
 	if (!req->command && !req->password)
 		return jaco_err_set(err, JACO_VALIDATION_FAILED, "the password is missing");

@@ -337,7 +337,7 @@ static void hello_fill(struct link *link, struct wire_raft_hello *hello)
 	JACO_SET(hello, raft_hello, knows, node->knows);
 	hello->duplicate = node->is_duplicate;
 	if (node->is_duplicate)
-		hello->peer_addr = NULL; /* older versions would follow it there */
+		hello->peer_addr = NULL; /* or members would follow it there */
 }
 
 /* Like hello_fill(), but refuses the non-member that sent @theirs.  @text receives the reason. */

@@ -13,6 +13,7 @@
 #include "daemons/raftd/raftd.h"
 #include "daemons/raftd/store/draft.h"
 #include "daemons/raftd/store/read.h"
+#include "libjaco/base/fault.h"
 #include "libjaco/base/log.h"
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"
@@ -20,6 +21,7 @@
 #include "libjaco/daemon/keys.h"
 #include "libjaco/daemon/settings.h"
 #include "libjaco/io/fs.h"
+#include "libjaco/model/release.h"
 
 #define CAUGHT_UP_LAG    64   /* a peer that lags by at most this many entries ... */
 #define CAUGHT_UP_FOR_MS 3000 /* ... for this long is caught up */
@@ -138,6 +140,11 @@ static void member_publish(struct draft *txn, const char *key, uint64_t revision
 		raftd->is_publishing = false;
 }
 
+uint32_t member_get_level(void)
+{
+	return (uint32_t)CHAOS_NUMBER(level, JACO_RELEASE_LEVEL);
+}
+
 const char *member_read_settings(struct raftd *raftd)
 {
 	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
@@ -226,14 +233,8 @@ static bool member_publish_return(struct raftd *raftd)
 	return false;
 }
 
-/* A node that was downgraded to a version without `knows` leaves the newer value in its record. */
-static bool member_is_version_outdated(const struct link_peer *peer, const struct wire_node *node)
-{
-	return peer->knows >= 0 && node->knows != peer->knows;
-}
-
 /* Update records on behalf of connected peers.  A peer cannot do so if both it and the leader
- * changed address, and older versions do not write every field.  False: a record is out of date. */
+ * changed address.  False: a record is out of date. */
 static bool member_publish_peers(struct raftd *raftd)
 {
 	struct link_peer *peer;
@@ -249,13 +250,10 @@ static bool member_publish_peers(struct raftd *raftd)
 		if (raftd->is_publishing || !link_is_up(peer) ||
 		    store_get(&raftd->node.store, key, &wire_node_desc, &arena, &node, &revision,
 			      &err) <= 0 ||
-		    (jaco_str_eq(node.peer_addr, peer->addr) &&
-		     !member_is_version_outdated(peer, &node)) ||
+		    jaco_str_eq(node.peer_addr, peer->addr) ||
 		    !jaco_str_eq(node.peer_addr, peer->recorded)) /* link has not seen it yet */
 			continue;
 		node.peer_addr = peer->addr;
-		if (peer->knows >= 0)
-			JACO_SET(&node, node, knows, (uint32_t)peer->knows);
 		member_publish(&txn, key, revision, &node);
 		return false;
 	}

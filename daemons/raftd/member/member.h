@@ -12,6 +12,9 @@ void member_init(struct raftd *raftd);
 /* Reconcile now.  Call when the leader, the members or this node's own details have changed. */
 void member_poke(struct raftd *raftd);
 
+/* The level of this release, for node.knows. */
+uint32_t member_get_level(void);
+
 /* Read this node's jacod.yaml, for node.settings.  The result is @raftd->settings, or NULL. */
 const char *member_read_settings(struct raftd *raftd);
 

@@ -4,7 +4,6 @@
  * or a promotion that need authorization, an audit record, or a new revision. */
 #include <inttypes.h>
 
-#include "daemons/raftd/admission/feature_gate.h"
 #include "daemons/raftd/data/move.h"
 #include "daemons/raftd/data/switch.h"
 #include "daemons/raftd/deploy/deploy.h"
@@ -124,7 +123,7 @@ int raftd_on_operation_submit(struct raftd *raftd, struct jaco_call *call,
 	if (call->role == ROLE_SCHEDD && req->kind != JACO_OPERATION_PROMOTE)
 		return jaco_err_set(err, JACO_PERMISSION_DENIED,
 				    "schedd may only promote standbys");
-	if (!facts || feature_gate_require(facts, JACO_FEATURE_OPERATIONS, err) < 0 ||
+	if (!facts ||
 	    deploy_read(facts, req->deployment, &deployment, &revision, err) < 0 ||
 	    operation_draft(raftd, facts, call, req, &deployment, serial.next, &operation,
 			    &questions, &answer->warnings, err) < 0)
@@ -151,8 +150,7 @@ int raftd_on_operation_submit(struct raftd *raftd, struct jaco_call *call,
 	return api_commit(&txn, call, req, operation_on_submitted, answer, err);
 }
 
-/* A dry run is a method of its own, because an older raftd would ignore a field that asks for one.
- * The drafts of other kinds tell more than a read-only token may know. */
+/* The drafts of other kinds tell more than a read-only token may know. */
 int raftd_on_operation_plan(struct raftd *raftd, struct jaco_call *call,
 			    const struct wire_operation_submit *req, struct jaco_err *err)
 {
@@ -258,17 +256,11 @@ static bool operation_keeps_original(struct wire_operation *operation)
 	return !jaco_str_eq(operation->result, path);
 }
 
-/* Does @manifest still mount the copies that @operation replaces, and can all members mount the new
- * ones? */
+/* Does @manifest still mount the copies that @operation replaces? */
 static int operation_check_copies(const struct api_facts *facts,
-				  const struct wire_deployment *deployment,
 				  const struct jaco_manifest *manifest,
 				  const struct wire_operation *operation, struct jaco_err *err)
 {
-	const struct jaco_manifest *after = deploy_read_manifest(facts, deployment, err);
-
-	if (!after)
-		return jaco_err_pass(err);
 	for (size_t i = 0; !jaco_operation_is_directory(operation) && i < operation->volumes.n;
 	     i++) {
 		const struct wire_operation_volume *one = &operation->volumes.v[i];
@@ -284,9 +276,8 @@ static int operation_check_copies(const struct api_facts *facts,
 			return jaco_err_set(err, JACO_CONFLICT,
 					    "volume %s was replaced or removed in the meantime",
 					    one->name);
-		jaco_pieces_redirect(after, one->name, one->to);
 	}
-	return feature_gate_check(facts, after, manifest, err);
+	return 0;
 }
 
 static int operation_switch(struct draft *txn, const struct api_facts *facts,
@@ -299,9 +290,7 @@ static int operation_switch(struct draft *txn, const struct api_facts *facts,
 				     .node = operation->node,
 				     .is_in_place = is_directory && operation->from_node,
 				     .is_alone = operation->backup_of != NULL,
-				     .leaves_rest = type->changes_node,
-				     .who = call->identity,
-				     .why = type->message};
+				     .leaves_rest = type->changes_node};
 	const struct jaco_manifest *manifest;
 	struct wire_deployment deployment;
 
@@ -313,7 +302,7 @@ static int operation_switch(struct draft *txn, const struct api_facts *facts,
 	if (is_directory && operation_keeps_original(operation))
 		return 0;
 	manifest = deploy_read_manifest(facts, &deployment, err);
-	if (!manifest || operation_check_copies(facts, &deployment, manifest, operation, err) < 0 ||
+	if (!manifest || operation_check_copies(facts, manifest, operation, err) < 0 ||
 	    operation_draft_guests(facts, call, &deployment, operation, err) < 0)
 		return jaco_err_pass(err);
 	if (operation->kind == JACO_OPERATION_MOVE &&

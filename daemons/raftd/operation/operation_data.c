@@ -5,7 +5,6 @@
 #include <string.h>
 
 #include "daemons/raftd/access/node_path.h"
-#include "daemons/raftd/admission/feature_gate.h"
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/holder.h"
 #include "libjaco/daemon/keys.h"
@@ -107,9 +106,6 @@ static int operation_data_add_device(const struct operation_draft *draft,
 				    "cannot replace volume %s: its device %.200s is no directory "
 				    "that JACO may rename. " JACO_OPERATION_COPY_ADVICE,
 				    volume->name, device);
-	if (feature_gate_require_for(draft->facts, JACO_FEATURE_DATA,
-				     "replacing a volume that has a device", err) < 0)
-		return jaco_err_pass(err);
 	return operation_data_add_path(draft, one, err);
 }
 
@@ -137,10 +133,6 @@ int operation_data_add_moved(const struct operation_draft *draft, struct wire_op
 {
 	struct wire_operation owner = *draft->out;
 
-	if (one.deployment &&
-	    feature_gate_require_for(draft->facts, JACO_FEATURE_DATA,
-				     "moving the data of several deployments", err) < 0)
-		return jaco_err_pass(err);
 	if (*one.from == '/')
 		return operation_data_add_path(draft, one, err);
 	owner.deployment = one.deployment ? one.deployment : owner.deployment;

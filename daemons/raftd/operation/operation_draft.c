@@ -6,7 +6,6 @@
 #include "daemons/raftd/access/exec.h"
 #include "daemons/raftd/data/move.h"
 #include "daemons/raftd/data/storage.h"
-#include "daemons/raftd/admission/feature_gate.h"
 #include "daemons/raftd/data/switch.h"
 #include "daemons/raftd/operation/operation_data.h"
 #include "daemons/raftd/operation/promotion.h"
@@ -202,9 +201,8 @@ static int draft_restore(const struct operation_draft *draft, struct jaco_err *e
 		     ? draft_add_database(draft, backup, err)
 		     : operation_data_add_files(draft, origin, backup, err)) < 0)
 		return jaco_err_pass(err);
-	draft->out->exchanges = backup->kind != JACO_BACKUP_DUMP &&
-				jaco_operation_is_directory(draft->out) &&
-				feature_gate_is_open(draft->facts, JACO_FEATURE_EXCHANGE);
+	draft->out->exchanges =
+		backup->kind != JACO_BACKUP_DUMP && jaco_operation_is_directory(draft->out);
 	if (!req->backup_of || jaco_str_eq(req->backup_of, req->deployment))
 		return 0;
 	return draft_check_apart(draft, origin, backup->path, err);
@@ -304,9 +302,7 @@ static int draft_move_directories(const struct operation_draft *draft, const str
 				  struct jaco_err *err)
 {
 	for (size_t i = 0; i < plan->n; i++)
-		if (*plan->v[i].from == '/' &&
-		    (feature_gate_require(draft->facts, JACO_FEATURE_DIRECTORIES, err) < 0 ||
-		     operation_data_add_moved(draft, plan->v[i], err) < 0))
+		if (*plan->v[i].from == '/' && operation_data_add_moved(draft, plan->v[i], err) < 0)
 			return jaco_err_pass(err);
 	return 0;
 }
@@ -341,8 +337,7 @@ static int draft_move(const struct operation_draft *draft, struct jaco_err *err)
 				    "a move needs two different nodes");
 	out->source = JACO_SOURCE_NODE;
 	out->from_node = req->from_node;
-	if (feature_gate_is_open(draft->facts, JACO_FEATURE_DATA))
-		out->patience_ms = req->patience_ms ? req->patience_ms : MOVE_PATIENCE_MS;
+	out->patience_ms = req->patience_ms ? req->patience_ms : MOVE_PATIENCE_MS;
 	if (move_plan(draft->facts, out, draft->deployment, draft->manifest, &plan, err) < 0)
 		return -(int)err->code;
 	*draft->questions = plan.questions;
@@ -445,15 +440,14 @@ static const struct draft_kind {
 	int (*begin)(const struct operation_draft *draft, struct jaco_err *err);
 	/* Add the questions that depend on the services; may be NULL. */
 	void (*ask)(const struct operation_draft *draft);
-	const char *feature; /* what the error calls it without JACO_FEATURE_DATA; NULL: it works */
 } kinds[JACO_OPERATION_END] = {
 	[JACO_OPERATION_RESTORE] = {draft_restore, draft_ask_about_standby},
 	[JACO_OPERATION_MOVE] = {draft_move},
 	[JACO_OPERATION_PROMOTE] = {draft_promotion},
 	[JACO_OPERATION_UPGRADE] = {draft_upgrade},
-	[JACO_OPERATION_IMPORT] = {draft_import, NULL, "jaco volume import"},
-	[JACO_OPERATION_RESET] = {draft_reset, draft_ask_about_reset, "emptying data"},
-	[JACO_OPERATION_UNDO] = {draft_undo, NULL, "returning to the previous data"},
+	[JACO_OPERATION_IMPORT] = {draft_import},
+	[JACO_OPERATION_RESET] = {draft_reset, draft_ask_about_reset},
+	[JACO_OPERATION_UNDO] = {draft_undo},
 };
 
 int operation_draft_guests(const struct api_facts *facts, const struct jaco_call *call,
@@ -517,9 +511,6 @@ int operation_draft(struct raftd *raftd, const struct api_facts *facts, struct j
 	const struct draft_kind *kind = &kinds[req->kind];
 	uint64_t now_ms = (uint64_t)jaco_time_wall_ms();
 
-	if (kind->feature &&
-	    feature_gate_require_for(facts, JACO_FEATURE_DATA, kind->feature, err) < 0)
-		return jaco_err_pass(err);
 	*out = (struct wire_operation){.deployment = deployment->name,
 				       .id = id,
 				       .kind = req->kind,

@@ -3,7 +3,6 @@
 
 #include "daemons/raftd/data/move.h"
 #include "daemons/raftd/data/volume.h"
-#include "daemons/raftd/admission/feature_gate.h"
 #include "daemons/raftd/request/deployment.h"
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"
@@ -167,8 +166,7 @@ int promotion_draft(const struct api_facts *facts, const struct wire_deployment 
 		promotion_read_report(facts, standby, standby->from_node).logical_slots;
 	if (promotion_judge(facts, standby, operation, out_question, err) < 0)
 		return jaco_err_pass(err);
-	if (standby->kind == JACO_STANDBY_COPY && !operation->abandons &&
-	    feature_gate_is_open(facts, JACO_FEATURE_PREPARE))
+	if (standby->kind == JACO_STANDBY_COPY && !operation->abandons)
 		operation->phase = JACO_PHASE_FILL;
 	return 0;
 }
@@ -245,10 +243,9 @@ static void promotion_reverse(struct draft *txn, const struct api_facts *facts,
 {
 	struct wire_standby next = jaco_reversal_make(standby, operation, txn->arena);
 
-	if (!operation->abandons && feature_gate_is_open(facts, JACO_FEATURE_PREVIOUS))
+	if (!operation->abandons)
 		next.original = promotion_read_report(facts, standby, standby->node).origin;
 	if (standby->reversible && (!operation->abandons || operation->lossless) &&
-	    feature_gate_is_open(facts, JACO_FEATURE_REVERSAL) &&
 	    promotion_owns_original(facts, standby, manifest))
 		draft_put(txn, jaco_standby_key(next.deployment, next.id, txn->arena),
 			  &wire_standby_desc, &next);

@@ -4,7 +4,6 @@
 #include <string.h>
 
 #include "daemons/raftd/admission/cover.h"
-#include "daemons/raftd/admission/feature_gate.h"
 #include "daemons/raftd/data/ledger.h"
 #include "daemons/raftd/data/legacy.h"
 #include "daemons/raftd/request/api.h"
@@ -14,7 +13,7 @@
 #include "libjaco/rules/group.h"
 #include "libjaco/wire/records.h"
 
-#define POLL_MS  1000 /* for this node to lead, and for all members to have this version */
+#define POLL_MS  1000 /* for this node to lead */
 #define IDLE_MS  3000 /* for it to lead no longer, and for more data to protect */
 #define RETRY_MS 60000
 
@@ -190,16 +189,14 @@ static void refresh_on_timer(struct jaco_timer *timer, void *ctx)
 	const struct api_facts *facts;
 
 	jaco_timer_arm(timer, raftd->is_refreshed ? IDLE_MS : POLL_MS);
-	if (!raftd->node.is_initialised || !store_is_leader(&raftd->node.store)) {
+	if (!raftd->node.is_initialised || !store_is_leader(&raftd->node.store) ||
+	    raftd->node.store.refusal) {
 		raftd->is_refreshed = false; /* the leader may have an older version */
 		return;
 	}
 	facts = api_facts_read(raftd, NULL, &arena, &err);
-	if (!facts || !feature_gate_is_open(facts, JACO_FEATURE_VOLUMES))
+	if (!facts)
 		return;
-	/* an older member may have written a deployment since */
-	raftd->is_refreshed &= raftd->was_mixed == legacy_is_needed(facts->view);
-	raftd->was_mixed = legacy_is_needed(facts->view);
 	if (raftd->is_refreshed) {
 		if (!refresh_data(raftd, facts))
 			jaco_timer_arm(timer, RETRY_MS);

@@ -3,7 +3,6 @@
 
 #include <inttypes.h>
 
-#include "daemons/raftd/admission/feature_gate.h"
 #include "daemons/raftd/request/api.h"
 #include "daemons/raftd/request/deployment.h"
 #include "libjaco/rules/former.h"
@@ -21,7 +20,7 @@ bool rewind_mark(const struct api_facts *facts, struct wire_operation *operation
 		return false;
 	operation->rewound = facts->now_ms;
 	operation->settled |= !is_restore && !operation->abandons;
-	operation->unrecorded = is_restore && feature_gate_is_open(facts, JACO_FEATURE_LOSSES);
+	operation->unrecorded = is_restore;
 	return true;
 }
 

@@ -3,7 +3,6 @@
 
 #include <inttypes.h>
 
-#include "daemons/raftd/admission/feature_gate.h"
 #include "daemons/raftd/deploy/deploy.h"
 #include "daemons/raftd/operation/operation_draft.h"
 #include "daemons/raftd/operation/rollback_parts.h"
@@ -236,7 +235,7 @@ int raftd_on_deploy_rollback_data(struct raftd *raftd, struct jaco_call *call,
 	struct wire_revision target;
 	int is_running;
 
-	if (!facts || feature_gate_require(facts, JACO_FEATURE_UPDATES, err) < 0 ||
+	if (!facts ||
 	    deploy_read(facts, req->deployment, &now, NULL, err) < 0)
 		return jaco_err_pass(err);
 	is_running = rollback_data_find_running(facts, req, &plan, err);

@@ -8,7 +8,6 @@
 #include "daemons/raftd/store/read.h"
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"
-#include "libjaco/model/feature.h"
 #include "libjaco/rules/group.h"
 
 /* Add or replace a record in the call's own list of entries.  The census is not changed. */
@@ -46,14 +45,13 @@ static struct jaco_view *api_facts_borrow(const struct jaco_view *census, struct
 	return view;
 }
 
-/* Prefer the peer's hello: a downgrade to a version without levels leaves its record stale.  This
- * node's own record may predate its upgrade. */
+/* A record shows the level of a node only some time after its upgrade or downgrade. */
 static uint32_t api_facts_get_level(struct raftd *raftd, const struct wire_node *node)
 {
 	const struct link_peer *peer = link_find(&raftd->link, node->host);
 
 	if (jaco_str_eq(node->host, raftd->node.host))
-		return raftd->is_on_trial ? raftd->node.knows : JACO_FEATURE_END;
+		return raftd->node.knows;
 	return peer && peer->knows >= 0 ? (uint32_t)peer->knows : node->knows;
 }
 
@@ -127,7 +125,7 @@ static struct api_facts *api_facts_take_view(struct raftd *raftd, struct jaco_ar
 	return facts;
 }
 
-/* An older member drops deployment.sharers, so the other deployments are searched. */
+/* The records of earlier releases lack deployment.sharers, so the others are searched. */
 static int api_facts_add_group(struct api_facts *facts, struct store *store, const char *deployment,
 			       struct jaco_err *err)
 {

@@ -11,7 +11,6 @@
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
 #include "libjaco/io/fs.h"
-#include "libjaco/rules/gate.h"
 
 #define KEY         "/grant/storage"
 #define EXPIRED_KEY "/grant/expired"
@@ -59,11 +58,6 @@ static struct jaco_pending *grant_store(struct grant *grant, const char *key,
 	txn.deletes = (struct wire_strs){.v = &key, .n = record == NULL};
 	return jaco_client_call(&grant->rt->daemon->raftd, &wire_raftd_kv_txn, &txn, DEADLINE_MS,
 				done, grant);
-}
-
-static bool grant_is_open(const struct runtimed *rt)
-{
-	return rt->grant && !jaco_gate_find_old_node(rt->view, JACO_FEATURE_GRANT);
 }
 
 /* --- the right --- */
@@ -145,10 +139,8 @@ const char *grant_take(struct slot *slot, bool is_removal)
 	struct grant *grant = rt->grant;
 	int64_t now = runtimed_now(rt);
 
-	if (is_removal && grant_has_restore(rt))
+	if (!grant || (is_removal && grant_has_restore(rt)))
 		return "no";
-	if (!grant_is_open(rt))
-		return "never";
 	grant_sweep(rt);
 	if (grant->slot && (grant->slot != slot || grant->is_revoked))
 		return "no";
@@ -196,9 +188,9 @@ static struct wire_strs grant_get_expired(const struct runtimed *rt)
 /* False, and "wait" in @out, until the view has @wanted. */
 static bool grant_store_expired(struct runtimed *rt, struct wire_strs wanted, struct jaco_buf *out)
 {
-	if (!grant_is_open(rt) || wanted.n == grant_get_expired(rt).n)
+	if (wanted.n == grant_get_expired(rt).n)
 		return true;
-	if (!rt->grant->list)
+	if (rt->grant && !rt->grant->list)
 		rt->grant->list = grant_store(
 			rt->grant, EXPIRED_KEY,
 			wanted.n ? &(struct wire_grant){.expired = wanted} : NULL, grant_on_listed);

@@ -20,8 +20,7 @@
  * one: its original may still run. */
 void grant_name_cluster(const struct runtimed *rt, char out[static GRANT_NAME_BYTES]);
 
-/* "yes", "no", "wait", or "never" while a member has an older version.  The right for a removal
- * ends as soon as a restore reads the storage. */
+/* "yes", "no" or "wait".  The right for a removal ends as soon as a restore reads the storage. */
 const char *grant_take(struct slot *slot, bool is_removal);
 
 void grant_release(struct slot *slot);

@@ -28,22 +28,16 @@ guard_grant() {
 	kill "$(cat /tmp/granted/pid)" && sleep 5 && kill -KILL "$(cat /tmp/granted/pid)"
 }
 
-# take_grant [removal].  Two scripts may run in the container of a log.  While the cluster grants nothing, nobody
-# removes a lock either.  Snapshots are then removed without the right, and $guard is empty.
+# take_grant [removal].  Two scripts may run in the container of a log.
 take_grant() {
 	mkdir /tmp/granted 2>/dev/null || return
 	guard=
-	case $(settle /dev/null grant "$@")${1:-} in
-	yes*)
-		guard_grant >/dev/null 2>&1 </dev/null &
-		guard=$!
-		;;
-	neverremoval) ;;
-	*)
+	if [ "$(settle /dev/null grant "$@")" != yes ]; then
 		release_grant
 		return 1
-		;;
-	esac
+	fi
+	guard_grant >/dev/null 2>&1 </dev/null &
+	guard=$!
 }
 
 release_grant() {

@@ -32,7 +32,6 @@ remove_expired() {
 		sleep 1
 	done
 	removal=0
-	[ "$guard" ] || set -- "$1" # a prune could last until others get the right
 	# shellcheck disable=SC2046
 	[ ! -s /tmp/removing ] || { alone "$1" forget $(cat /tmp/removing) && { settle /tmp/removing removed || true; }; } ||
 		removal=$?

@@ -11,7 +11,6 @@
 #include "libjaco/base/strmap.h"
 #include "libjaco/daemon/keys.h"
 #include "libjaco/model/imageref.h"
-#include "libjaco/rules/gate.h"
 #include "libjaco/rules/liveness.h"
 
 #define COPIES 3
@@ -82,7 +81,7 @@ const char *sent_choose_second(const struct runtimed *rt, const char *name)
 {
 	const char *deployment = sent_find_owner(rt, name), *best = NULL;
 
-	if (!deployment || jaco_gate_find_old_node(rt->view, JACO_FEATURE_SECOND_COPY))
+	if (!deployment)
 		return NULL;
 	JACO_VIEW_FOREACH_RECORD(rt->view, "/node/", wire_node, node) {
 		if (!jaco_str_eq(node->host, rt->daemon->host) &&

@@ -29,7 +29,7 @@ static void update_end(struct runtimed *rt, struct update *update, const struct 
 	jaco_free(update);
 }
 
-/* An older command waits for 30 seconds.  The pull continues, so that its next try succeeds. */
+/* The pull continues, so that the caller's next try succeeds. */
 static void update_on_cancel(struct jaco_call *call, void *ctx)
 {
 	((struct update *)ctx)->call = NULL;

@@ -14,7 +14,6 @@
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/keys.h"
 #include "libjaco/rules/former.h"
-#include "libjaco/rules/gate.h"
 #include "libjaco/rules/operation.h"
 #include "libjaco/rules/standby.h"
 
@@ -138,9 +137,7 @@ static void loss_compare(struct loss *loss)
 	const char *node = former_find_successor(loss->rt, loss->record);
 
 	loss->found = (struct wire_difference){.names.v = loss->names};
-	if (jaco_gate_find_old_node(loss->rt->view, JACO_FEATURE_LOSSES))
-		loss_finish(loss, "a node runs an older version of JACO");
-	else if (!node)
+	if (!node)
 		loss_finish(loss, "no reachable node has the data in use");
 	else
 		comparison_begin(&loss->comparison, loss->rt, loss->record, node, &ops, loss);

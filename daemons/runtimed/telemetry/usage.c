@@ -130,7 +130,6 @@ static void usage_render_node(struct jaco_buf *out)
 			   "Used memory of the node, without caches.", used);
 }
 
-/* The memory comes last: older versions of jaco top read the last metric as memory. */
 static const struct {
 	const char *name, *type, *help;
 } families[] = {

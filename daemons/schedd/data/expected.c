@@ -6,17 +6,10 @@
 #include "libjaco/base/str.h"
 #include "libjaco/model/manifest/service.h"
 #include "libjaco/rules/expected.h"
-#include "libjaco/rules/gate.h"
 #include "libjaco/wire/txn.h"
 
 #define CHANGES_MAX  32           /* in one transaction */
 #define BYTES_MAX    (256u << 10) /* after which it takes no more */
-
-/* An older leader would not update the records when volumes are deleted or replaced. */
-static bool expected_is_supported(const struct jaco_view *view)
-{
-	return !jaco_gate_find_old_node(view, JACO_FEATURE_EXPECTED_DATA);
-}
 
 static bool expected_is_full(const struct wire_txn *txn)
 {
@@ -80,8 +73,6 @@ bool expected_build(struct wire_txn *out, const struct jaco_view *view, struct j
 	const struct jaco_view_entry *entry;
 
 	*out = (struct wire_txn){.has = 0};
-	if (!expected_is_supported(view))
-		return false;
 	JACO_VIEW_FOREACH(view, "/deployment/", entry) {
 		const struct wire_deployment *deployment = entry->msg;
 		size_t before = out->puts.n + out->deletes.n;

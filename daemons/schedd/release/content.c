@@ -3,8 +3,7 @@
  * content.c - tracks which image the containers of a replica have.
  *
  * A revision records its images (libjaco/wire/pins.h), and nodes read them there.  A new replica is
- * also given the image of its peers: that record may be incomplete yet, and an older node ignores
- * it. */
+ * also given the image of its peers: that record may be incomplete yet. */
 #include <string.h>
 
 #include "daemons/schedd/pass.h"

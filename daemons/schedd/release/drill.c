@@ -139,7 +139,7 @@ const char *drill_choose_node(const struct world *world, const struct world_serv
 	home = database && n > 0 ? world_node(world, replicas[0].now.host) : NULL;
 	if (!home || drill_count_tries(cron, home->name) > 0)
 		return NULL;
-	if (!job->job->roams || !world->can_roam || drill_count_tries(cron, NULL) >= TRIES_MAX)
+	if (!job->job->roams || drill_count_tries(cron, NULL) >= TRIES_MAX)
 		return home->name;
 	for (size_t i = 1; i < world->n_nodes; i++) { /* the next ones, so that drills spread */
 		const struct world_node *node =

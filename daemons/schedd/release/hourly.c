@@ -26,7 +26,7 @@ bool hourly_plan(const struct world *world, const struct world_service *job,
 {
 	int64_t before_ms = hourly->next_ms;
 
-	if (!job->job->is_hourly || !world->can_save_hourly || hourly->is_paused)
+	if (!job->job->is_hourly || hourly->is_paused)
 		hourly->next_ms = 0;
 	else if (!before_ms || jaco_skew_is_future(before_ms - HOUR_MS, world->now_ms) ||
 		 (world->now_ms >= before_ms && !hourly_can_save(world, job)))

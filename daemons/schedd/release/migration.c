@@ -184,7 +184,7 @@ static enum sight migration_see(const struct plan_pass *pass, const struct world
 {
 	enum sight files = migration_see_files(pass->world, service, asked_ms), schemas;
 
-	if (!pass->world->can_look || (service->is_job && !service->is_inspectable))
+	if (service->is_job && !service->is_inspectable)
 		return SIGHT_BLIND;
 	if (service->has_schema)
 		return migration_see_schema(pass->world, service, revision, asked_ms);
@@ -215,8 +215,7 @@ static void migration_set_ran(const struct plan_pass *pass, struct world_migrati
 	if (migration->ran > migration->looked)
 		migration_set_changed(migration, migration->ran, NULL);
 	migration->ran = revision;
-	if (pass->world->can_look)
-		migration->asked_ms = migration_choose_asked(pass);
+	migration->asked_ms = migration_choose_asked(pass);
 }
 
 static void migration_add_replica(const struct plan_pass *pass, const struct world_service *service,
@@ -329,7 +328,7 @@ bool migration_awaits_schemas(const struct plan_pass *pass)
 {
 	const struct world_service *own = pass->service;
 
-	if (!pass->world->can_look || own->restores || !migration_is_before_release(pass))
+	if (own->restores || !migration_is_before_release(pass))
 		return false;
 	ORDER_FOREACH(pass, service)
 	{
@@ -373,7 +372,7 @@ static bool migration_is_pending(const struct plan_pass *pass, int64_t asked_ms)
 
 void migration_ask(struct plan_pass *pass)
 {
-	if (pass->world->can_look && migration_is_pending(pass, migration_choose_asked(pass)))
+	if (migration_is_pending(pass, migration_choose_asked(pass)))
 		pass->migration.asked_ms = migration_choose_asked(pass);
 }
 
@@ -384,7 +383,7 @@ bool migration_awaits_look(struct plan_pass *pass, int64_t since_ms)
 	if (asked_ms < since_ms)
 		migration_ask(pass);
 	asked_ms = migration_get_asked(pass, false);
-	return pass->world->can_look && asked_ms >= since_ms &&
+	return asked_ms >= since_ms &&
 	       migration_is_pending(pass, asked_ms) &&
 	       !plan_is_due(pass->plan, pass->world, asked_ms + LOOK_MS);
 }
@@ -477,7 +476,7 @@ bool migration_suspects_task(const struct plan_pass *pass, uint64_t revision)
 		    !((rollout && rollout->revision > revision) ||
 		      first->now.placed_ms >= pass->rollout.started_ms))
 			continue;
-		if (!pass->world->can_look || !task->is_inspectable ||
+		if (!task->is_inspectable ||
 		    migration_has_changed_files(pass->world, task) ||
 		    migration_see_files(pass->world, task, asked_ms) > SIGHT_CLEAR ||
 		    migration_see_schemas(pass, revision + 1, asked_ms) > SIGHT_CLEAR)

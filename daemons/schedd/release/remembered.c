@@ -6,7 +6,6 @@
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/keys.h"
 #include "libjaco/model/ids.h"
-#include "libjaco/rules/gate.h"
 #include "libjaco/rules/liveness.h"
 #include "libjaco/wire/records.h"
 #include "libjaco/wire/txn.h"
@@ -387,17 +386,9 @@ static void remembered_drop_orphans(struct wire_txn *txn, const struct jaco_view
 	}
 }
 
-/* The ipamd of an older member would give the addresses to other containers. */
-static bool remembered_is_supported(const struct jaco_view *view)
-{
-	return !jaco_gate_find_old_node(view, JACO_FEATURE_REMEMBERED);
-}
-
 bool remembered_build(struct wire_txn *out, const struct jaco_view *view, int64_t now_ms,
 		      struct jaco_arena *arena)
 {
-	bool is_supported = remembered_is_supported(view);
-
 	*out = (struct wire_txn){.has = 0};
 	remembered_drop_orphans(out, view, arena);
 	JACO_VIEW_FOREACH_RECORD(view, "/deployment/", wire_deployment, deployment) {
@@ -405,10 +396,7 @@ bool remembered_build(struct wire_txn *out, const struct jaco_view *view, int64_
 			struct update u = {view, arena, deployment, &deployment->services.v[i],
 					   (uint64_t)now_ms};
 
-			/* an existing record must keep following its service */
-			if (remembered_applies(deployment, u.service) &&
-			    (is_supported || jaco_view_getf(view, PREFIX "%s/%s", deployment->name,
-							    u.service->name)))
+			if (remembered_applies(deployment, u.service))
 				remembered_write(out, &u);
 		}
 	}

@@ -472,9 +472,6 @@ struct world {
 	int64_t now_ms;
 	int64_t reschedule_after_ms; /* < 0: off */
 	int64_t changed_ms;          /* of the last change of a deployment that this leader saw */
-	bool can_save_hourly;        /* all nodes support world_job.is_hourly */
-	bool can_roam;               /* all nodes support world_job.roams */
-	bool can_look;               /* all nodes report world_look */
 	bool needs_neighbours;       /* a verdict may depend on other deployments */
 	int64_t connected_ms;        /* no former member was reachable after this time */
 	struct world_node *nodes;    /* by name */

@@ -15,7 +15,6 @@
 #include "libjaco/base/buf.h"
 #include "libjaco/model/cidr.h"
 #include "libjaco/model/enums.h"
-#include "libjaco/model/feature.h"
 #include "libjaco/model/manifest/finding.h"
 #include "libjaco/model/manifest/service.h"
 
@@ -201,8 +200,6 @@ struct jaco_manifest {
 	struct jaco_pairs protect_notes; /* why it leaves something out, by volume or path */
 	const char *preview_of; /* the deployment that it previews; NULL: it is none */
 	int64_t preview_ms;     /* it is deleted so long after its last apply */
-	enum jaco_feature since; /* the newest feature that its keys need, */
-	const char *newest;      /* and one such key; NULL: they need none */
 };
 
 /* One document. */

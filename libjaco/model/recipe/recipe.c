@@ -68,8 +68,8 @@ static const char *recipe_find_replica_set(const struct jaco_service *service, c
 	return NULL;
 }
 
-/* The first match counts.  If a new row has a type or is_sqlite, older members cannot read a
- * manifest that uses it, so it needs a row in features.def. */
+/* The first match counts.  If a new row has a type or is_sqlite, the previous release cannot
+ * read a manifest that uses it: see libjaco/rules/gate.h. */
 static const struct jaco_recipe recipes[] = {
 	{"postgres",
 	 "postgres pgvector pgvecto-rs postgis timescaledb timescaledb-ha pgautoupgrade",

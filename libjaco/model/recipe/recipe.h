@@ -46,8 +46,7 @@ bool jaco_recipe_may_be_database(const struct jaco_service *service, bool keeps_
 /* Is @service a web application that only contains the database of @recipe, as OnlyOffice does? */
 bool jaco_recipe_is_embedded(const struct jaco_service *service, const struct jaco_recipe *recipe);
 
-/* Does @recipe dump only the application's database, because root cannot log in to @service?  This
- * needs JACO_FEATURE_LIVE_BACKUPS. */
+/* Does @recipe dump only the application's database, because root cannot log in to @service? */
 bool jaco_recipe_uses_own_login(const struct jaco_recipe *recipe,
 				const struct jaco_service *service);
 

@@ -8,6 +8,7 @@
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"
 #include "libjaco/daemon/keys.h"
+#include "libjaco/model/release.h"
 #include "libjaco/rules/liveness.h"
 #include "libjaco/rules/shortage.h"
 #include "libjaco/status/conditions/conditions.h"
@@ -23,7 +24,6 @@ static const struct {
 } daemons[] = {
 #define CONDITION(...)
 #define DAEMON(id, stops, name, effect) {name, JACO_CONDITIONS_DAEMON_##id},
-#include "libjaco/model/release.h"
 #include "libjaco/status/conditions.def"
 };
 

@@ -5,7 +5,6 @@
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"
 #include "libjaco/daemon/keys.h"
-#include "libjaco/model/feature.h"
 #include "libjaco/rules/copies.h"
 #include "libjaco/rules/liveness.h"
 #include "libjaco/status/conditions/conditions.h"
@@ -17,22 +16,17 @@
 #define RECENT_MS (60 * 60 * 1000) /* how long an OOM kill is reported */
 #define SLOW_MS   (60 * 1000)      /* a start that takes longer is reported */
 
-static void replica_add_pull_error(struct jaco_conditions *list, enum jaco_conditions_id id,
-				   const struct wire_replica *replica, const char *image,
-				   const char *error)
+static void replica_add_pull_error(struct jaco_conditions *list, const struct wire_replica *replica,
+				   const char *image, const char *error)
 {
-	struct jaco_conditions_item *one =
-		jaco_conditions_item_add(list, id, NULL, replica->id, error, 0);
+	struct jaco_conditions_item *one = jaco_conditions_item_add(
+		list, JACO_CONDITIONS_NOT_FOLLOWED, NULL, replica->id, error, 0);
 
 	one->deployment = replica->deployment;
 	one->remedy = jaco_conditions_item_remedy(
 		list,
-		id == JACO_CONDITIONS_NOT_PULLED
-			? "check the name of the image, or log in with `jaco registry login "
-			  "{registry}`, then run "
-			  "`jaco apply`"
-			: "JACO retries automatically; if the registry needs a login, run `jaco "
-			  "registry login {registry}`",
+		"JACO retries automatically; if the registry needs a login, run `jaco registry "
+		"login {registry}`",
 		JACO_VALUES("registry", jaco_remedy_registry(image, list->arena)));
 }
 
@@ -84,11 +78,7 @@ static void replica_check_generation(struct jaco_conditions *list,
 	if (seen->kept)
 		replica_add_kept(list, replica, seen->kept);
 	if (seen->not_followed)
-		replica_add_pull_error(list, JACO_CONDITIONS_NOT_FOLLOWED, replica, image,
-				       seen->not_followed);
-	if (seen->not_pulled)
-		replica_add_pull_error(list, JACO_CONDITIONS_NOT_PULLED, replica, image,
-				       seen->not_pulled);
+		replica_add_pull_error(list, replica, image, seen->not_followed);
 }
 
 /* The newest container of @replica, unless its node is lost; or NULL. */
@@ -101,11 +91,9 @@ static const struct wire_obs_gen *replica_find_seen(const struct jaco_view *view
 	return gen && !jaco_liveness_is_lost(view, gen->host) ? seen : NULL;
 }
 
-/* Nodes report the recorded name of an image if they have that image, but older ones do not. */
 static bool replica_can_compare(const struct wire_node *a, const struct wire_node *b)
 {
-	return a && b && jaco_str_eq(a->arch, b->arch) &&
-	       jaco_feature_is_supported(JACO_FEATURE_PINS, JACO_MIN(a->knows, b->knows));
+	return a && b && jaco_str_eq(a->arch, b->arch);
 }
 
 static void replica_compare_images(struct jaco_conditions *list, const char *deployment,

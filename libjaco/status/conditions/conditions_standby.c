@@ -4,7 +4,6 @@
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"
 #include "libjaco/daemon/keys.h"
-#include "libjaco/rules/gate.h"
 #include "libjaco/rules/liveness.h"
 #include "libjaco/rules/loss.h"
 #include "libjaco/rules/standby.h"
@@ -217,12 +216,9 @@ static void standby_add_gap(const struct standby_check *check)
 			       "several volumes needs standby: copy");
 		return;
 	}
-	one->is_note = jaco_gate_find_old_node(check->list->view, JACO_FEATURE_COVER);
 	standby_advise(check, one,
-		       one->is_note ? "it gets that volume once all nodes have this version; see "
-				      "`jaco node list`"
-				    : "it gets that volume while its service runs and no rollout "
-				      "is unfinished; see `jaco status {name}`");
+		       "it gets that volume while its service runs and no rollout is unfinished; "
+		       "see `jaco status {name}`");
 }
 
 static void standby_add_no_image(const struct standby_check *check)

@@ -67,8 +67,6 @@ static struct sum symptoms_add_nodes(const struct jaco_symptoms_reports *reports
 
 		if (kind == JACO_SYMPTOMS_LIMITED)
 			sum.good += (uint64_t)counts->ok + counts->failed;
-		if (kind == JACO_SYMPTOMS_FAILED && !one) /* an older version */
-			sum.count += counts->failed;
 		if (!one)
 			continue;
 		sum.count += one->count;

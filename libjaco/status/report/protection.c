@@ -9,7 +9,6 @@
 #include "libjaco/model/manifest/yaml/read.h"
 #include "libjaco/model/recipe/recipe.h"
 #include "libjaco/rules/expected.h"
-#include "libjaco/rules/gate.h"
 #include "libjaco/rules/sites.h"
 #include "libjaco/rules/standby.h"
 #include "libjaco/status/report/standby.h"
@@ -44,8 +43,6 @@ static const char *protection_find_pause(const struct jaco_protection *p,
 					     job->name + strlen(JACO_BACKUP_JOB));
 	const struct wire_hourly *hourly = runs ? runs->hourly : NULL;
 
-	if (jaco_gate_find_old_node(p->copies.view, JACO_FEATURE_LIVE_BACKUPS))
-		return "hourly backups begin when all nodes are upgraded";
 	if (jaco_expected_is_offered(jaco_keys_find_expected(p->copies.view, part)))
 		return "hourly backups begin after its next backup";
 	if (hourly && hourly->paused)

@@ -19,7 +19,7 @@ const char *const jaco_report_data_prefixes[] = {
 
 #define REVISIONS_KEPT 10 /* the default of revision_history */
 
-/* A node with an older version does not list the anonymous volumes of a container. */
+/* A node that cannot find their directory does not list the anonymous volumes of a container. */
 static bool volume_is_anonymous_of(const struct jaco_view *view, const struct wire_replica *replica,
 				   const struct wire_replica_gen *gen, const char *volume)
 {

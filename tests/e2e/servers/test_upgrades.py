@@ -11,6 +11,7 @@ import pytest
 from conditions import advised, find
 from lab import JACO, TOP, begin, wait_for
 from lab_machine import build_package, make_key, repackage, sign
+from levels import LEVEL
 from test_server import Fleet
 
 pytestmark = pytest.mark.skipif(os.geteuid() != 0, reason="needs root: machines in namespaces")
@@ -98,11 +99,11 @@ def test_a_failed_upgrade_is_undone_after_the_command_and_its_connection_are_gon
 
 
 def test_an_upgrade_fails_no_request(fleet, servers, monkeypatch, tmp_path):
-    """Until its next start, one raftd claims to lack the newest features, so that status advises the upgrade."""
+    """Until its next start, one raftd claims to be of the previous release, so that status advises the upgrade."""
     def find_old():
         return find(fleet.laptop.must("status", "-o", "json"), "old_version")
-    servers[1].run("systemctl set-environment JACO_FAULT=set15:abilities && systemctl restart jaco-raftd && "
-                   "systemctl unset-environment JACO_FAULT")
+    servers[1].run("systemctl set-environment JACO_FAULT=set%d:level && systemctl restart jaco-raftd && "
+                   "systemctl unset-environment JACO_FAULT" % (LEVEL - 1))
     upgrade = advised(wait_for("the note", find_old), "jaco server upgrade")
     wait_for("the servers", lambda: set(fleet.nodes().values()) == {"ready"})
     (tmp_path / "dist").symlink_to(os.path.dirname(release(fleet, "1.0+5")))

@@ -7,12 +7,11 @@
 #include "daemons/raftd/access/rights.h"
 #include "daemons/raftd/api/relayed.h"
 #include "daemons/raftd/cluster/leave.h"
-#include "daemons/raftd/admission/feature_gate.h"
-#include "daemons/raftd/operation/refresh.h"
 #include "daemons/raftd/forward/relay.h"
 #include "daemons/raftd/forward/spread.h"
 #include "daemons/raftd/member/absence.h"
 #include "daemons/raftd/member/member.h"
+#include "daemons/raftd/operation/refresh.h"
 #include "daemons/raftd/request/api.h"
 #include "daemons/schedd/fill.h"
 #include "daemons/schedd/schedd.h"
@@ -22,6 +21,8 @@
 #include "libjaco/daemon/keys.h"
 #include "libjaco/daemon/node_name.h"
 #include "libjaco/io/fs.h"
+#include "libjaco/model/release.h"
+#include "libjaco/wire/print.h"
 #include "tests/generated/simulator/simulator.h"
 #include "tests/lib/memspace.h"
 
@@ -389,7 +390,7 @@ void control_join(const char *host)
 				   .joined = (uint64_t)jaco_time_wall_ms(),
 				   .intent = JACO_NODE_INTENT_ACTIVE,
 				   .version = jaco_version,
-				   .knows = feature_gate_level()};
+				   .knows = JACO_RELEASE_LEVEL};
 	char key[JACO_KEY_MAX];
 
 	*peer = (struct link_peer){.raft_id = last_id, .knows = record.knows, .is_published = true};
@@ -401,15 +402,16 @@ void control_join(const char *host)
 	control_set_liveness(peer, JACO_LIVENESS_ALIVE);
 }
 
-void control_set_level(const char *host, uint32_t level)
+int control_store(const char *key, const json_t *record)
 {
-	struct wire_node record = *jaco_keys_find_node(store_census(&raftd.node.store, NULL), host);
-	char key[JACO_KEY_MAX];
+	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
+	const struct jaco_desc *desc = jaco_keyspace_find(key)->desc;
+	void *msg = jaco_arena_alloc(&arena, desc->size);
 
-	record.knows = level;
-	peers[node_find(host) - sim_nodes].knows = level;
-	(void)jaco_str_format(key, sizeof(key), "/node/%s", host);
-	control_put(key, &wire_node_desc, &record);
+	if (jaco_json_to_msg(desc, record, &arena, msg, &JACO_ERR_INIT) < 0)
+		return 1;
+	control_put(key, desc, msg);
+	return 0;
 }
 
 void control_set_caller(const char *host)
@@ -458,7 +460,7 @@ static void control_open_raftd(void)
 
 	*node = (struct node){.daemon = &raftd_daemon,
 			      .host = HOST,
-			      .knows = feature_gate_level(),
+			      .knows = JACO_RELEASE_LEVEL,
 			      .is_initialised = true,
 			      .cluster_id = "00000000-0000-4000-8000-000000000000",
 			      .epoch = 1,

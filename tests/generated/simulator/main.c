@@ -8,6 +8,7 @@
  *   ["env", NAME, VALUE]      for later commands; null removes it
  *   ["wait", SECONDS]
  *   ["write"]                 every running container writes a mark
+ *   ["store", KEY, RECORD]    writes to the store, as an earlier release did
  *   ["push"]                  every tag of the registry moves to a new version
  *   ["images", NODE]          the status is 1 if it has pulled any
  *   ["input", PATH]           the next commands read that file as their standard input
@@ -223,10 +224,9 @@ static int sim_obey(const json_t *words)
 				    1000 * json_integer_value(json_array_get(words, 2)));
 	else if (jaco_str_eq(verb, "input"))
 		return !freopen(json_string_value(json_array_get(words, 1)), "r", stdin);
-	else if (jaco_str_eq(verb, "version") && node && word)
-		control_set_level(
-			json_string_value(json_array_get(words, 1)),
-			(jaco_str_eq(word, "old") ? JACO_FEATURE_DATA : JACO_FEATURE_END) - 1);
+	else if (jaco_str_eq(verb, "store"))
+		return control_store(json_string_value(json_array_get(words, 1)),
+				     json_array_get(words, 2));
 	else if (jaco_str_eq(verb, "quiet"))
 		ingress_report_quiet();
 	else if (jaco_str_eq(verb, "push"))

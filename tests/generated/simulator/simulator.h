@@ -63,7 +63,8 @@ void loop_unblock(void);
 
 void control_open(void);
 void control_join(const char *host);
-void control_set_level(const char *host, uint32_t level); /* of the features that it claims */
+/* Store a record as an earlier release did.  Returns 1 if @record is invalid. */
+int control_store(const char *key, const json_t *record);
 /* Gossip calls a silent node down, as with the default of unreachable_after. */
 void control_set_heard(const char *host, bool is_heard);
 void control_report(const char *host, const char *topic, const struct jaco_desc *desc,

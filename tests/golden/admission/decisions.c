@@ -21,7 +21,7 @@
 #include "libjaco/base/str.h"
 #include "libjaco/crypto/seal.h"
 #include "libjaco/io/fs.h"
-#include "libjaco/model/feature.h"
+#include "libjaco/model/release.h"
 #include "libjaco/rules/operation.h"
 #include "libjaco/wire/print.h"
 
@@ -80,7 +80,7 @@ static void add_node(const char *host)
 	put_record(jaco_keys_node(arena, host), &wire_node_desc,
 		   &(struct wire_node){.host = host,
 				       .raft_id = world.view.revision + 1,
-				       .knows = JACO_FEATURE_END});
+				       .knows = JACO_RELEASE_LEVEL});
 	put_json(jaco_arena_printf(arena, "/obs/node/%s/liveness", host), "{\"state\": \"alive\"}");
 	put_json(jaco_arena_printf(arena, "/obs/node/%s/engine", host), "{\"state\": \"ready\"}");
 	put_json(jaco_arena_printf(arena, "/obs/node/%s/volumes", host), "{}");

@@ -742,15 +742,6 @@ def test_other_commands_take_the_password_of_sudo_too(fleet):
     assert status == 0 and '"host": "n2"' in screen, screen
 
 
-@pytest.mark.skipif(os.geteuid() != 0, reason="needs root: a /run with systemd's mark")
-def test_servers_of_an_old_version_have_to_be_upgraded_first(fleet):
-    fleet.use("prod", "a", "b")
-    fleet.machines = dict.fromkeys("ab", {"dial-stdio": {
-        "status": 64, "err": 'validation_failed: no command "dial-stdio"; see jaco --help\n'}})
-    said = fleet.jaco("status").stderr
-    assert "older version of JACO" in said and "Hint: run: jaco server upgrade\n" in said
-
-
 def test_cluster_init_enables_the_node_at_boot(fleet):
     """What a unit's command leaves behind ends with it."""
     class Founder(FakeRaftd):

@@ -123,8 +123,6 @@ def test_only_ten_urls_are_accepted(cluster):  # noqa: F811
     jaco(node, "hooks", "remove", "3")
     add(node, "https://a.test/")
     assert [item["id"] for item in node.rpc().call("hooks.list")["items"]] == [1, 2, 4, 5, 6, 7, 8, 9, 10, 11]
-    cluster.add(env={"JACO_FAULT": "set38:abilities"}).join(node.token())
-    fails("unavailable", "jaco hooks add", add, node, "https://a.test/0")
 
 
 def test_a_url_that_is_also_in_jacod_yaml_is_called_once(cluster, hookd, chat):  # noqa: F811

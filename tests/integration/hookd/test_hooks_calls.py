@@ -264,14 +264,6 @@ def test_node_that_gets_a_hook_first_leaves_the_call_to_the_first_node(start, st
     assert [call["node"] for call in phone.told] == ["n1"]
 
 
-def test_older_node_without_a_hook_list_notifies_all_hooks(start, store, phone):
-    store.put("/obs/node/n1/hooks", {})
-    two = start("n2", "  url: %s\n" % phone.url)
-    two.daemon.wait_status("n1 calls")
-    store.put("/obs/node/n1/hooks", {"message": "it does not answer"})
-    two.daemon.wait_status("n2 calls")
-
-
 def test_next_node_notifies_when_the_first_loses_its_hooks(start, store, phone):
     one, two = (start(name, "  url: %s\n" % phone.url) for name in ("n1", "n2"))
     store.wait(lambda: None not in [store.get("/obs/node/%s/hooks" % name) for name in ("n1", "n2")], why="hooks")

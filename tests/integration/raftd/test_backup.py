@@ -330,22 +330,6 @@ def test_default_protection_over_http_ignores_an_expired_token_and_tells_a_later
     far.call("deploy.apply", jaco=b"deployment: site\nprotect: false\n", compose=compose)
 
 
-def test_older_member_ends_no_default_protection_and_gets_no_new_one(cluster):
-    one = cluster.grow(1).nodes[0]
-    admin = one.rpc()
-
-    def is_protected(name, tag):
-        return admin.call("deploy.apply", jaco=b"deployment: %s\n" % name, compose=b"{volumes: {d: {}}, services: "
-                          b"{web: {image: 'x:%d', volumes: ['d:/d']}}}" % tag).get("protect_all")
-
-    admin.call("backup.setup", env={"RESTIC_REPOSITORY": "/storage", "RESTIC_PASSWORD": "x"})
-    admin.call("backup.protect", all=True)
-    assert is_protected(b"shop", 1)
-    cluster.add(env={"JACO_FAULT": "set56:abilities"}).join(one.token())
-    fails("unavailable", "--protect-all", admin.call, "backup.protect", all=True)
-    assert is_protected(b"shop", 2) and not is_protected(b"blog", 1)
-
-
 def test_a_refused_restore_leaves_nothing(backup, tmp_path):
     plain, _, person = backup
     made, node = empty_node(tmp_path, "phoenix")

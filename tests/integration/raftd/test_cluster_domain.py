@@ -68,14 +68,3 @@ def test_the_token_of_a_deployment_gains_no_name(node):
     for domain in ZONE, "a." + ZONE, "*." + ZONE:
         fails("permission_denied", "public name", apply, far, "", domain)
     apply(far)
-
-
-def test_it_waits_for_the_upgrade_of_every_member(cluster, node):  # noqa: F811
-    cluster.add(env={"JACO_FAULT": "set38:abilities"}).join(node.token())
-    fails("unavailable", "jaco cluster domain", node.rpc().call, "cluster.domain", name=ZONE)
-
-
-def test_an_older_version_cannot_join_afterwards(cluster, node):  # noqa: F811
-    node.rpc().call("cluster.domain", name=ZONE)
-    old = cluster.add(env={"JACO_FAULT": "set38:abilities"})
-    fails("validation_failed", "cannot serve " + ZONE, old.join, node.token())

@@ -9,6 +9,7 @@ import msgpack
 import pytest
 
 from jacorpc import RpcError
+from lab_raftds import cluster  # noqa: F401 - a fixture
 from test_raftd import COMPOSE, JACO, blank, fails, jaco, node  # noqa: F401 - two are fixtures
 
 HERE = os.uname().nodename
@@ -583,3 +584,32 @@ secrets: {key: {content: hunter2}}
     assert apply(compose.replace(b"web:1", b"web:2")) == 5 and image() == "web:2"
     fails("validation_failed", "x-jaco-images is set by the cluster", apply,
           compose + b"x-jaco-images: {web: 'sha256:%s'}\n" % old.encode())
+
+
+def test_deployments_share_a_loopback_port_while_a_node_is_left(cluster):  # noqa: F811
+    one = cluster.add()
+    one.rpc().call("cluster.init", name="test")
+    rpc = one.rpc()
+
+    def publish(name, *ports):
+        rpc.call("deploy.apply", jaco=b"deployment: %s\n" % name.encode(),
+                 compose=("services: {web: {image: x, ports: %r}}" % list(ports)).encode())
+
+    def owners():
+        return {e["key"][len("/tcproute/7070/tcp/"):]: msgpack.unpackb(e["value"])["deployment"]
+                for e in rpc.call("kv.range", prefix="/tcproute/7070/")["entries"]}
+
+    publish("a", "127.0.0.1:7070:1", "192.0.2.1:7070:1")
+    publish("other", "127.0.0.2:7070:1")
+    fails("port_conflict", "publish: {7070: 7071}", publish, "b", "127.0.0.1:7070:1")
+    cluster.add().join(one.token())
+    fails("port_conflict", '"a"', publish, "b", "192.0.2.1:7070:1")  # only one node has that address
+    fails("port_conflict", '"a"', publish, "other", "127.0.0.1:7070:1")  # it may run on the node of a
+    publish("b", "127.0.0.1:7070:1")
+    fails("port_conflict", '"b"', publish, "c", "127.0.0.1:7070:1")
+    publish("a", "127.0.0.1:7070:2")
+    publish("b", "127.0.0.1:7070:2")
+    assert owners() == {"127.0.0.1": "a", "127.0.0.1/b": "b", "127.0.0.2": "other"}
+    rpc.call("deploy.delete", deployment="a")
+    publish("b", "127.0.0.1:7070:3")
+    assert owners() == {"127.0.0.1": "b", "127.0.0.2": "other"}

@@ -190,19 +190,6 @@ def test_value_survives_a_rollback_to_a_revision_of_an_older_version(node, hire)
     assert "leaked" not in compose_for_nodes(node)
 
 
-def test_value_survives_the_downgrade_of_a_member(cluster, node, hire):  # noqa: F811
-    for older in cluster.add(), cluster.add():
-        older.join(node.token())
-    ann = hire("ann", "KEY=old\n")
-    ann.ok("apply")
-    ann.ok("env", "set", "shop", "KEY=" + VALUE)
-    older.stop()
-    older.start({"JACO_FAULT": "set38:abilities"})
-    wait(lambda: ann.run("env", "set", "shop", "KEY=" + VALUE).returncode != 0, 20)
-    said(ann.run("secret", "set", "shop/key", stdin="other"))
-    assert compose_for_nodes(node).count(VALUE) == 2
-
-
 LOGIN = "ops:$6$salt$" + VALUE
 GUARDED = """deployment: shop
 routes: [{domain: shop.test, service: web, port: 80, tls: off, basic_auth: "${LOGINS:-}"}]
@@ -261,28 +248,3 @@ def test_confined_token_sets_a_password_of_which_only_the_hash_is_stored(node, h
     assert "keeps the login of its route" in ann.ok("password", "shop", "--off")
     ann.ok("env", "unset", "shop", "LOGINS")
     assert not read_route(node).get("basic_auth")
-
-
-def test_logins_as_one_string_wait_for_older_members(cluster, node, hire):  # noqa: F811
-    for older in cluster.add(), cluster.add():
-        older.join(node.token())
-    older.stop()
-    older.start({"JACO_FAULT": "set56:abilities"})
-    ann = hire("ann", "KEY=old\n")
-    pathlib.Path(ann.home, "jaco.yaml").write_text(GUARDED)
-    wait(lambda: "basic_auth as one string" in ann.run("diff", "--set", "LOGINS=" + LOGIN).stderr, 20)
-    ann.ok("apply")
-    assert "basic_auth as one string" in ann.run("env", "set", "shop", "LOGINS=" + LOGIN).stderr
-    assert "LOGINS" not in exported(ann)
-    for words in "password shop ops", "maintenance shop on":
-        assert "jaco maintenance and jaco password" in ann.run(*words.split(), stdin=VALUE).stderr
-
-
-def test_older_version_cannot_join_while_a_password_is_set(cluster, node, hire):  # noqa: F811
-    ann, older = hire("ann"), cluster.add()
-    said(ann.run("password", "shop", "ops", "--yes", stdin=VALUE))
-    older.stop()
-    older.start({"JACO_FAULT": "set57:abilities"})
-    fails("validation_failed", "would drop a password", older.join, node.token())
-    ann.ok("password", "shop", "--off", "--yes")
-    older.join(node.token())

@@ -9,18 +9,19 @@ import time
 import msgpack
 import pytest
 
-from lab_raftds import Cluster, Peer, condition, fails, voters, wait
+from lab_raftds import Cluster, Peer, voters, wait
+from levels import LEVEL
 
 
 class StandIn:
     """Takes the place of a member that was stopped, with its key, at its address; keeps what it hears of whom."""
 
-    def __init__(self, node, **hello):
+    def __init__(self, node):
         context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
         context.minimum_version = ssl.TLSVersion.TLSv1_3
         context.load_cert_chain(node.root + "/lib/raftd/node.crt", node.root + "/lib/raftd/node.key")
         host, port = node.address.split(":")
-        self.hello = dict({"protocol": 1, "version": "0.1.0", "host": node.name}, **hello)
+        self.hello = {"protocol": 1, "version": "9", "host": node.name, "knows": LEVEL + 1}
         self.listener = context.wrap_socket(socket.create_server((host, int(port))), server_side=True)
         self.heard, self.socks = collections.defaultdict(set), [self.listener]
         self.is_closed = False
@@ -74,65 +75,12 @@ def cluster(tmp_path_factory):
     made.stop()
 
 
-def say(node, role, topic, **record):
-    node.rpc(role).call("obs.put", key="/obs/node/%s/%s" % (node.name, topic), value=msgpack.packb(record))
-
-
-@pytest.mark.parametrize("hello, hears", [({}, False), ({"any_record": True}, True)])
-def test_member_receives_only_record_kinds_that_it_accepts(cluster, hello, hears):
-    one, _, three = cluster.nodes
-    say(one, "hookd", "hooks")
-    say(one, "runtimed", "engine", state="ready")
-    member = StandIn(three, **hello)
-    try:
-        wait(lambda: "/obs/node/n1/engine" in member.heard["n1"])
-        if hears:
-            wait(lambda: "/obs/node/n1/hooks" in member.heard["n1"])
-        say(one, "runtimed", "engine", state="ready", kind="podman")
-        assert ("/obs/node/n1/hooks" in member.heard["n1"]) == hears
-    finally:
-        member.close()
-
-
-def test_record_kinds_of_a_legacy_member_are_inferred_from_its_gossip(cluster):
-    one, _, three = cluster.nodes
-    say(one, "hookd", "hooks")
-    say(one, "runtimed", "engine", state="ready")
-    member = StandIn(three)
-    try:
-        wait(lambda: "/obs/node/n1/engine" in member.heard["n1"])
-        peer = Peer(one, three)
-        peer.hello(host="n3", cluster_id=one.status()["cluster_id"])
-        peer.send([2, "raft.gossip", [{"id": 0, "event": {"records": [
-            {"key": "/obs/node/n3/" + topic, "owner": "n3", "incarnation": 1 << 49, "sequence": n, "value": b"\x80"}
-            for n, topic in enumerate(["storm", "hooks"], 1)]}}]])
-
-        def has_hooks():
-            peer.send([2, "raft.digest", [{"id": 0, "event": {"answer": True}}]])
-            return {"/obs/node/%s/hooks" % name for name in ("n1", "n3")} <= member.heard["n1"]
-        wait(has_hooks)
-        assert "/obs/node/n3/storm" not in member.heard["n1"]
-    finally:
-        member.close()
-
-
-def test_downgraded_member_is_reported_as_older(cluster):
-    """The first release does not write how much it knows."""
-    one, _, three = cluster.nodes
-    for hello, old in (({"any_record": True, "knows": 99}, "n1, n2"), ({}, "n3")):
-        member = StandIn(three, **hello)
-        try:
-            wait(lambda: condition(one, "old_version", name=old))
-        finally:
-            member.close()
-
-
 def test_unknown_record_kinds_are_forwarded_silently(cluster):
     one, two, three = cluster.nodes
-    member = StandIn(three, any_record=True)
+    member = StandIn(three)
     told, asked = [Peer(node, three) for node in (one, two)]
     for peer in (told, asked):
-        peer.hello(host="n3", any_record=True, cluster_id=one.status()["cluster_id"])
+        peer.hello(host="n3", cluster_id=one.status()["cluster_id"])
     told.send([2, "raft.gossip", [{"id": 0, "event": {"records": [
         {"key": "/obs/node/n3/weather", "owner": "n3", "incarnation": 1 << 50, "sequence": 1, "value": b"rain"}]}}]])
 
@@ -149,24 +97,3 @@ def test_unknown_record_kinds_are_forwarded_silently(cluster):
         assert not any("weather" in entry["key"] for entry in entries)
         with open(node.root + "/raftd.log", encoding="utf-8") as log:
             assert "observed record rejected" not in log.read()
-
-
-RANGE = b"services: {s: {image: 'x:1', ports: ['40000-40999:40000-40999']}}"
-
-
-@pytest.mark.parametrize("hello, knows", [({}, False), ({"any_record": True, "knows": 0}, False),
-                                          ({"any_record": True, "knows": 1}, True)])
-def test_hello_of_a_member_overrides_its_stored_abilities(cluster, hello, knows):
-    """One that went back to an earlier version leaves there what the later one has written."""
-    one, _, three = cluster.nodes
-    member = StandIn(three, **hello)
-    try:
-        wait(lambda: member.heard["n1"])
-        call = one.rpc().call
-        if knows:
-            assert call("deploy.apply", jaco=b"deployment: ports\n", compose=RANGE, dry_run=True)
-        else:
-            fails("unavailable", "the version of JACO on n3 does not support this", call, "deploy.apply",
-                  jaco=b"deployment: ports\n", compose=RANGE, dry_run=True)
-    finally:
-        member.close()

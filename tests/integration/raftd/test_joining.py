@@ -215,24 +215,6 @@ def test_clock_some_seconds_off_is_accepted_and_reported(cluster):
     wait(lambda: 19000 < late.members()["n1"]["skew_ms"] < 21000)
 
 
-@pytest.mark.parametrize("version", ["0.0.9", "0", "rubbish", ""])
-def test_too_old_version_is_refused_with_the_minimum_version(cluster, version):
-    cluster.grow(1)
-    one = cluster.nodes[0]
-    token = one.token()
-    peer = Peer(one)
-    peer.hello()
-    assert peer.recv()[1] == "raft.hello"
-    peer.send([0, 1, "raft.join", [{
-        "host": "old", "secret": parts(token)[1], "request": "none", "version": version,
-        "clock": int(time.time() * 1000), "peer_addr": "127.0.0.9:7001"}]])
-    error = peer.recv()[2]
-    assert error["code"] == "validation_failed"
-    assert "which is too old for this cluster. Install 0.1.0 or newer" in error["message"]
-    assert list(one.members()) == ["n1"]
-    cluster.add().join(token)  # it is not used up
-
-
 def test_unreachable_join_address_is_reported_and_the_next_one_tried(cluster):
     cluster.grow(1)
     token, two = cluster.nodes[0].token(), cluster.add()

@@ -87,18 +87,6 @@ def test_a_large_env_file_that_many_services_share_is_stored_once(node, tmp_path
         assert services["s%d" % i]["environment"] == {**shared, "OWN": "s%d" % i, "SETTING_%03d" % i: "mine"}
 
 
-def test_shared_variables_with_secrets_wait_for_older_members(cluster):  # noqa: F811
-    one = cluster.add()
-    rpc = one.rpc()
-    rpc.call("cluster.init", name="test")
-    cluster.add(env={"JACO_FAULT": "set24:abilities"}).join(one.token())
-    shared = b"x-env: &env {%s}\n" % b", ".join(b"A%d: %s" % (i, b"x" * 1000) for i in range(17))
-    services = b"services: {%s}\n" % b", ".join(b"s%d: {image: 'x:1', environment: *env}" % i for i in range(40))
-    rpc.call("deploy.apply", jaco=b"deployment: big\n", compose=shared + services)
-    fails("unavailable", "large shared env_file: the version of JACO on n2", rpc.call, "deploy.apply",
-          jaco=b"deployment: big\n", compose=shared + services + b"secrets: {key: {content: hunter2}}\n")
-
-
 def test_a_command_about_one_deployment_reads_only_that_deployment(node):  # noqa: F811
     def bytes_read(*args):
         """A process's counters include those of the children that it has waited for."""

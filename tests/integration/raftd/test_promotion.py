@@ -183,8 +183,6 @@ def test_old_volume_becomes_the_standby_unless_it_has_lost_changes(two, name, is
         ("n1", old, operation["id"])] * is_reused
     if name == "shared":
         assert shop.get("/deployment/sharer")["services"][0]["volumes"] == [old + ".0.1"]
-        older = two.add(env={"JACO_FAULT": "set38:abilities"})
-        fails("validation_failed", "Upgrade it", older.join, shop.node.token())
 
 
 def test_copy_of_a_standby_is_neither_offered_nor_mounted(two, tmp_path):

@@ -270,21 +270,3 @@ def test_a_token_without_the_right_keeps_a_declared_network_until_another_deploy
     apply(node.rpc(), "visitor", joins("lonely"))
     assert members(node)["lonely"] == ["alone", "visitor"]
     fails("permission_denied", "--network lonely", apply, far, "alone", "name: lonely", "x:3")
-
-
-def test_nothing_is_shared_until_every_node_is_upgraded_and_the_files_are_applied_again(cluster):  # noqa: F811
-    one = cluster.add()
-    one.rpc().call("cluster.init", name="test")
-    two = cluster.add(env={"JACO_FAULT": "set18:abilities"})
-    two.join(one.token())
-    assert not warnings(apply(one.rpc(), "db", "name: data"))
-    assert "the version of JACO on n2 does not" in warnings(apply(one.rpc(), "app", joins("data")))
-    fails("unavailable", "on n2 does not", one.rpc().call, "network.create", name="data")
-
-    two.stop()
-    two.start()
-    wait(lambda: effects(apply(one.rpc(), "db", "name: data", dry_run=True)))
-    assert members(one) == {}
-    apply(one.rpc(), "db", "name: data")
-    apply(one.rpc(), "app", joins("data"))
-    assert members(one) == {"data": ["app", "db"]}

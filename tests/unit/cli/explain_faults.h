@@ -126,8 +126,6 @@ static const struct fault faults[] = {
 	 "container_exited", "jaco apply"},
 	{"a worker process out of memory", {WEB(RUNS ",'oom_kills':3,'oom_killed':'2126-01-01T00:00:00Z'")}, "shop",
 	 "out_of_memory", "jaco apply"},
-	{"a newer image that cannot be pulled", {WEB(RUNS ",'not_pulled':'cannot pull web:3: unauthorized'")}, "shop",
-	 "image_pull_failed", "jaco registry login reg.example; jaco apply"},
 	{"no such program", {WEB(DOWN("docker_error", "exec: \\'sreve\\': executable file not found in $PATH"))}, "shop",
 	 "docker_error", "jaco apply"},
 	{"no such file in the image", {WEB(DOWN("docker_error", "unable to start container process: exec: \\'/bin/sreve\\': stat /bin/sreve: no such file or directory"))}, "shop",

@@ -2,7 +2,6 @@
  *
  * test_copies.c - which data is missing, who may start without it, and what is recorded. */
 #include "libjaco/daemon/keys.h"
-#include "libjaco/model/feature.h"
 #include "libjaco/rules/expected.h"
 
 #include <string.h>
@@ -54,8 +53,7 @@ static void add_node(struct world *world, const char *host, uint64_t id)
 {
 	put(world, jaco_arena_printf(&world->arena, "/node/%s", host), &wire_node_desc,
 	    &(struct wire_node){.host = host, .raft_id = id,
-				.intent = JACO_NODE_INTENT_ACTIVE,
-				.knows = JACO_FEATURE_SURVEY});
+				.intent = JACO_NODE_INTENT_ACTIVE});
 }
 
 /* @created: of the volume; 0: @host does not have it. */

@@ -12,7 +12,6 @@
 struct fact {
 	const char *service, *host;
 	uint64_t placed, asked;
-	const char *newer;
 };
 
 static void put_replica(struct world *world, struct fact fact)
@@ -25,8 +24,7 @@ static void put_replica(struct world *world, struct fact fact)
 				       .placed = fact.placed};
 	struct wire_replica replica = {
 		.id = id, .deployment = "shop", .service = fact.service, .generations = {&gen, 1}};
-	struct wire_obs_gen now = {
-		.generation = 1, .state = JACO_REPLICA_FAILED, .since = 1, .newer = fact.newer};
+	struct wire_obs_gen now = {.generation = 1, .state = JACO_REPLICA_FAILED, .since = 1};
 	struct wire_obs_replica seen = {.id = id,
 					.deployment = "shop",
 					.service = fact.service,
@@ -47,13 +45,10 @@ static void put_rollout(struct world *world, enum jaco_rollout_state state)
 	put(world, "/rollout/shop/web", &wire_rollout_desc, &rollout);
 }
 
-/* Of the first replica of @service.  web needs db to be healthy, and migrate to complete. */
+/* Of the first replica of @service. */
 static bool may_retry(struct world *world, const char *service)
 {
-	struct wire_depend edges[] = {{.service = "db", .condition = JACO_DEPEND_HEALTHY},
-				      {.service = "migrate", .condition = JACO_DEPEND_COMPLETED}};
-	struct wire_service web = {.name = "web", .depends_on = {edges, 2}};
-	struct wire_deployment shop = {.name = "shop", .asked = APPLIED, .services = {&web, 1}};
+	struct wire_deployment shop = {.name = "shop", .asked = APPLIED};
 	size_t n;
 
 	return rebuilt_may_retry(
@@ -68,8 +63,6 @@ JT_CASE(old_failure_counts_once_its_node_has_found_no_new_image)
 
 	begin(&world);
 	put_replica(&world, (struct fact){"web", "n1", BEFORE, BEFORE});
-	JT_TRUE(may_retry(&world, "web"));
-	put_replica(&world, (struct fact){"web", "n1", BEFORE, APPLIED, "sha256:new"});
 	JT_TRUE(may_retry(&world, "web"));
 	put_replica(&world, (struct fact){"web", "n1", BEFORE, APPLIED});
 	JT_FALSE(may_retry(&world, "web"));
@@ -105,20 +98,6 @@ JT_CASE(during_a_rollout_only_a_failure_of_this_apply_counts)
 	end(&world);
 }
 
-JT_CASE(new_image_retries_a_migration_but_no_other_dependency)
-{
-	struct world world;
-
-	begin(&world);
-	put_replica(&world, (struct fact){"web", "n1", BEFORE, APPLIED, "sha256:new"});
-	put_replica(&world, (struct fact){"migrate", "n1", BEFORE, APPLIED});
-	put_replica(&world, (struct fact){"db", "n1", BEFORE, APPLIED});
-	JT_TRUE(may_retry(&world, "migrate"));
-	JT_FALSE(may_retry(&world, "db"));
-	end(&world);
-}
-
 JT_MAIN(JT_RUN(old_failure_counts_once_its_node_has_found_no_new_image),
 	JT_RUN(old_failure_waits_for_the_image_of_another_reachable_node),
-	JT_RUN(during_a_rollout_only_a_failure_of_this_apply_counts),
-	JT_RUN(new_image_retries_a_migration_but_no_other_dependency))
+	JT_RUN(during_a_rollout_only_a_failure_of_this_apply_counts))

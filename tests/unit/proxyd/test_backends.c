@@ -239,20 +239,17 @@ JT_CASE(only_a_change_of_a_routed_service_changes_the_table)
 
 JT_CASE(a_large_cluster_lists_only_the_awaited_replicas)
 {
-	struct wire_obs_ingress brief = {.has = 0}, whole = {.has = 0};
+	struct wire_obs_ingress brief = {.has = 0};
 
 	sim_begin();
 	fill(100);
 	sim.now_ms += 60000;
 	desire("d7", "web", 0, "starting");
 	update();
-	JT_TRUE(backends_list_serving(&sim.backends, true, sim.now_ms, &sim.arena, &brief));
+	JT_TRUE(backends_list_serving(&sim.backends, sim.now_ms, &sim.arena, &brief));
 	JT_EQ(brief.n_serving, 200);
 	JT_EQ(brief.serving.n, 1);
 	JT_STR(brief.serving.v[0].replica, "d7-web-0");
-	JT_FALSE(backends_list_serving(&sim.backends, false, sim.now_ms, &sim.arena, &whole));
-	JT_FALSE(JACO_HAS(&whole, obs_ingress, n_serving));
-	JT_EQ(whole.serving.n, 200);
 	sim_end();
 }
 

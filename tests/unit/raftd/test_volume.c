@@ -5,7 +5,6 @@
 
 #include <string.h>
 
-#include "daemons/raftd/admission/feature_gate.h"
 #include "tests/lib/test.h"
 
 #define OVERLAY    "deployment: shop\n"
@@ -74,20 +73,5 @@ JT_CASE(switch_outlasts_a_change_of_the_declaration)
 	JT_STR(apply(DECLARED "x-jaco-volumes: {v: copy}\n", UNDECLARED, &arena), "+v");
 }
 
-JT_CASE(switch_is_refused_while_a_node_would_ignore_it)
-{
-	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
-	jaco_auto(jaco_view) struct jaco_view view = {.n = 0};
-	struct api_facts facts = {.view = &view, .arena = &arena};
-	struct jaco_err err = JACO_ERR_INIT;
-
-	put(&view, "/node/n2", &wire_node_desc,
-	    &(struct wire_node){.host = "n2", .knows = JACO_FEATURE_COVER});
-	JT_FAILS_WITH(
-		feature_gate_check(&facts, load(SWITCHED, &arena), load(IGNORED, &arena), &err),
-		UNAVAILABLE, "does not declare", &err);
-}
-
 JT_MAIN(JT_RUN(ignored_switch_never_takes_effect),
-	JT_RUN(switch_outlasts_a_change_of_the_declaration),
-	JT_RUN(switch_is_refused_while_a_node_would_ignore_it))
+	JT_RUN(switch_outlasts_a_change_of_the_declaration))

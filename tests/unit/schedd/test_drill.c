@@ -153,7 +153,6 @@ JT_CASE(a_drill_tries_other_nodes_before_that_of_its_database)
 					       .memory_bytes = i == 2 ? 1000 : 4000};
 	the.world.nodes = nodes;
 	the.world.n_nodes = JACO_ARRAY_SIZE(nodes);
-	the.world.can_roam = true;
 	the.services[1].platform = "";
 	world_sort(&the.world, &the.arena);
 	JT_STR(drill_choose_node(&the.world, job, &cron), "n1"); /* it needs a path there */

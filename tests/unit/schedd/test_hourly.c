@@ -8,13 +8,10 @@
 #define HOUR INT64_C(3600000)
 #define NOW  (100 * HOUR)
 
-static int64_t plan_next(int64_t next_ms, bool is_upgraded, bool has_storage, bool lacks_data)
+static int64_t plan_next(int64_t next_ms, bool has_storage, bool lacks_data)
 {
 	struct world_service state = {.deployment = "jaco-backup", .name = "backup-state"};
-	struct world world = {.now_ms = NOW,
-			      .can_save_hourly = is_upgraded,
-			      .services = &state,
-			      .n_services = has_storage};
+	struct world world = {.now_ms = NOW, .services = &state, .n_services = has_storage};
 	struct world_service job = {.job = &(struct world_job){.is_hourly = true},
 				    .lacks_data = lacks_data};
 	struct world_hourly hourly = {.next_ms = next_ms};
@@ -23,13 +20,12 @@ static int64_t plan_next(int64_t next_ms, bool is_upgraded, bool has_storage, bo
 	return hourly.next_ms;
 }
 
-JT_CASE(run_needs_upgraded_nodes_storage_and_data)
+JT_CASE(run_needs_storage_and_data)
 {
-	JT_EQ(plan_next(NOW, true, true, false), NOW);
-	JT_EQ(plan_next(NOW, false, true, false), 0);
-	JT_EQ(plan_next(NOW, true, false, false), NOW + HOUR);
-	JT_EQ(plan_next(NOW, true, true, true), NOW + HOUR);
-	JT_EQ(plan_next(2 * NOW, true, true, false), NOW + HOUR); /* a clock was ahead */
+	JT_EQ(plan_next(NOW, true, false), NOW);
+	JT_EQ(plan_next(NOW, false, false), NOW + HOUR);
+	JT_EQ(plan_next(NOW, true, true), NOW + HOUR);
+	JT_EQ(plan_next(2 * NOW, true, false), NOW + HOUR); /* a clock was ahead */
 }
 
-JT_MAIN(JT_RUN(run_needs_upgraded_nodes_storage_and_data))
+JT_MAIN(JT_RUN(run_needs_storage_and_data))

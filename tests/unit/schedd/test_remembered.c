@@ -3,7 +3,6 @@
 
 #include <string.h>
 
-#include "libjaco/model/feature.h"
 #include "libjaco/wire/records.h"
 #include "tests/lib/test.h"
 
@@ -24,11 +23,10 @@ static void put(const char *key, const struct jaco_desc *desc, const void *msg)
 	JT_OK(jaco_view_put(&view, key, 7, raw.data, raw.n, &err), &err);
 }
 
-static void put_node(uint32_t knows)
+static void put_node(void)
 {
 	put("/node/n1", &wire_node_desc,
-	    &(struct wire_node){.host = "n1", .raft_id = 1, .intent = JACO_NODE_INTENT_ACTIVE,
-				.knows = knows});
+	    &(struct wire_node){.host = "n1", .raft_id = 1, .intent = JACO_NODE_INTENT_ACTIVE});
 }
 
 /* The only generation of a replica; it is reported with 10.0.0.@host unless that is 0. */
@@ -68,7 +66,7 @@ static void begin(uint32_t replicas, bool is_stateful)
 
 	JT_OK(jaco_loop_open(&loop, &err), &err);
 	jaco_view_open(&view, &loop, &client, prefixes, 20, "", NULL, NULL);
-	put_node(JACO_FEATURE_REMEMBERED);
+	put_node();
 	put("/deployment/shop", &wire_deployment_desc,
 	    &(struct wire_deployment){.name = "shop", .revision = 1, .updated = 1,
 				      .services = {services, 2}});
@@ -177,14 +175,6 @@ JT_CASE(only_a_replica_without_its_own_data_stands_in_for_another)
 	}
 }
 
-JT_CASE(nothing_is_recorded_while_a_member_is_too_old)
-{
-	begin(1, false);
-	put_node(JACO_FEATURE_REMEMBERED - 1);
-	JT_TRUE(!replace(2, 3, 2 * HOUR));
-	end();
-}
-
 JT_CASE(a_drain_waits_for_a_firewall_that_lacks_the_record)
 {
 	begin(1, false);
@@ -262,5 +252,4 @@ JT_MAIN(JT_RUN(a_replaced_address_leads_to_the_new_container),
 	JT_RUN(a_service_without_a_restart_policy_is_recorded_only_when_it_is_cut_off),
 	JT_RUN(a_container_whose_node_has_returned_is_not_lost),
 	JT_RUN(a_lost_container_is_recorded_for_the_other_replicas_of_its_service),
-	JT_RUN(nothing_is_recorded_while_a_member_is_too_old),
 	JT_RUN(a_drain_waits_for_a_firewall_that_lacks_the_record))

@@ -15,7 +15,6 @@ static const struct jaco_key_row directory_rows[] = {
 	{"path", JACO_HONOURED, jaco_fill_text, offsetof(struct jaco_directory, path)},
 	{"seed", JACO_HONOURED, jaco_fill_text, offsetof(struct jaco_directory, seed)},
 	{"source", JACO_HONOURED, jaco_fill_text, offsetof(struct jaco_directory, source)},
-	/* older versions skip such a key */
 	{"x-edited", JACO_HONOURED, jaco_fill_bool, offsetof(struct jaco_directory, is_edited)},
 	{NULL},
 };

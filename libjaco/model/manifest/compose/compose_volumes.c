@@ -185,8 +185,7 @@ static const struct jaco_key_row bind_rows[] = {
 static const struct jaco_key_row volume_rows[] = {
 	{"labels", JACO_IGNORED, NULL, 0, "labels of a mount are ignored; label the volume"},
 	{"nocopy", JACO_HONOURED, jaco_fill_bool, offsetof(struct jaco_mount, no_copy)},
-	{"subpath", JACO_HONOURED, jaco_fill_text, offsetof(struct jaco_mount, subpath), NULL,
-	 .since = JACO_FEATURE_EARLY_KEYS},
+	{"subpath", JACO_HONOURED, jaco_fill_text, offsetof(struct jaco_mount, subpath), NULL},
 	{NULL},
 };
 
@@ -197,8 +196,7 @@ static const struct jaco_key_row tmpfs_rows[] = {
 };
 
 static const struct jaco_key_row image_rows[] = {
-	{"subpath", JACO_HONOURED, jaco_fill_text, offsetof(struct jaco_mount, subpath), NULL,
-	 .since = JACO_FEATURE_EARLY_KEYS},
+	{"subpath", JACO_HONOURED, jaco_fill_text, offsetof(struct jaco_mount, subpath), NULL},
 	{NULL},
 };
 
@@ -208,7 +206,7 @@ static const struct jaco_key_row mount_rows[] = {
 	{"consistency", JACO_SILENT, NULL},
 	{"content", JACO_SILENT, NULL}, /* read_long() */
 	{"image", JACO_HONOURED, .rows = image_rows, .text = "image options",
-	 .offset = offsetof(struct long_mount, mount), .since = JACO_FEATURE_EARLY_KEYS},
+	 .offset = offsetof(struct long_mount, mount)},
 	{"is_directory", JACO_SILENT, NULL},
 	{"read_only", JACO_HONOURED, jaco_fill_bool,
 	 offsetof(struct long_mount, mount) + offsetof(struct jaco_mount, read_only)},

@@ -284,7 +284,7 @@ static void protect_add_member(const struct protect *p, struct protect_group *gr
 	group->obstacle = group->obstacle ? group->obstacle : jaco_protect_find_obstacle(s, arena);
 	if (!group->obstacle && host && host->placement != JACO_PLACE_GLOBAL)
 		group->obstacle = jaco_protect_find_obstacle(host, arena);
-	if (jaco_strings_has(&p->in->spread, s->name) || (s->replicas > 1 && p->in->is_unshared))
+	if (jaco_strings_has(&p->in->spread, s->name))
 		group->obstacle = jaco_arena_printf(arena, "%s has several replicas", s->name);
 	if (jaco_read_is_off(written))
 		group->obstacle = jaco_arena_printf(arena, "%s has standby: false", s->name);
@@ -298,7 +298,7 @@ static void protect_add_member(const struct protect *p, struct protect_group *gr
 
 		group->n_pieces +=
 			jaco_protect_choose(p->manifest, s, mount, &why) > JACO_PROTECT_SCRATCH;
-		if (mount->is_remote && !p->in->copies_remote)
+		if (mount->is_remote)
 			continue;
 		if (name ? protect_lists(p->exclude, mount)
 			 : jaco_protect_is_uncovered(mount) && !protect_is_shared(p, mount))

@@ -4,7 +4,7 @@
  *
  * The cluster derives them at each apply, and again when it finds more data or gets a third server.
  * They are stored with the revision, which therefore keeps its meaning in later versions.  The
- * command derives them only for jaco config and for the clusters of earlier versions.
+ * command derives them only for jaco config.
  *
  * If protect is the cluster's default, callers pass the result of jaco_load_add_protect(). */
 #pragma once
@@ -24,9 +24,7 @@ struct jaco_derive {
 	struct jaco_strings halted;           /* those that are scaled to none */
 	size_t n_servers;                     /* 0: unknown */
 	bool needs_root;                      /* no dump may use jaco_recipe_uses_own_login() */
-	bool is_unshared;                     /* a member lacks JACO_FEATURE_SHARES */
 	bool is_default;    /* protect is not in the files, so it must not make them invalid */
-	bool copies_remote; /* a member's standbys would include the volumes of file servers */
 	bool (*is_shared)(void *ctx, const char *path); /* is it on a network file system? */
 	void *ctx;
 

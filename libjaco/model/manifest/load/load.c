@@ -48,8 +48,6 @@ int jaco_load_trees(const struct jaco_yaml_node *jaco, const struct jaco_yaml_no
 	if (jaco && compose && doc.n_services > 0)
 		jaco_resolve_run(&(struct resolve){
 			.read = read, .overlay = &overlay, .compose = &doc, .manifest = manifest});
-	manifest->since = read->since;
-	manifest->newest = read->newest;
 	jaco_findings_sort(findings);
 	if (findings->n_errors > 0)
 		return jaco_findings_to_err(findings, err);

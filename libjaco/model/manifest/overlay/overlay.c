@@ -202,35 +202,30 @@ static void fill_standby(struct jaco_read *read, const struct jaco_yaml_node *no
 	struct overlay_service *service = out;
 
 	service->has_standby = service->is_copied = jaco_str_eq(node->text, "copy");
-	if (service->is_copied)
-		jaco_read_since(read, JACO_FEATURE_PROTECT, "standby: copy");
-	else
+	if (!service->is_copied)
 		jaco_fill_bool(read, node, &service->has_standby);
 }
 
 const struct jaco_key_row jaco_overlay_service_rows[] = {
-	{"certificates", JACO_HONOURED, jaco_overlay_fill_certificates,
-	 .since = JACO_FEATURE_CERTIFICATES},
+	{"certificates", JACO_HONOURED, jaco_overlay_fill_certificates},
 	{"constraints", JACO_HONOURED, fill_constraints},
 	{"failover", JACO_HONOURED, fill_failover},
-	{"follow_tag", JACO_HONOURED, fill_follow, .since = JACO_FEATURE_FOLLOW_TAG},
+	{"follow_tag", JACO_HONOURED, fill_follow},
 	{"health", JACO_HONOURED, fill_health},
 	{"hosts", JACO_HONOURED, fill_hosts},
-	{"idle", JACO_HONOURED, fill_idle, .since = JACO_FEATURE_IDLE},
-	{"max_loss", JACO_HONOURED, fill_max_loss, .since = JACO_FEATURE_MAX_LOSS},
+	{"idle", JACO_HONOURED, fill_idle},
+	{"max_loss", JACO_HONOURED, fill_max_loss},
 	{"name", JACO_HONOURED, fill_name},
 	{"networks", JACO_HONOURED, fill_networks},
 	{"per_host", JACO_HONOURED, fill_per_host},
 	{"placement", JACO_HONOURED, fill_placement},
-	{"proxy_protocol", JACO_HONOURED, jaco_fill_bool, O(proxy_protocol),
-	 .since = JACO_FEATURE_EARLY_KEYS},
-	{"publish", JACO_HONOURED, jaco_fill_pairs, O(publish), .since = JACO_FEATURE_PROTECT},
-	{"reload_signal", JACO_HONOURED, jaco_compose_fill_signal, O(reload_signal), NULL,
-	 .since = JACO_FEATURE_RELOAD_SIGNAL},
+	{"proxy_protocol", JACO_HONOURED, jaco_fill_bool, O(proxy_protocol)},
+	{"publish", JACO_HONOURED, jaco_fill_pairs, O(publish)},
+	{"reload_signal", JACO_HONOURED, jaco_compose_fill_signal, O(reload_signal), NULL},
 	{"replicas", JACO_HONOURED, fill_replicas},
 	{"rollout", JACO_HONOURED, .rows = jaco_overlay_rollout_rows, .text = "rollout"},
 	{"single", JACO_HONOURED, jaco_fill_bool, O(is_single)},
-	{"standby", JACO_HONOURED, fill_standby, .since = JACO_FEATURE_STANDBY},
+	{"standby", JACO_HONOURED, fill_standby},
 	{NULL},
 };
 
@@ -342,15 +337,15 @@ static void fill_protect(struct jaco_read *read, const struct jaco_yaml_node *no
 const struct jaco_key_row jaco_overlay_document_rows[] = {
 	{"acme", JACO_HONOURED, jaco_fill_bool, offsetof(struct overlay, acme)},
 	{"acme_email", JACO_HONOURED, fill_email},
-	{"backup", JACO_HONOURED, jaco_overlay_fill_backup, .since = JACO_FEATURE_BACKUP},
+	{"backup", JACO_HONOURED, jaco_overlay_fill_backup},
 	{"default_backend", JACO_HONOURED, jaco_fill_bool,
 	 offsetof(struct overlay, default_backend)},
 	{"deployment", JACO_HONOURED, fill_deployment},
 	{"environment", JACO_HONOURED, jaco_fill_text, offsetof(struct overlay, environment)},
-	{"error_pages", JACO_HONOURED, fill_error_pages, .since = JACO_FEATURE_ERROR_PAGES},
-	{"jobs", JACO_HONOURED, jaco_overlay_fill_jobs, .since = JACO_FEATURE_EARLY_KEYS},
-	{"preview", JACO_HONOURED, fill_preview, .since = JACO_FEATURE_PREVIEW},
-	{"protect", JACO_HONOURED, fill_protect, .since = JACO_FEATURE_PROTECT},
+	{"error_pages", JACO_HONOURED, fill_error_pages},
+	{"jobs", JACO_HONOURED, jaco_overlay_fill_jobs},
+	{"preview", JACO_HONOURED, fill_preview},
+	{"protect", JACO_HONOURED, fill_protect},
 	{"routes", JACO_HONOURED, jaco_overlay_fill_routes},
 	{"services", JACO_HONOURED, fill_services},
 	{NULL},

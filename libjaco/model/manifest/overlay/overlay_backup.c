@@ -71,9 +71,7 @@ static void backup_fill_stop(struct jaco_read *read, const struct jaco_yaml_node
 	struct jaco_backup *part = out;
 
 	part->is_still = part->is_auto = jaco_str_eq(node->text, "auto");
-	if (part->is_auto)
-		jaco_read_since(read, JACO_FEATURE_PROTECT, "stop: auto");
-	else
+	if (!part->is_auto)
 		jaco_fill_bool(read, node, &part->is_still);
 }
 
@@ -135,8 +133,7 @@ static const struct jaco_key_row database_rows[] = {
 	{"check", JACO_HONOURED, jaco_fill_text, offsetof(struct jaco_backup, check)},
 	{"dump", JACO_HONOURED, jaco_fill_text, offsetof(struct jaco_backup, dump)},
 	{"load", JACO_HONOURED, jaco_fill_text, offsetof(struct jaco_backup, load)},
-	{"omit", JACO_HONOURED, jaco_fill_set, offsetof(struct jaco_backup, omit),
-	 .since = JACO_FEATURE_OMIT},
+	{"omit", JACO_HONOURED, jaco_fill_set, offsetof(struct jaco_backup, omit)},
 	{"service", JACO_HONOURED, jaco_fill_text, offsetof(struct jaco_backup, service)},
 	{"sqlite", JACO_HONOURED, jaco_fill_text, offsetof(struct jaco_backup, sqlite)},
 	{"type", JACO_HONOURED, jaco_fill_text, offsetof(struct jaco_backup, recipe)},
@@ -179,9 +176,6 @@ static void backup_add_database(struct jaco_read *read, const struct jaco_yaml_n
 		return;
 	if (!backup_check_database(read, &part))
 		return;
-	if (!part.dump)
-		jaco_read_since(read, JACO_FEATURE_RECIPES,
-				"database backups without a dump command");
 	if (part.sqlite)
 		part.sqlite = jaco_compose_clean_path(read->arena, part.sqlite);
 	part.part = part.service;
@@ -230,8 +224,7 @@ static const struct jaco_key_row jaco_overlay_backup_rows[] = {
 	{"databases", JACO_HONOURED, backup_fill_databases},
 	{"drill", JACO_HONOURED, backup_fill_drill, O(drill)},
 	{"keep", JACO_HONOURED, .rows = jaco_overlay_keep_rows, .text = "keep"},
-	{"point_in_time", JACO_HONOURED, backup_fill_point_in_time,
-	 .since = JACO_FEATURE_POINT_IN_TIME},
+	{"point_in_time", JACO_HONOURED, backup_fill_point_in_time},
 	{"retries", JACO_HONOURED, jaco_overlay_fill_retries, O(job)},
 	{"schedule", JACO_HONOURED, jaco_overlay_fill_schedule, O(job)},
 	{"state", JACO_HONOURED, jaco_fill_bool, O(has_state)},

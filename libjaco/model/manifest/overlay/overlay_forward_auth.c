@@ -95,11 +95,11 @@ static void forward_auth_fill_sign_in(struct jaco_read *read, const struct jaco_
 
 static const struct jaco_key_row forward_auth_rows[] = {
 	{"exempt", JACO_HONOURED, jaco_overlay_fill_clients,
-	 offsetof(struct jaco_forward_auth, exempt), .since = JACO_FEATURE_LOGIN_OPTIONS},
+	 offsetof(struct jaco_forward_auth, exempt)},
 	{"headers", JACO_HONOURED, forward_auth_fill_headers,
 	 offsetof(struct jaco_forward_auth, headers)},
 	{"sign_in", JACO_HONOURED, forward_auth_fill_sign_in,
-	 offsetof(struct jaco_forward_auth, sign_in), .since = JACO_FEATURE_LOGIN_OPTIONS},
+	 offsetof(struct jaco_forward_auth, sign_in)},
 	{"url", JACO_HONOURED, forward_auth_fill_url},
 	{NULL},
 };

@@ -55,7 +55,6 @@ static void job_fill_schedule(struct jaco_read *read, const struct jaco_yaml_nod
 		return;
 	}
 	((struct overlay_job *)out)->job.schedule = JACO_CRON_OLDER_DATA;
-	jaco_read_since(read, JACO_FEATURE_LOSSES, "schedule: " JACO_CRON_OLDER_DATA);
 }
 
 /* A string runs in a shell, as in crontab(5).  A list is executed directly. */
@@ -136,8 +135,7 @@ static const struct jaco_key_row jaco_overlay_job_rows[] = {
 	{"service", JACO_HONOURED, job_fill_service},
 	{"timeout", JACO_HONOURED, job_fill_timeout},
 	{"timezone", JACO_HONOURED, jaco_overlay_fill_timezone},
-	{"user", JACO_HONOURED, jaco_fill_text, offsetof(struct overlay_job, user),
-	 .since = JACO_FEATURE_JOB_USER},
+	{"user", JACO_HONOURED, jaco_fill_text, offsetof(struct overlay_job, user)},
 	{NULL},
 };
 

@@ -182,8 +182,6 @@ void jaco_overlay_fill_clients(struct jaco_read *read, const struct jaco_yaml_no
 					NULL, "%s", err.text);
 			continue;
 		}
-		if (strchr(allow->items[i], ':'))
-			jaco_read_since(read, JACO_FEATURE_ALLOW_IPV6, "allow with IPv6 addresses");
 		jaco_netmatch_render(text, &net);
 		allow->items[i] = jaco_arena_strdup(read->arena, text);
 	}

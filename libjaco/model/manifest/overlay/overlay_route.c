@@ -255,7 +255,6 @@ static void fill_htpasswd(struct jaco_read *read, const struct jaco_yaml_node *n
 	static const char gaps[] = ", \t\r\n";
 	const char *at = node->text + strspn(node->text, gaps);
 
-	jaco_read_since(read, JACO_FEATURE_HTPASSWD, "basic_auth as one string");
 	do {
 		size_t n = strcspn(at, gaps);
 		char *user = jaco_arena_strndup(read->arena, at, n), *colon = strchr(user, ':');
@@ -321,7 +320,7 @@ static void fill_cors(struct jaco_read *read, const struct jaco_yaml_node *node,
 
 static const struct jaco_key_row timeout_rows[] = {
 	{"connect", JACO_HONOURED, jaco_fill_duration, T(connect_ms)},
-	{"hold", JACO_HONOURED, jaco_fill_duration, T(hold_ms), .since = JACO_FEATURE_HOLD},
+	{"hold", JACO_HONOURED, jaco_fill_duration, T(hold_ms)},
 	{"idle", JACO_HONOURED, jaco_fill_duration, T(idle_ms)},
 	{"response", JACO_HONOURED, jaco_fill_duration, T(response_ms)},
 	{NULL},
@@ -382,9 +381,8 @@ static void fill_same_site(struct jaco_read *read, const struct jaco_yaml_node *
 
 static const struct jaco_key_row sticky_rows[] = {
 	{"cookie", JACO_HONOURED, jaco_fill_text, offsetof(struct sticky_form, cookie)},
-	{"same_site", JACO_HONOURED, fill_same_site, .since = JACO_FEATURE_ROUTE_OPTIONS},
-	{"secure", JACO_HONOURED, jaco_fill_bool, offsetof(struct sticky_form, is_secure),
-	 .since = JACO_FEATURE_ROUTE_OPTIONS},
+	{"same_site", JACO_HONOURED, fill_same_site},
+	{"secure", JACO_HONOURED, jaco_fill_bool, offsetof(struct sticky_form, is_secure)},
 	{"ttl", JACO_HONOURED, jaco_fill_duration, offsetof(struct sticky_form, ttl)},
 	{NULL},
 };
@@ -445,7 +443,6 @@ static void fill_maintenance(struct jaco_read *read, const struct jaco_yaml_node
 	}
 	route->maintenance = true;
 	route->maintenance_text = node->text;
-	jaco_read_since(read, JACO_FEATURE_ERROR_PAGES, "maintenance with HTML");
 }
 
 static void fill_weight(struct jaco_read *read, const struct jaco_yaml_node *node, void *out)
@@ -459,32 +456,30 @@ static void fill_weight(struct jaco_read *read, const struct jaco_yaml_node *nod
 
 const struct jaco_key_row jaco_overlay_route_rows[] = {
 	{"allow", JACO_HONOURED, jaco_overlay_fill_clients, offsetof(struct jaco_route, allow)},
-	{"ask", JACO_HONOURED, fill_ask, .since = JACO_FEATURE_ASK},
+	{"ask", JACO_HONOURED, fill_ask},
 	{"balance", JACO_HONOURED, fill_balance},
 	{"basic_auth", JACO_HONOURED, fill_basic_auth},
-	{"compress", JACO_HONOURED, jaco_fill_bool, T(compress),
-	 .since = JACO_FEATURE_COMPRESS_CORS},
-	{"cors", JACO_HONOURED, fill_cors, T(cors), .since = JACO_FEATURE_COMPRESS_CORS},
+	{"compress", JACO_HONOURED, jaco_fill_bool, T(compress)},
+	{"cors", JACO_HONOURED, fill_cors, T(cors)},
 	{"domain", JACO_HONOURED, fill_domain},
-	{"forward_auth", JACO_HONOURED, jaco_overlay_fill_forward_auth, T(forward_auth),
-	 .since = JACO_FEATURE_FORWARD_AUTH},
+	{"forward_auth", JACO_HONOURED, jaco_overlay_fill_forward_auth, T(forward_auth)},
 	{"h2c", JACO_HONOURED, jaco_fill_bool, T(h2c)},
 	{"headers", JACO_HONOURED, .rows = headers_rows, .text = "headers"},
 	{"health", JACO_HONOURED, fill_health},
-	{"https", JACO_HONOURED, jaco_fill_bool, T(https), .since = JACO_FEATURE_ROUTE_OPTIONS},
+	{"https", JACO_HONOURED, jaco_fill_bool, T(https)},
 	{"maintenance", JACO_HONOURED, fill_maintenance},
 	{"max_body", JACO_HONOURED, jaco_fill_size, T(max_body_bytes)},
 	{"path", JACO_HONOURED, fill_path},
 	{"port", JACO_HONOURED, fill_port, T(port)},
-	{"rate", JACO_HONOURED, fill_rate, .since = JACO_FEATURE_EARLY_KEYS},
+	{"rate", JACO_HONOURED, fill_rate},
 	{"redirect", JACO_HONOURED, fill_redirect},
 	{"service", JACO_HONOURED, jaco_fill_text, T(service)},
 	{"sticky", JACO_HONOURED, fill_sticky},
 	{"strip_path", JACO_HONOURED, jaco_fill_bool, T(strip_path)},
 	{"timeouts", JACO_HONOURED, .rows = timeout_rows, .text = "timeouts"},
 	{"tls", JACO_HONOURED, fill_tls},
-	{"wake", JACO_HONOURED, jaco_fill_tri, T(wake), .since = JACO_FEATURE_ROUTE_OPTIONS},
-	{"weight", JACO_HONOURED, fill_weight, .since = JACO_FEATURE_EARLY_KEYS},
+	{"wake", JACO_HONOURED, jaco_fill_tri, T(wake)},
+	{"weight", JACO_HONOURED, fill_weight},
 	{NULL},
 };
 

@@ -123,11 +123,8 @@ static void backup_find_read(struct jaco_read *read, const struct jaco_yaml_node
 				? jaco_yaml_get(jaco_yaml_get(compose, JACO_READ_KEY), part.part)
 				: NULL;
 
-		if (entry) {
-			jaco_read_since(read, JACO_FEATURE_READ_BACKUP,
-					"a read-only ./DIRECTORY in backup.volumes");
+		if (entry)
 			part.part = jaco_yaml_text(entry, "path");
-		}
 		if (!entry || (part.part && *part.part == '/' &&
 			       jaco_overlay_backup_name_directory(read, &part)))
 			backup->parts[n++] = part;

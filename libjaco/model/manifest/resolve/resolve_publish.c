@@ -60,11 +60,7 @@ static void publish_apply_entry(struct resolve *resolve, struct jaco_service *s,
 	for (size_t i = 0; i < entry->publish.n; i++) {
 		struct jaco_pair pair = entry->publish.items[i];
 
-		if (!publish_has_name(pair.key))
-			continue;
-		jaco_read_since(resolve->read, JACO_FEATURE_PUBLISH_FOR,
-				"a deployment's name in publish");
-		if (!jaco_str_starts(pair.key, own))
+		if (!publish_has_name(pair.key) || !jaco_str_starts(pair.key, own))
 			continue;
 		pair.key += strlen(own);
 		publish_apply(resolve, s, entry->pos, &pair, is_set);

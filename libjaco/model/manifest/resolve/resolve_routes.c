@@ -46,9 +46,6 @@ static void check_target(struct resolve *resolve, size_t index, const char *key,
 				    "service \"%.63s\" uses the host's network, where port %u "
 				    "belongs to JACO's ingress",
 				    name, port);
-	else
-		jaco_read_since(resolve->read, JACO_FEATURE_ROUTE_OPTIONS,
-				"a route to a service with network_mode: host");
 }
 
 static void check_targets(struct resolve *resolve, size_t index, struct jaco_route *route)

@@ -7,7 +7,6 @@
 #pragma once
 
 #include "libjaco/base/limits.h"
-#include "libjaco/model/feature.h"
 #include "libjaco/model/manifest/finding.h"
 #include "libjaco/model/manifest/service.h"
 #include "libjaco/model/manifest/yaml/yaml.h"
@@ -19,8 +18,6 @@ struct jaco_read {
 	bool is_client;         /* a person is there to mend it: jaco_read_mistake() */
 	/* where an unknown key belongs, as a remedy; NULL, or answering NULL: nobody knows */
 	const char *(*find_home)(struct jaco_read *read, const struct jaco_yaml_entry *entry);
-	enum jaco_feature since; /* the newest key there was, and its name */
-	const char *newest;
 	size_t depth;
 	struct {
 		const char *key; /* NULL: index */
@@ -124,12 +121,8 @@ struct jaco_key_row {
 	jaco_fill_fn *fill; /* gets base + offset */
 	size_t offset;
 	const char *text;
-	enum jaco_feature since; /* every member must support it before the key is accepted */
 	const struct jaco_key_row *rows; /* instead of fill: of a mapping, which text names */
 };
-
-/* The manifest uses @what, which needs the feature @since. */
-void jaco_read_since(struct jaco_read *read, enum jaco_feature since, const char *what);
 
 /* Walk @map by @rows (sorted by key, ended by a NULL key).  Unknown keys are refused with the
  * nearest known one; keys beginning with "x-" pass.  @what: "a service". */

@@ -46,18 +46,9 @@ static void refuse_unknown(struct jaco_read *read, const struct jaco_yaml_entry 
 				"unknown key \"%.80s\" in %s", entry->key, what);
 }
 
-void jaco_read_since(struct jaco_read *read, enum jaco_feature since, const char *what)
-{
-	if (since <= read->since)
-		return;
-	read->since = since;
-	read->newest = what;
-}
-
 static void read_row(struct jaco_read *read, const struct jaco_yaml_entry *entry,
 		     const struct jaco_key_row *row, void *base)
 {
-	jaco_read_since(read, row->since, row->key);
 	switch (row->outcome) {
 	case JACO_HONOURED:
 		if (row->rows)
