@@ -12,14 +12,14 @@ from generated_life import NODES
 from generated_simulator import Simulated
 
 TABLE = """
-             command  push     dashboard  socket   rollback  old_rollback  automatic  env_set  follow_tag
-left         asks     asks     asks       warns    warns     warns         warns      -        -
-overwritten  asks     asks     asks       asks     asks      refuses       refuses    refuses  -
-unseen       asks     asks     asks       warns    asks      warns         refuses    refuses  -
-foreign      asks     asks     asks       warns    asks      warns         refuses    refuses  -
-original     refuses  refuses  refuses    refuses  refuses   refuses       refuses    -        -
-split        refuses  refuses  refuses    refuses  refuses   refuses       refuses    -        -
-held         refuses  refuses  refuses    refuses  refuses   refuses       refuses    -        refuses
+             command  push     dashboard  socket   rollback  socket_rollback  automatic  env_set  follow_tag
+left         asks     asks     asks       asks     warns     warns            warns      -        -
+overwritten  asks     asks     asks       asks     asks      asks             refuses    refuses  -
+unseen       asks     asks     asks       asks     asks      asks             refuses    refuses  -
+foreign      asks     asks     asks       asks     asks      asks             refuses    refuses  -
+original     refuses  refuses  refuses    refuses  refuses   refuses          refuses    -        -
+split        refuses  refuses  refuses    refuses  refuses   refuses          refuses    -        -
+held         refuses  refuses  refuses    refuses  refuses   refuses          refuses    -        refuses
 """     # -: it cannot make that change, so it passes, and the service keeps its mounts
 ENTRANCES, *ROWS = (line.split() for line in TABLE.strip().splitlines())
 
@@ -135,9 +135,16 @@ def rollback(site):
     return lambda *answer: site.cluster.ask("jaco", "rollback", "gen", "--no-wait", *answer)
 
 
-def old_rollback(site):
+def socket_rollback(site):
+    def request(*answer):
+        said = site.rpc("deploy.rollback", "-o", "json", deployment="gen")
+        if not answer:
+            return said
+        question = json.loads(said["output"] + said["errors"])["details"]["question"]
+        return site.rpc("deploy.rollback", deployment="gen", answers=[question])
+
     rollback(site)
-    return lambda: site.rpc("deploy.rollback", deployment="gen")
+    return request
 
 
 def automatic(site):
@@ -199,7 +206,7 @@ def test_answer_holds_only_for_its_question(site):
 
     def apply(**params):
         return site.rpc("deploy.apply", jaco="deployment: gen", compose=site.file("compose.yaml").read_text(),
-                        asks=True, **params)
+                        **params)
     answers = [one["id"] for one in json.loads(apply(dry_run=True)["output"])["questions"]]
     site.write("three")
     assert apply(answers=answers)["status"] != 0

@@ -22,7 +22,7 @@ SHOWN = {
     "saved_row": {"modified"}, "saved_file": {"modified"},
     "volume_row": {"data_of"}, "protection_row": {"loss"}}
 # Only for the previous release, during a rolling upgrade.  They go with the next release.
-PREVIOUS = {"raft_hello": {"any_record"}}
+PREVIOUS = {"raft_hello": {"any_record"}, "apply": {"asks"}, "rollback": {"asks"}}
 # These only carry values from one table to the next.
 CARRIERS = ("libjaco/model/manifest/", "libjaco/wire/records.c", "libjaco/daemon/config.c")
 

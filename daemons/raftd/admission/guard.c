@@ -5,39 +5,33 @@
 
 #include "libjaco/base/assert.h"
 #include "libjaco/base/hash.h"
-#include "libjaco/model/manifest/advice.h"
 #include "libjaco/rules/left.h"
-#include "libjaco/wire/finding.h"
-
-#define FINDINGS_MAX 1024 /* applied.findings in raftd.def */
 
 enum guard_entrance {
-	BY_COMMAND,      /* jaco apply, also for a push or the dashboard */
-	BY_SCRIPT,       /* deploy.apply without asks: a released command, or the socket */
-	BY_ROLLBACK,     /* jaco rollback */
-	BY_OLD_ROLLBACK, /* deploy.rollback without asks */
-	BY_FAILURE,      /* the automatic rollback */
-	BY_VALUE,        /* jaco env set */
-	BY_TAG,          /* follow_tag and jaco secret set, which change no mount */
-	BY_CLUSTER,      /* files that were admitted before, such as those of a staged upgrade */
+	BY_COMMAND,  /* jaco apply, also for a push or the dashboard, and deploy.apply */
+	BY_ROLLBACK, /* jaco rollback, and deploy.rollback */
+	BY_FAILURE,  /* the automatic rollback */
+	BY_VALUE,    /* jaco env set */
+	BY_TAG,      /* follow_tag and jaco secret set, which change no mount */
+	BY_CLUSTER,  /* files that were admitted before, such as those of a staged upgrade */
 	BY_END,
 };
 
 enum guard_verdict { WARN, ASK, REFUSE };
 
-/* 1. Whoever cannot answer is admitted with a warning, unless no copy of the data would be kept.
+/* 1. A caller of the socket gets the questions that a person gets.
  * 2. A rollback returns to the data of its revision, so that needs no answer.
  * 3. Nothing that runs unattended makes matters worse than the revision in force. */
 /* clang-format off */
 static const enum guard_verdict verdicts[GUARD_END][BY_END] = {
-	/*                     command script  rollback  old   failure value   tag     cluster */
-	[GUARD_LEFT]        = {ASK,    WARN,   WARN,   WARN,   WARN,   REFUSE, WARN,   WARN},
-	[GUARD_OVERWRITTEN] = {ASK,    ASK,    ASK,    REFUSE, REFUSE, REFUSE, REFUSE, WARN},
-	[GUARD_UNSEEN]      = {ASK,    WARN,   ASK,    WARN,   REFUSE, REFUSE, REFUSE, WARN},
-	[GUARD_FOREIGN]     = {ASK,    WARN,   ASK,    WARN,   REFUSE, REFUSE, REFUSE, WARN},
-	[GUARD_ORIGINAL]    = {REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, WARN},
-	[GUARD_SPLIT]       = {REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, WARN,   WARN},
-	[GUARD_HELD]        = {REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, WARN},
+	/*                     command back    failure value   tag     cluster */
+	[GUARD_LEFT]        = {ASK,    WARN,   WARN,   REFUSE, WARN,   WARN},
+	[GUARD_OVERWRITTEN] = {ASK,    ASK,    REFUSE, REFUSE, REFUSE, WARN},
+	[GUARD_UNSEEN]      = {ASK,    ASK,    REFUSE, REFUSE, REFUSE, WARN},
+	[GUARD_FOREIGN]     = {ASK,    ASK,    REFUSE, REFUSE, REFUSE, WARN},
+	[GUARD_ORIGINAL]    = {REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, WARN},
+	[GUARD_SPLIT]       = {REFUSE, REFUSE, REFUSE, REFUSE, WARN,   WARN},
+	[GUARD_HELD]        = {REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, WARN},
 };
 /* clang-format on */
 
@@ -46,13 +40,13 @@ static enum guard_entrance guard_get_entrance(const struct apply *apply)
 	const struct deploy_cause *cause = apply->cause;
 
 	if (cause->is_by_user)
-		return apply->req->asks ? BY_COMMAND : BY_SCRIPT;
+		return BY_COMMAND;
 	if (cause->group)
 		return BY_CLUSTER;
 	if (cause->undoes)
 		return BY_FAILURE;
 	if (cause->restored)
-		return apply->req->asks ? BY_ROLLBACK : BY_OLD_ROLLBACK;
+		return BY_ROLLBACK;
 	if (cause->env)
 		return BY_VALUE;
 	return cause->moved || cause->secret ? BY_TAG : BY_CLUSTER;
@@ -115,23 +109,6 @@ static int guard_judge_left(struct apply *apply, struct wire_applied *plan, stru
 	return 0;
 }
 
-/* A released client prints only findings. */
-static void guard_add_findings(const struct apply *apply, struct wire_applied *plan)
-{
-	struct jaco_findings advice = JACO_FINDINGS_INIT(apply->arena);
-	struct wire_finding *all = jaco_arena_alloc_n(
-		apply->arena, plan->findings.n + apply->n_questions + 1, sizeof(*all));
-
-	for (size_t i = 0; i < plan->findings.n; i++)
-		all[i] = plan->findings.v[i];
-	plan->findings.v = all;
-	for (size_t i = 0; i < apply->n_questions; i++)
-		jaco_advice_add(&advice, (struct jaco_pos){.file = "compose.yaml"}, "services",
-				NULL, apply->questions[i].text);
-	for (size_t i = 0; i < advice.n && plan->findings.n < FINDINGS_MAX; i++)
-		all[plan->findings.n++] = jaco_finding_to_wire(&advice.items[i], apply->arena);
-}
-
 int guard_conclude(struct apply *apply, struct wire_applied *plan, struct jaco_err *err)
 {
 	if (guard_judge_left(apply, plan, err) < 0)
@@ -145,7 +122,5 @@ int guard_conclude(struct apply *apply, struct wire_applied *plan, struct jaco_e
 	}
 	plan->questions.v = apply->questions;
 	plan->questions.n = apply->n_questions;
-	if (!apply->req->asks && apply->n_questions > 0)
-		guard_add_findings(apply, plan);
 	return 0;
 }

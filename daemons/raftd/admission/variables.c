@@ -614,7 +614,7 @@ int variables_check_dropped(struct apply *apply, struct jaco_err *err)
 			continue;
 		text = jaco_arena_printf(apply->arena, "%s no longer gets %.100s from %.100s",
 					 service, name, use->file);
-		if (apply->req->asks && variables_is_needed(before, now, name))
+		if (variables_is_needed(before, now, name))
 			return jaco_err_set(err, JACO_VALIDATION_FAILED,
 					    "%s. Add the line again. To remove the password, first "
 					    "apply with the line %.100s=",

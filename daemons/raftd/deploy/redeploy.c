@@ -98,7 +98,6 @@ int raftd_on_deploy_rollback(struct raftd *raftd, struct jaco_call *call,
 	apply.jaco = restored.jaco;
 	apply.compose = restored.compose;
 	apply.provenance = req->provenance;
-	apply.asks = req->asks;
 	apply.answers = req->answers;
 	apply.seen.v = req->seen.v;
 	apply.seen.n = req->seen.n;

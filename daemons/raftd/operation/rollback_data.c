@@ -248,7 +248,7 @@ int raftd_on_deploy_rollback_data(struct raftd *raftd, struct jaco_call *call,
 	}
 	return rollback_data_admit(
 		raftd, call, &target,
-		(struct wire_apply){.dry_run = true, .asks = true, .answers = req->answers},
+		(struct wire_apply){.dry_run = true, .answers = req->answers},
 		(struct deploy_cause){.req = req, .finish = rollback_data_on_checked}, err);
 }
 
