@@ -16,6 +16,7 @@ struct install_package {
 
 /* embedded by contrib/embed */
 extern const char install_keys_sh[];
+extern const char install_preinst_sh[];
 extern const char install_repack_sh[];
 extern const char install_replace_sh[];
 extern const char install_update_sh[];

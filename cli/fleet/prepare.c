@@ -490,36 +490,63 @@ int prepare_host(struct cli *cli, const char *host, void *ctx, struct jaco_err *
 	return member_set_result(&member, err);
 }
 
-int prepare_upgrade(const char *host, const struct prepare *prepare, bool is_check,
-		    struct jaco_err *err)
+/* Choose the package of @host.  Returns 1 if it is to be installed, else 0. */
+static int prepare_choose_upgrade(const char *host, const struct prepare *prepare,
+				  struct facts *facts, const char **out_package, int *out_order,
+				  struct jaco_err *err)
 {
 	char version[PACKAGE_VERSION_BYTES];
-	const char *package;
-	struct facts facts;
-	int order;
 
-	if (install_await_upgrade(host, err) < 0 || facts_gather(host, &facts, err) < 0 ||
-	    facts_check(&facts, err) < 0)
-		return -(int)err->code;
-	package = package_choose(prepare, &facts, err);
-	if (!package)
-		return -(int)err->code;
-	package_version(package, version);
-	order = strverscmp(version, facts.installed);
-	if (order < 0 && !prepare->may_downgrade && prepare->is_named)
-		return prepare_refuse_older(&prepare->trust, package, facts.installed,
+	if (install_await_upgrade(host, err) < 0 || facts_gather(host, facts, err) < 0 ||
+	    facts_check(facts, err) < 0)
+		return jaco_err_pass(err);
+	*out_package = package_choose(prepare, facts, err);
+	if (!*out_package)
+		return jaco_err_pass(err);
+	package_version(*out_package, version);
+	*out_order = strverscmp(version, facts->installed);
+	if (*out_order < 0 && !prepare->may_downgrade && prepare->is_named)
+		return prepare_refuse_older(&prepare->trust, *out_package, facts->installed,
 					    "to install it anyway, add --allow-downgrade", err);
-	if (order > 0 || (order < 0 ? prepare->may_downgrade : facts.is_unfinished)) {
-		if (prepare_install(host, prepare, &facts, package,
-				    is_check ? NULL : install_upgrade, err) < 0)
-			return jaco_err_pass(err);
-		if (!is_check && order != 0 && *facts.installed)
-			fanout_print("%s from %s to %s", order > 0 ? "upgraded" : "downgraded",
-				     facts.installed, version);
-	} else if (!is_check && order < 0)
+	return *out_order > 0 || (*out_order < 0 ? prepare->may_downgrade : facts->is_unfinished);
+}
+
+int prepare_check_upgrade(struct cli *cli, const char *host, const struct prepare *prepare,
+			  struct notes_change *out_change, struct jaco_err *err)
+{
+	const char *package = NULL;
+	struct facts facts;
+	int order = 0;
+	int rc = prepare_choose_upgrade(host, prepare, &facts, &package, &order, err);
+
+	if (rc <= 0)
+		return rc;
+	if (prepare_install(host, prepare, &facts, package, NULL, err) < 0)
+		return jaco_err_pass(err);
+	*out_change = (struct notes_change){host, jaco_arena_strdup(&cli->arena, facts.installed),
+					    package};
+	return *facts.installed != '\0';
+}
+
+int prepare_upgrade(const char *host, const struct prepare *prepare, struct jaco_err *err)
+{
+	char version[PACKAGE_VERSION_BYTES];
+	const char *package = NULL;
+	struct facts facts;
+	int order = 0;
+	int rc = prepare_choose_upgrade(host, prepare, &facts, &package, &order, err);
+
+	if (rc < 0 ||
+	    (rc > 0 && prepare_install(host, prepare, &facts, package, install_upgrade, err) < 0))
+		return jaco_err_pass(err);
+	package_version(package, version);
+	if (rc == 0 && order < 0)
 		prepare_print_keeps(&facts, package);
-	else if (!is_check)
+	else if (rc == 0)
 		fanout_print("already has %s", facts.installed);
+	else if (order != 0 && *facts.installed)
+		fanout_print("%s from %s to %s", order > 0 ? "upgraded" : "downgraded",
+			     facts.installed, version);
 	return 0;
 }
 

@@ -5,6 +5,7 @@
 #pragma once
 
 #include "cli/fleet/fanout.h"
+#include "cli/fleet/notes.h"
 #include "cli/fleet/trust.h"
 
 #define PACKAGES_MAX 16
@@ -29,10 +30,14 @@ int prepare_find_packages(struct cli *cli, const char *path, struct prepare *pre
 /* A fanout_fn; @ctx is a struct prepare.  Sets its result with member_set_result(). */
 int prepare_host(struct cli *cli, const char *host, void *ctx, struct jaco_err *err);
 
-/* Upgrade @host (NULL: this machine) if a package is newer than its version.  With @is_check, only
- * verify that package.  Errors: UPGRADE_VERIFICATION_FAILED; those of install_upgrade(). */
-int prepare_upgrade(const char *host, const struct prepare *prepare, bool is_check,
-		    struct jaco_err *err);
+/* Verify the package that prepare_upgrade() would install.  Returns 1, and fills @out_change, if it
+ * would replace an installed version; else 0.  Errors: UPGRADE_VERIFICATION_FAILED. */
+int prepare_check_upgrade(struct cli *cli, const char *host, const struct prepare *prepare,
+			  struct notes_change *out_change, struct jaco_err *err);
+
+/* Upgrade @host (NULL: this machine) if a package is newer than its version.
+ * Errors: UPGRADE_VERIFICATION_FAILED; those of install_upgrade(). */
+int prepare_upgrade(const char *host, const struct prepare *prepare, struct jaco_err *err);
 
 /* A fanout_fn: switch this new server to an address of the family @ctx, "ipv4" or "ipv6".  Errors:
  * INTERNAL - it has no such address. */

@@ -23,8 +23,8 @@ pack_deb() {
 	install -D -m 644 /usr/share/jaco/jacod.yaml "$work/jaco/etc/jaco/jacod.yaml"
 	mkdir "$work/jaco/DEBIAN"
 	dpkg-query -s jaco | awk '/^[^ ]/ { skip = /^(Status|Conffiles|Config-Version):/ } !skip' >"$work/jaco/DEBIAN/control"
-	for file in conffiles md5sums postinst prerm postrm; do
-		cp -p "/var/lib/dpkg/info/jaco.$file" "$work/jaco/DEBIAN/$file"
+	for file in conffiles md5sums preinst postinst prerm postrm; do
+		[ ! -e "/var/lib/dpkg/info/jaco.$file" ] || cp -p "/var/lib/dpkg/info/jaco.$file" "$work/jaco/DEBIAN/$file"
 	done
 	dpkg-deb --root-owner-group -Zgzip --build "$work/jaco" "$work/package" >/dev/null
 }

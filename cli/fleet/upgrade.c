@@ -3,6 +3,7 @@
  * upgrade.c - jaco server upgrade and jaco self-upgrade: decide which servers are upgraded, and
  * when.  prepare.c chooses the package, and upgrade.sh keeps or undoes it on the server. */
 #include <stdio.h>
+#include <string.h>
 #include <unistd.h>
 
 #include "cli/commands.h"
@@ -47,9 +48,17 @@ static void upgrade_warn_unverified(const struct trust *trust, const char *who, 
 
 /* --- all servers --- */
 
+/* Its result is "INSTALLED PACKAGE", or "-" if it keeps its version. */
 static int upgrade_check_one(struct cli *cli, const char *host, void *ctx, struct jaco_err *err)
 {
-	return prepare_upgrade(host, ctx, true, err);
+	struct notes_change change;
+	int rc = prepare_check_upgrade(cli, host, ctx, &change, err);
+
+	if (rc > 0)
+		fanout_set_result("%s %s", change.installed, change.package);
+	else
+		fanout_set_result("-");
+	return JACO_MIN(rc, 0);
 }
 
 static int upgrade_one(struct cli *cli, const char *host, void *ctx, struct jaco_err *err)
@@ -57,7 +66,7 @@ static int upgrade_one(struct cli *cli, const char *host, void *ctx, struct jaco
 	const struct prepare *prepare = ctx;
 
 	if (trust_share(&prepare->trust, host, err) < 0 ||
-	    prepare_upgrade(host, prepare, false, err) < 0 ||
+	    prepare_upgrade(host, prepare, err) < 0 ||
 	    upgrade_wait_healthy(cli, host, HEALTHY_AFTER_S, err) < 0)
 		return -(int)err->code;
 	fanout_print("is healthy");
@@ -107,6 +116,24 @@ static int upgrade_check_all(struct cli *cli, struct fanout_host *members, size_
 	return jaco_err_wrap(err, "nothing was changed: %s", members[0].host);
 }
 
+static int upgrade_confirm(struct cli *cli, const struct fanout_host *members, size_t n,
+			   const struct trust *trust, struct jaco_err *err)
+{
+	struct notes_change changes[CONTEXT_SERVERS_MAX];
+	size_t n_changes = 0;
+
+	for (size_t i = 0; i < n; i++) {
+		const char *result = members[i].result, *gap = strchr(result, ' ');
+
+		if (gap)
+			changes[n_changes++] = (struct notes_change){
+				members[i].host,
+				jaco_arena_strndup(&cli->arena, result, (size_t)(gap - result)),
+				gap + 1};
+	}
+	return notes_confirm(cli, changes, n_changes, trust, err);
+}
+
 int server_upgrade(struct cli *cli, struct jaco_err *err)
 {
 	struct fanout_host members[CONTEXT_SERVERS_MAX] = {{.host = NULL}};
@@ -119,7 +146,8 @@ int server_upgrade(struct cli *cli, struct jaco_err *err)
 		return -(int)err->code;
 	prepare.may_downgrade =
 		cli_opt(cli, "allow-downgrade") || (prepare.is_named && !prepare.trust.has_key);
-	if (upgrade_check_all(cli, members, (size_t)n, &prepare, err) < 0)
+	if (upgrade_check_all(cli, members, (size_t)n, &prepare, err) < 0 ||
+	    upgrade_confirm(cli, members, (size_t)n, &prepare.trust, err) < 0)
 		return -(int)err->code;
 	for (int i = 0; i < n; i++) {
 		if (fanout_run(cli, &members[i], 1, upgrade_one, &prepare, err) < 0)
@@ -196,9 +224,15 @@ static const char *upgrade_download(struct cli *cli, const char *url, bool is_si
 static int upgrade_this_machine(struct cli *cli, const char *path, struct prepare *prepare,
 				struct jaco_err *err)
 {
-	if (!path || prepare_find_packages(cli, path, prepare, err) < 0 ||
-	    prepare_upgrade(NULL, prepare, false, err) < 0)
-		return -(int)err->code;
+	struct notes_change change;
+	int n;
+
+	if (!path || prepare_find_packages(cli, path, prepare, err) < 0)
+		return jaco_err_pass(err);
+	n = prepare_check_upgrade(cli, NULL, prepare, &change, err);
+	if (n < 0 || notes_confirm(cli, &change, (size_t)n, &prepare->trust, err) < 0 ||
+	    prepare_upgrade(NULL, prepare, err) < 0)
+		return jaco_err_pass(err);
 	fanout_print("done");
 	return 0;
 }

@@ -323,17 +323,7 @@ write_unit() {
 	END
 }
 
-# A version whose containers have no epoch would mount the copies that restores and moves have replaced.
-misses_data() { # PACKAGE
-	ask rpc kv.range '{"prefix": "/data/", "limit": 1}' | grep -q '"/data/' || return 1
-	! case $1 in
-	*.deb) dpkg-deb --fsys-tarfile "$cache/$1" ;;
-	*) gzip -dc "$cache/$1" ;;
-	esac 2>/dev/null | grep -qaF jaco.epoch
-}
-
 start() { # PACKAGE VERSION INSTALLED
-	! misses_data "$1" || die "nothing was changed: $2 would not find the restored or moved volumes of this cluster"
 	previous=$(save_previous "$1") || die "nothing was changed: cannot save the installed version"
 	[ -n "$previous" ] || echo "note: JACO was not installed from a package here, so this upgrade cannot be undone"
 	case $1 in *.deb) await_dpkg_lock ;; esac

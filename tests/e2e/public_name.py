@@ -35,7 +35,7 @@ class Lab:
     def __init__(self, world):
         self.world, self.provider, self.servers = world, Provider(world, PARENT), world.rent(3)
         self.provider.start_bind()
-        self.jaco("server", "add", "--package", package(world.dir + "/release", "0.2.0"),
+        self.jaco("server", "add", "--package", package(world.dir + "/release", "1.0+1"),
                   *(server.target for server in self.servers))
         each(lambda server: server.run("tar -C /bin -c busybox | docker import - web:1"), self.servers)
 

@@ -1,10 +1,10 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""Messages stay compatible: field names are unique, none is dropped, none becomes required.
+"""Messages stay compatible with the last release: field names are unique, none becomes required, and none is dropped
+unless jaco-news(7) names it.
 
-defs.frozen holds what was released.  A new message or a new optional field is added to it by
-`tests/source/check-defs.py --freeze`, which refuses what would break a peer.  Before the first release a message may
-still be turned round: remove the file and freeze again."""
+defs.frozen holds what was released.  `tests/source/check-defs.py --freeze` writes it, and refuses what would break a
+peer."""
 import re
 import sys
 
@@ -55,7 +55,8 @@ def compare(verdict, fields, frozen):
     for (message, field), old in frozen.items():
         new = fields.get((message, field))
         if new is None:
-            verdict.wrong("libjaco/wire/def", f"{message}.{field} was released and is gone")
+            if not re.search(rf"\b{message}\.{field}\b", source.text("man/jaco-news.7")):
+                verdict.wrong("man/jaco-news.7", f"{message}.{field} was released and is gone")
         elif new.split()[0] != old.split()[0]:
             verdict.wrong("libjaco/wire/def", f"{message}.{field} was {old} and is {new}")
         elif old.endswith("OPT") and new.endswith("REQ"):

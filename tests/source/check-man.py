@@ -139,6 +139,16 @@ def check_metrics(verdict, text):
             need(verdict, "man/jaco-metrics.7.in", f"{metric} of {name}", f".It Cm {metric} " in text, "metric")
 
 
+def check_news(verdict):
+    """The page, the build and the daemons agree on this release and the previous one."""
+    page, header = "man/jaco-news.7", source.text("libjaco/model/release.h")
+    level, previous = re.search(r'_LEVEL +(\d+)\n.*_PREVIOUS +"(.*)"', header).groups()
+    version = re.search(r"^ +version: '(.*)'", source.text("meson.build"), re.M)[1]
+    listed = re.findall(r'^\.Sh (\S+)\n\.\\" level (\d+),', source.text(page), re.M)
+    need(verdict, page, f"{version} with level {level}, after {previous}",
+         listed[:2] == [(version, level), (previous, str(int(level) - 1))], "the release")
+
+
 def main():
     if not shutil.which("mandoc"):
         print("mandoc is not installed")
@@ -152,6 +162,7 @@ def main():
     for page in written:
         check_text(verdict, page)
     check_user_pages(verdict)
+    check_news(verdict)
     check_references(verdict, pages)
     check_cli(verdict)
     for name in source.DAEMONS:

@@ -58,7 +58,7 @@ class Admin:
         self.servers = {server.name: server for server in self.world.rent(3)}
         self.desk = boot_desk(self.world)
         self.desk.run("mkdir %s /root/wiki; cat >/tmp/jaco.deb; apt-get install -y /tmp/jaco.deb" % PROJECT,
-                      package(self.world.dir + "/release", "0.2.0"))
+                      package(self.world.dir + "/release", "1.0+1"))
         self.window = log_in(stack, self.desk, PROJECT)
         self.point(DOMAIN)
 

@@ -40,7 +40,7 @@ class Reader:
         sh("git", "config", "-f", self.home + "/.gitconfig", "user.email", "reader@example.com")
         make_key(laptop.dir + "/minisign")
         os.rename(laptop.dir + "/minisign.pub", self.home + "/minisign.pub")
-        repackage(package(self.home + "/release", "0.2.0"), self.home + "/next", "0.2.1")
+        repackage(package(self.home + "/release", "0.3.0+3400.g1234567"), self.home + "/next", "0.3.0+3412.g7654321")
         for release in "release", "next":
             sign("%s/%s" % (self.home, release), laptop.dir + "/minisign")
 

@@ -9,7 +9,6 @@ import pytest
 pytestmark = pytest.mark.skipif(os.geteuid() != 0, reason="needs root: a mount namespace")
 
 SCRIPT = os.path.join(os.path.dirname(os.path.abspath(__file__)), "../../../cli/fleet/upgrade.sh")
-BUILD = os.path.abspath(os.environ["JACO_BUILD"])
 PREVIOUS = "/var/cache/jaco-packages/jaco_1.deb"
 
 # The files "units" and "crashing" list daemons.  One that is crashing has restarted whenever somebody looks.
@@ -25,7 +24,7 @@ TOOLS = {
     "dpkg-query": "cat dpkg-status",
     "apt-get": """[ $(grep -c ^apt-get calls) -gt $(cat locked-for) ] ||
         echo 'E: Could not get lock /var/lib/dpkg/lock-frontend. It is held by process 7 (unattended-upgr)' >&2""",
-    "jaco": "[ \"$2\" != kv.range ] || cat records 2>/dev/null", "sync": "", "sleep": "",
+    "jaco": "", "sync": "", "sleep": "",
 }
 
 
@@ -95,12 +94,3 @@ def test_an_upgrade_waits_for_the_dpkg_lock_before_it_starts(tmp_path, queries, 
     assert "waiting up to 120 s for process 7 (unattended-upgr)" in output
     assert ("systemctl start" in calls) == ("if you interrupt this command" in output) == is_started
     assert ("nothing was changed: after 120 s" in output) == output.endswith("failed\n") == (not is_started)
-
-
-@pytest.mark.parametrize("program,is_started", [(os.path.join(BUILD, "daemons/runtimed/jaco-runtimed"), True),
-                                                ("/bin/true", False)], ids=["this_version", "older_version"])
-def test_a_cluster_with_records_of_data_takes_only_a_version_that_reads_them(tmp_path, program, is_started):
-    output, calls = upgrade(tmp_path, "touch $work/repack.sh; echo ok >$work/result; echo '\"/data/1\"' >records; "
-                                      "gzip -1c %s >$work/../jaco_2.tar.gz" % program,
-                            words="start jaco_2.tar.gz 2 1 2>&1 || echo failed")
-    assert ("systemctl start" in calls) == ("would not find the restored" not in output) == is_started
