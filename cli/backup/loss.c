@@ -3,6 +3,7 @@
  * loss.c - jaco loss export, open and dismiss: recovers what a takeover has left on the old node,
  * and the files of removed containers, and ends the alarm about lost writes. */
 #include <inttypes.h>
+#include <stdio.h>
 #include <unistd.h>
 
 #include "cli/backup/clone.h"
@@ -15,10 +16,14 @@
 #include "cli/terminal/out.h"
 #include "cli/volume/operation.h"
 #include "libjaco/base/str.h"
+#include "libjaco/base/time.h"
 #include "libjaco/daemon/keys.h"
 #include "libjaco/io/sock.h"
 #include "libjaco/rules/kept_files.h"
 #include "libjaco/rules/operation.h"
+
+#define BUSY_MS  120000
+#define RETRY_MS 500
 
 struct losses {
 	struct wire_operation **v;
@@ -109,7 +114,30 @@ static struct wire_volume_former loss_name_copy(const struct wire_operation *tak
 {
 	return (struct wire_volume_former){.node = takeover->from_node,
 					   .deployment = takeover->deployment,
-					   .id = takeover->id};
+					   .id = takeover->id,
+					   .rewound = takeover->rewound};
+}
+
+/* Status advises these commands as soon as the old node is back.  That may still have to start,
+ * hear of the takeover, and stop its container. */
+static int loss_open_copy(struct channel *channel, struct cli *cli,
+			  const struct wire_volume_former *req, struct jaco_err *err)
+{
+	struct jaco_time give_up = jaco_time_add_ms(jaco_time_now(), BUSY_MS);
+	struct jaco_err said = JACO_ERR_INIT;
+	int rc;
+
+	while ((rc = channel_open_former(channel, cli, req, err)) == -JACO_UNAVAILABLE &&
+	       jaco_time_before(jaco_time_now(), give_up) &&
+	       operation_check_reachable(cli, req->node, &JACO_ERR_INIT) == 0) {
+		channel_close(channel);
+		if (!jaco_str_eq(said.text, err->text))
+			fprintf(stderr, "waiting: %s\n", out_printable(&cli->arena, err->text));
+		said = *err;
+		jaco_err_clear(err);
+		jaco_loop_once(&cli->loop, RETRY_MS);
+	}
+	return rc;
 }
 
 /* --- export --- */
@@ -128,7 +156,7 @@ static int loss_copy_archive(struct cli *cli, const struct wire_operation *takeo
 	struct channel channel;
 	struct tar_pass pass = {stream_read_channel, &channel, loss_write, &fd};
 	struct tar_reader reader = {.read = tar_pass, .ctx = &pass};
-	int rc = channel_open_former(&channel, cli, &req, err);
+	int rc = loss_open_copy(&channel, cli, &req, err);
 
 	while (rc >= 0 && (rc = tar_next(&reader, err)) > 0) {
 		jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
@@ -219,7 +247,7 @@ static int loss_fill(void *ctx, const struct jaco_mount *mount, const char *volu
 	out_say(opening->cli, "copying %s on %s", mount->target, req.node);
 	req.owner = opening->name;
 	req.name = volume;
-	rc = channel_open_former(&channel, opening->cli, &req, err);
+	rc = loss_open_copy(&channel, opening->cli, &req, err);
 	channel_close(&channel);
 	opening->n_filled += rc >= 0;
 	return rc;

@@ -31,10 +31,19 @@ static const struct wire_data *former_read_record(const struct runtimed *rt,
 }
 
 /* A directory has the same path on every node, so the data in use may come back to it. */
-static bool former_is_in_use(const struct runtimed *rt, const struct wire_operation *takeover,
-			     size_t index, struct jaco_arena *arena)
+static bool former_is_current(const struct runtimed *rt, const struct wire_operation *takeover,
+			      size_t index, struct jaco_arena *arena)
 {
 	const struct wire_data *current = former_read_record(rt, takeover, index, arena);
+
+	return current && jaco_str_eq(current->node, rt->daemon->host) &&
+	       jaco_str_eq(current->place, jaco_former_find(rt->view, takeover, index, arena));
+}
+
+/* Until a container has stopped, or an operation has ended. */
+static bool former_is_busy(const struct runtimed *rt, const struct wire_operation *takeover,
+			   size_t index, struct jaco_arena *arena)
+{
 	struct wire_operation_volume old = {
 		.from = jaco_former_find(rt->view, takeover, index, arena)};
 	struct wire_operation users = {.deployment = takeover->deployment, .volumes = {&old, 1}};
@@ -48,8 +57,7 @@ static bool former_is_in_use(const struct runtimed *rt, const struct wire_operat
 	TAILQ_FOREACH(slot, &rt->slots, entry)
 		if (slot_may_run(slot) && operation_is_used_by(&users, slot))
 			return true;
-	return current && jaco_str_eq(current->place, old.from) &&
-	       jaco_str_eq(current->node, rt->daemon->host);
+	return false;
 }
 
 int former_check(const struct runtimed *rt, const struct wire_operation *takeover,
@@ -58,16 +66,21 @@ int former_check(const struct runtimed *rt, const struct wire_operation *takeove
 	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
 	const char *host = rt->daemon->host;
 
-	if (!rt->view->is_current || !rt->is_engine_up)
+	if (!rt->view->is_current || !rt->is_engine_up ||
+	    !jaco_liveness_topic(rt->view, host, "volumes"))
 		return jaco_err_set(err, JACO_UNAVAILABLE, "%s is not ready yet", host);
 	if (!takeover || !jaco_str_eq(takeover->from_node, host) ||
 	    !jaco_former_exists(rt->view, takeover, &arena))
 		return jaco_err_set(err, JACO_PATH_NOT_FOUND, "%s no longer has the old copy",
 				    host);
-	for (size_t i = 0; i < takeover->volumes.n; i++)
-		if (former_is_in_use(rt, takeover, i, &arena))
-			return jaco_err_set(err, JACO_UNAVAILABLE, "the old copy on %s is in use",
-					    host);
+	for (size_t i = 0; i < takeover->volumes.n; i++) {
+		if (former_is_current(rt, takeover, i, &arena))
+			return jaco_err_set(err, JACO_CONFLICT,
+					    "the old copy on %s is the current data again", host);
+		if (former_is_busy(rt, takeover, i, &arena))
+			return jaco_err_set(err, JACO_UNAVAILABLE,
+					    "the old copy on %s is still in use", host);
+	}
 	return 0;
 }
 

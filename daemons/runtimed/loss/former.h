@@ -7,7 +7,7 @@
 #include "daemons/runtimed/slot/state.h"
 
 /* Check that this node has the former copy of @takeover, which may be NULL, and that nothing uses
- * it.  Errors: PATH_NOT_FOUND, UNAVAILABLE. */
+ * it.  Errors: PATH_NOT_FOUND; CONFLICT; UNAVAILABLE - that will end. */
 int former_check(const struct runtimed *rt, const struct wire_operation *takeover,
 		 struct jaco_err *err);
 

@@ -10,7 +10,7 @@ import subprocess
 import pytest
 
 from conditions import find_advised
-from lab import sh, wait_for
+from lab import JACO, at_end_of_test, begin, sh, wait_for
 from test_standby_postgres import PSQL, running_shop
 
 
@@ -102,10 +102,16 @@ def test_resumed_primary_commits_alone_and_a_takeover_meanwhile_is_a_loss_that_c
         wait_for("the database", lambda: shop.container(primary))
         shop.sql(primary, "insert into rows(server) values ('alone')")
         shop.wait_commits(standby)
+        primary.engine.send_signal(signal.SIGSTOP)  # so the old database still runs when the advice is followed
+        at_end_of_test.append(lambda: primary.engine.send_signal(signal.SIGCONT))
     finally:
         shop.cluster.wire.mend()
     command = wait_for("the alarm", lambda: find_advised(standby.condition("writes_lost", "shop"), "jaco loss open"))
-    standby.do(*command[1:])
+    opening = begin(*standby.enter(JACO, "--root", standby.root, *command[1:]), stderr=subprocess.PIPE, text=True)
+    assert opening.stderr.readline().startswith("waiting: ")
+    primary.engine.send_signal(signal.SIGCONT)
+    errors = opening.communicate(timeout=300)[1]
+    assert opening.returncode == 0, errors
     query = *PSQL, "-h", "127.0.0.1", "-c", "select count(*) from rows where server = 'alone'"
     assert wait_for("the old copy", lambda: standby.do("exec", command[-1] + "/db", "--", *query)) == "1\n"
     shop.wait_synchronous(standby)
