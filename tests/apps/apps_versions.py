@@ -1,14 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
-"""A cluster of an earlier release gets this build, one server after another, and loses a server halfway."""
+"""A cluster of the previous release gets this build, goes back, gets it again, and loses a server halfway."""
 import os
 
 from apps_applications import Notes, require
 from apps_steps import author, back_up_and_restore, cut_power, for_each, list_starts, only, wait_for_standbys
-from lab import Refused, wait_for
-
-
-def list_keys(cluster, prefix):
-    return [entry["key"] for entry in cluster.get("""rpc kv.range '{"prefix": "%s"}' """ % prefix).get("entries", ())]
 
 
 def unnoticed(application, occasion, change):
@@ -29,34 +24,27 @@ def upgrade_server(server, deb):
     server.run("jaco self-upgrade " + path)
 
 
-def upgrade_rest(cluster):
-    cluster.jaco("server upgrade dist")
-    wait_for("the conversion", lambda: list_keys(cluster, "/data/") and not list_keys(cluster, "/volume/"))
-
-
-def check_no_way_back(cluster):
-    try:
-        said = cluster.jaco("server upgrade --allow-downgrade earlier")
-    except Refused as refusal:
-        said = str(refusal)
-    require("would not find the restored or moved volumes" in said, said)
+def upgrade_all(cluster):
+    """The steps come before the first server changes."""
+    said = cluster.jaco("server upgrade dist")
+    require("Upgrade steps:" in said.partition("installing")[0] and "Going back:" in said, said)
 
 
 def live_through_upgrade(application):
-    """The earlier release restores first, so that there are records to convert.  The standby's server stays behind."""
+    """The previous release restores first, so that there are records of data.  The standby's server stays behind."""
     cluster = application.cluster
     back_up_and_restore(application)
     wait_for_standbys(application)
     cluster.shell("cp -r dist earlier")
     deb = cluster.unpack_package()
+    unnoticed(application, "the upgrade", lambda: upgrade_all(cluster))
+    unnoticed(application, "the way back", lambda: cluster.jaco("server upgrade --allow-downgrade earlier"))
     last, = (row["node"] for row in cluster.get("status notes")["standbys"] if row["service"] == "db")
     for server in cluster.servers:
         if server.name != last:
             unnoticed(application, "the upgrade of " + server.name, lambda server=server: upgrade_server(server, deb))
     cut_power(application)
-    require(not list_keys(cluster, "/data/"), "the records were converted before the last upgrade")
-    unnoticed(application, "the last upgrade", lambda: upgrade_rest(cluster))
-    check_no_way_back(cluster)
+    unnoticed(application, "the last upgrade", lambda: upgrade_all(cluster))
 
 
 @only(Notes)

@@ -11,7 +11,7 @@ import pytest
 from conditions import advised, find
 from lab import JACO, TOP, begin, wait_for
 from lab_machine import build_package, make_key, repackage, sign
-from levels import LEVEL
+from levels import LEVEL, PREVIOUS
 from test_server import Fleet
 
 pytestmark = pytest.mark.skipif(os.geteuid() != 0, reason="needs root: machines in namespaces")
@@ -35,10 +35,12 @@ def fleet(tmp_path_factory):
 
 @pytest.fixture(scope="module")
 def servers(fleet):
-    """The first two machines, as a cluster that trusts the key and serves a page."""
+    """The first two machines, as a cluster that trusts the key and serves a page.  Their package has the version of the
+    previous release."""
     for machine in fleet.machines[:2]:
         machine.boot()
-    fleet.laptop.must("server", "add", "--package", fleet.where, *fleet.targets[:2])
+    fleet.laptop.must("server", "add", "--package", repackage(fleet.deb, fleet.where + "/previous", PREVIOUS),
+                      *fleet.targets[:2])
     assert fleet.laptop.must("server", "trust", fleet.key + ".pub").count("trusts key") == 2
     assert fleet.laptop.must("audit", "--type", "key_rotated").count("key_rotated") == 2
     with fleet.local_engine():
@@ -78,7 +80,7 @@ def test_a_version_that_does_not_start_is_undone_and_fails_no_request(fleet, ser
     print(said)
     assert status == 1 and "upgrade_failed: the upgrade stopped at %s" % fleet.targets[0] in said, said
     assert "jaco-proxyd does not start. The upgrade was undone" in said and said.count("installing") == 1, said
-    assert versions(fleet) == ["1.0+1"] * 2
+    assert versions(fleet) == [PREVIOUS] * 2
     assert fleet.laptop.must("audit", "--type", "upgrade_failed").count("1.0+3") == 1
 
 
@@ -95,7 +97,7 @@ def test_a_failed_upgrade_is_undone_after_the_command_and_its_connection_are_gon
         fleet.laptop.disconnect()
         result = wait_for("its result", lambda: first.run("cat %s/result" % WORK), 300)
     assert "jaco-raftd does not start. The upgrade was undone" in result
-    assert versions(fleet) == ["1.0+1"] * 2
+    assert versions(fleet) == [PREVIOUS] * 2
 
 
 def test_an_upgrade_fails_no_request(fleet, servers, monkeypatch, tmp_path):
@@ -114,11 +116,26 @@ def test_an_upgrade_fails_no_request(fleet, servers, monkeypatch, tmp_path):
         said = fleet.laptop.must(*upgrade[1:])
     print(said)
     assert said.count("is healthy") == said.count("is signed with the trusted key") == 2
+    assert said.count("Upgrade steps:") == said.partition("installing")[0].count("Upgrade steps:") == 1
     assert versions(fleet) == ["1.0+5"] * 2
     wait_for("the end of the note", lambda: not find_old())
     for machine, old in zip(servers, before):
         assert not old & set(machine.run(pids).split())
         assert "TRIAL" not in machine.run("systemctl show -p Environment jaco-raftd")
+
+
+def test_member_that_is_too_old_returns_with_the_advised_upgrade(fleet, servers):
+    """Until its next start, one raftd claims to be two releases behind."""
+    def find_old():
+        return find(servers[0].run("jaco status -o json || true"), "node_too_old")
+    servers[1].run("systemctl set-environment JACO_FAULT=set%d:level && systemctl restart jaco-raftd && "
+                   "systemctl unset-environment JACO_FAULT" % (LEVEL - 2))
+    upgrade = advised(wait_for("the alarm", find_old), "jaco self-upgrade")
+    path = release(fleet, "1.0+7")
+    for name in os.listdir(os.path.dirname(path)):
+        servers[1].run("mkdir -p /tmp/new && cat >/tmp/new/" + name, os.path.dirname(path) + "/" + name)
+    servers[1].run(" ".join(upgrade).replace("FILE", "/tmp/new/" + os.path.basename(path)))
+    wait_for("the servers", lambda: not find_old() and set(fleet.nodes().values()) == {"ready"})
 
 
 def test_self_upgrade_from_a_url_undoes_an_archive_that_does_not_start(fleet):
