@@ -640,7 +640,7 @@ int raftd_on_cert_dns(struct raftd *raftd, struct jaco_call *call, const struct 
 		r.out = (struct wire_cert_records){.server = config->acme_dns_server};
 	else if (cert_find_cname(&r, err) < 0)
 		return jaco_err_pass(err);
-	else if (!r.out.items.n && !r.out.message)
+	else if (!r.out.items.n && !r.out.message && !r.out.cname && !r.out.server)
 		return cert_request_account(&r, call, req, err);
 	jaco_call_reply(call, raftd_cert_dns, &r.out);
 	return 0;

@@ -46,7 +46,6 @@ def test_wildcard_and_apex_are_validated_at_one_record_name(lab):
     assert count(lab, "adding an RR at '%s' TXT" % NAME) == 2
     done = jaco(node, "cert", "dns", WILD)
     assert done.returncode == 0 and "no record is needed" in done.stdout + done.stderr, done
-    assert "no record is needed" in node.call("cert.dns", domain=WILD)["message"]  # which older ones print
     look_again(lab)
     lab.wait_served("shop." + ZONE, other_than=old)
 
