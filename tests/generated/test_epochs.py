@@ -93,11 +93,15 @@ def test_switch_does_not_continue_a_paused_release(site, switch):
 
 
 def test_deployment_that_an_earlier_release_has_deleted_finds_its_moved_data(site):
-    copy = "jaco_gen_files.1.1766370000"
-    site.cluster.put_files("n3", copy)
+    site.apply({"db": server(volumes=FILES)})
+    move(site)
+    node, copy = find_mount(site)
+    site.run("delete", "gen", "--yes")
+    site.settle()
+    assert site.cluster.ask("store", *keys(site, "/data/"), None)["status"] == 0
     assert site.cluster.ask("store", "/volume/gen/files", {
-        "deployment": "gen", "volume": "files", "engine_name": copy, "node": "n3", "revision": 2})["status"] == 0
+        "deployment": "gen", "volume": "files", "engine_name": copy, "node": node, "revision": 2})["status"] == 0
     site.cluster.settle(10, None)
     assert len(keys(site, "/data/")) == 1 and not keys(site, "/volume/")
     site.apply({"db": server(volumes=FILES)})
-    assert find_mount(site) == ("n3", copy)
+    assert find_mount(site) == (node, copy)

@@ -140,7 +140,7 @@ def socket_rollback(site):
         said = site.rpc("deploy.rollback", "-o", "json", deployment="gen")
         if not answer:
             return said
-        question = json.loads(said["output"] + said["errors"])["details"]["question"]
+        question = json.loads(said["output"])["details"]["question"]
         return site.rpc("deploy.rollback", deployment="gen", answers=[question])
 
     rollback(site)

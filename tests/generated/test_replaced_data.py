@@ -282,11 +282,11 @@ def test_staging_gets_the_files_only_in_a_directory_of_its_own(gen):
 def test_one_command_empties_data_and_keeps_the_old_copy(gen, kind, name, overlay):
     before = deploy(gen, kind, overlay, {"web": server(volumes=["files:/data"])})
     assert "is missing" in gen.run("start", "gen", "--empty", "--yes", status=1)
-    advice = re.search("run: jaco (.*)", gen.run("start", "gen/" + name, "--empty", status=1))[1]
+    assert "add --yes" in gen.run("start", "gen/" + name, "--empty", status=65)
     assert json.loads(gen.run("rpc", "operation.submit", json.dumps(
         {"deployment": "gen", "kind": "reset", "part": name})))["questions"]
     assert before <= marks(gen)
-    said = gen.run(*advice.split(), "--wait")
+    said = gen.run("start", "gen/" + name, "--empty", "--yes", "--wait")
     assert not before & marks(gen) and len(gen.events("start", "web")) == 1
     gen.run("status", "--exit-code")
     undo(gen, said)

@@ -170,6 +170,8 @@ class FakeRaftd:
         elif method == "cluster.status":
             send([1, mid, None, {"initialised": True, "host": self.host, "version": "0",
                                  "is_leader": store.is_leader, "quorum": True}])
+        elif method == "token.self":
+            send([1, mid, None, {"identity": "local"}])
         elif method == "deploy.secrets":
             asked = (req["deployment"], req["revision"], req["service"])
             with store.lock:

@@ -3,6 +3,6 @@
 import pathlib
 import re
 
-HEADER = (pathlib.Path(__file__).parents[2] / "libjaco/model/release.h").read_text()
+HEADER = (pathlib.Path(__file__).resolve().parents[2] / "libjaco/model/release.h").read_text()
 LEVEL = int(re.search(r"#define JACO_RELEASE_LEVEL +(\d+)", HEADER)[1])
 PREVIOUS = re.search(r'#define JACO_RELEASE_PREVIOUS +"(.*)"', HEADER)[1]

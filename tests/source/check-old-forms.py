@@ -11,7 +11,7 @@ SLACK = 10  # a limit this far above its count would let the idiom spread again
 PREFIXES = re.findall(r'^KEYSPACE\(\w+, +"([^"]+)"', source.text("libjaco/wire/def/state.def"), re.M)
 FORMS = (  # pattern, limit, the form to use
     ('"(?:%s)(?!(?<=/)")' % "|".join(PREFIXES), 250, "libjaco/daemon/keys.h"),  # a bare prefix is no key
-    (r"-\(int\)[\w>-]*\berr->code", 823, "jaco_err_pass()"),
+    (r"-\(int\)[\w>-]*\berr->code", 810, "jaco_err_pass()"),
 )
 
 

@@ -109,7 +109,10 @@ static void control_propose(const char *key, const struct jaco_desc *desc, const
 	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
 	struct draft draft = {.raftd = &raftd, .arena = &arena};
 
-	draft_put(&draft, key, desc, record);
+	if (record)
+		draft_put(&draft, key, desc, record);
+	else
+		draft_delete(&draft, key);
 	SIM_MUST(store_propose(&raftd.node.store, &draft.txn, NULL, NULL, &err));
 }
 
@@ -406,9 +409,9 @@ int control_store(const char *key, const json_t *record)
 {
 	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
 	const struct jaco_desc *desc = jaco_keyspace_find(key)->desc;
-	void *msg = jaco_arena_alloc(&arena, desc->size);
+	void *msg = json_is_null(record) ? NULL : jaco_arena_alloc(&arena, desc->size);
 
-	if (jaco_json_to_msg(desc, record, &arena, msg, &JACO_ERR_INIT) < 0)
+	if (msg && jaco_json_to_msg(desc, record, &arena, msg, &JACO_ERR_INIT) < 0)
 		return 1;
 	control_put(key, desc, msg);
 	return 0;

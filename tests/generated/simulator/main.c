@@ -8,7 +8,7 @@
  *   ["env", NAME, VALUE]      for later commands; null removes it
  *   ["wait", SECONDS]
  *   ["write"]                 every running container writes a mark
- *   ["store", KEY, RECORD]    writes to the store, as an earlier release did
+ *   ["store", KEY, RECORD]    writes to the store, as an earlier release did; null deletes
  *   ["push"]                  every tag of the registry moves to a new version
  *   ["images", NODE]          the status is 1 if it has pulled any
  *   ["input", PATH]           the next commands read that file as their standard input

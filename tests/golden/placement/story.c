@@ -139,6 +139,8 @@ static void observe(const char *id, uint64_t generation, const char *host, const
 	if (!o) {
 		o = &scene.observed[scene.world.n_observed++];
 		o->state = JACO_REPLICA_END;
+		/* The simulated cluster has nodes that can inspect data. */
+		o->look = (struct world_look){.is_final = true, .has_failed = true};
 	}
 	if (o->state != parse_state(state))
 		o->since_ms = scene.world.now_ms;

@@ -5,10 +5,12 @@ import os
 import socket
 import subprocess
 
+import msgpack
 import pytest
 
 from fake_raftd import FakeRaftd, Store
 from lab_daemon import BUILD
+from levels import LEVEL, PREVIOUS
 
 
 class Leaving(FakeRaftd):
@@ -129,6 +131,24 @@ def test_version_prints_the_release_of_the_server_apart_from_its_build(tmp_path)
 
     printed = json.loads(ask(tmp_path, Snapshot, ["version", "-o", "json"]).stdout)
     assert printed["server"] == "1.2.3" and printed["server_build"] == "1.2.3+45.gabcdef0"
+
+
+@pytest.mark.parametrize("distance", [1, 2])
+def test_command_changes_only_a_cluster_of_this_release_or_the_previous_one(tmp_path, distance):
+    asked = []
+
+    class Older(FakeRaftd):
+        def answer(self, send, mid, method, req):
+            node = msgpack.packb({"host": "n1", "raft_id": 1, "intent": "active", "knows": LEVEL - distance})
+            asked.append(method)
+            send([1, mid, None, {"hello": {"name": "raftd", "version": "0.2.0"},
+                                 "kv.range": {"revision": 1, "entries": [
+                                     {"key": "/node/n1", "value": node, "revision": 1}]}
+                                 }.get(method, {"revision": 1})])
+
+    done = ask(tmp_path, Older, ["token", "revoke", "ci"])
+    assert ("token.revoke" in asked) == (done.returncode == 0) == (distance == 1), done
+    assert ("Install " + PREVIOUS in done.stderr) == (distance == 2)
 
 
 class Restarting(FakeRaftd):

@@ -40,6 +40,7 @@ for part, said in machines[host].items():
             os.execve("/usr/bin/unshare", ["unshare", "--mount", "/bin/sh", "-c", own, sys.argv[-1]], said["shell"])
         sys.exit(said.get("status", 0))
 """
+DIAL = '[ $1 = dial-stdio ] && exec %s/cli/jaco --root %s "$@"'
 needs_root = pytest.mark.skipif(os.geteuid() != 0, reason="needs root: mounts of its own")
 
 
@@ -125,6 +126,23 @@ class Fleet:
 @pytest.fixture
 def fleet(tmp_path):
     return Fleet(tmp_path)
+
+
+class Raftd(FakeRaftd):
+    """Hangs up when its caller has."""
+
+    def serve(self, conn):
+        super().serve(conn)
+        conn.close()
+
+
+@pytest.fixture
+def dial(fleet):
+    """The answer of a machine with a raftd."""
+    raftd = Raftd(str(fleet.path / "run"), "n2", Store(), roles=("any",))
+    os.link(str(fleet.path / "run" / "raftd" / "any.sock"), str(fleet.path / "run" / "jaco.sock"))
+    yield {"dial-stdio": {"run": [os.path.join(BUILD, "cli", "jaco"), "--root", str(fleet.path), "dial-stdio"]}}
+    raftd.close()
 
 
 def test_only_responding_server_can_still_be_removed(fleet):
@@ -386,9 +404,9 @@ def test_sudo_password_needs_a_terminal_and_is_asked_three_times_at_most(fleet):
 
 
 @needs_root
-def test_server_git_refuses_a_user_whose_pushes_would_need_the_password(fleet):
+def test_server_git_refuses_a_user_whose_pushes_would_need_the_password(fleet, dial):
     fleet.use("prod", "a")
-    fleet.machines = {"a": with_password(fleet, "a", jaco="echo --name")}
+    fleet.machines = {"a": with_password(fleet, "a", jaco=DIAL % (BUILD, fleet.path))}
     status, screen = fleet.type(["server", "git", "shop"], [PASSWORD])
     assert status and "NOPASSWD" in screen and not fleet.asked("pre-receive"), screen
 
@@ -657,22 +675,22 @@ def test_replacement_without_a_majority_changes_nothing(fleet):
     assert "c" not in fleet.asked("")
 
 
-def test_a_repository_stays_on_its_server(fleet):
+def test_a_repository_stays_on_its_server(fleet, dial):
     fleet.use("prod", "a", "root@[fd00::2]:22", "root@fd00::3")
-    fleet.machines = {"a": {}, "root@fd00::3": {"test -e": {"out": "found\n"}}}
+    fleet.machines = {"a": dial, "root@fd00::3": {"test -e": {"out": "found\n"}}}
     done = fleet.jaco("server", "git", "shop")
     assert done.stdout.startswith("git remote add jaco ssh://root@[fd00::3]/var/lib/jaco/git/shop\n"), done
     assert fleet.asked("pre-receive") == ["root@fd00::3"]
     del fleet.machines["root@fd00::3"]
     done = fleet.jaco("server", "git", "shop")
     assert done.returncode and "whether root@fd00::3 has the repository of shop: ssh: connect" in done.stderr, done
-    fleet.machines = {"a": {}, "ssh://root@[fd00::2]:22": {}, "root@fd00::3": {}}
+    fleet.machines = {"a": dial, "ssh://root@[fd00::2]:22": {}, "root@fd00::3": {}}
     assert "ssh://a/var/lib/jaco/git/shop\n" in fleet.jaco("server", "git", "shop").stdout
     said = fleet.jaco("server", "git", "shop-staging").stdout
     assert said.startswith("git remote add staging ssh://") and "git push staging main" in said, said
 
 
-def test_server_git_installs_missing_git(fleet):
+def test_server_git_installs_missing_git(fleet, dial):
     there = fleet.path / "there"
     there.mkdir()
     for name in "sh", "id", "mount", "grep", "tail":
@@ -681,7 +699,7 @@ def test_server_git_installs_missing_git(fleet):
                                    % (there, there))
     (there / "apt-get").chmod(0o755)
     fleet.use("prod", "a")
-    fleet.machines = {"a": {"echo missing": {"out": "missing\n"}, "apt-get": {"shell": {"PATH": str(there)}}}}
+    fleet.machines = {"a": {**dial, "echo missing": {"out": "missing\n"}, "apt-get": {"shell": {"PATH": str(there)}}}}
     done = fleet.jaco("server", "git", "shop")
     calls = (there / "calls").read_text().splitlines()
     assert done.returncode == 0 and [c.split()[0] for c in calls] == ["install", "update", "install"], (done, calls)
@@ -709,36 +727,20 @@ def test_server_exec_streams_all_output_without_buffering(fleet):
     assert done.returncode == 0
 
 
-class Raftd(FakeRaftd):
-    """Hangs up when its caller has."""
-
-    def serve(self, conn):
-        super().serve(conn)
-        conn.close()
-
-
-def test_server_without_raftd_is_skipped(fleet):
+def test_server_without_raftd_is_skipped(fleet, dial):
     fleet.use("prod", "a", "b")
-    raftd = Raftd(str(fleet.path / "run"), "n2", Store(), roles=("any",))
-    os.link(str(fleet.path / "run" / "raftd" / "any.sock"), str(fleet.path / "run" / "jaco.sock"))
     jaco = os.path.join(BUILD, "cli", "jaco")
-    fleet.machines = {"a": {"dial-stdio": {"run": [jaco, "--root", str(fleet.path / "none"), "dial-stdio"]}},
-                      "b": {"dial-stdio": {"run": [jaco, "--root", str(fleet.path), "dial-stdio"]}}}
+    fleet.machines = {"a": {"dial-stdio": {"run": [jaco, "--root", str(fleet.path / "none"), "dial-stdio"]}}, "b": dial}
     done = fleet.jaco("cluster", "status", "-o", "json")
-    raftd.close()
     assert done.returncode == 0, done.stderr
     assert json.loads(done.stdout)["host"] == "n2"
 
 
 @needs_root
-def test_other_commands_take_the_password_of_sudo_too(fleet):
+def test_other_commands_take_the_password_of_sudo_too(fleet, dial):
     fleet.use("prod", "a")
-    raftd = Raftd(str(fleet.path / "run"), "n2", Store(), roles=("any",))
-    os.link(str(fleet.path / "run" / "raftd" / "any.sock"), str(fleet.path / "run" / "jaco.sock"))
-    jaco = '[ $1 = dial-stdio ] && exec %s/cli/jaco --root %s "$@"' % (BUILD, fleet.path)
-    fleet.machines = {"a": with_password(fleet, "a", jaco=jaco)}
+    fleet.machines = {"a": with_password(fleet, "a", jaco=DIAL % (BUILD, fleet.path))}
     status, screen = fleet.type(["cluster", "status", "-o", "json"], [PASSWORD])
-    raftd.close()
     assert status == 0 and '"host": "n2"' in screen, screen
 
 

@@ -22,8 +22,9 @@ class Repository:
     def __init__(self, root, name):
         self.root, self.path = root, root / name
         self.shell("git init -q --bare -b main %s; git init -q -b main work; mkdir bin" % name)
-        for file, text in ((self.path / "hooks" / "pre-receive", EARLIER_HOOK),
-                           (root / "bin" / "jaco", '#!/bin/sh\necho "jaco $*."\nexit $STATUS\n')):
+        for file, text in (
+                (self.path / "hooks" / "pre-receive", EARLIER_HOOK),
+                (root / "bin" / "jaco", '#!/bin/sh\n[ $1 = apply ] || exit 0\necho "jaco $*."\nexit $STATUS\n')):
             file.write_text(text)
             file.chmod(0o700)
 

@@ -15,6 +15,7 @@ import pytest
 from jacorpc import RpcError
 from lab_raftds import (Peer, cluster, commit, counter, fails, get, hold_the_same,  # noqa: F401
                          log_bytes, put, refused, three, voters, wait)
+from levels import LEVEL
 
 
 # --- join ------------------------------------------------------------------------------------
@@ -73,7 +74,7 @@ def test_a_token_of_another_cluster_is_foreign(three, cluster):
 def join_request(node, **fields):
     raw = node.token().split(".")[1]
     secret = base64.urlsafe_b64decode(raw + "=" * (-len(raw) % 4)).decode().split(",")[1]
-    return dict({"host": "x", "secret": secret, "request": "none", "version": "0.1.0",
+    return dict({"host": "x", "secret": secret, "request": "none", "version": "0.1.0", "knows": LEVEL,
                  "clock": int(time.time() * 1000), "peer_addr": "127.0.0.9:7001"}, **fields)
 
 

@@ -507,7 +507,7 @@ def test_a_deployment_in_force_keeps_its_volumes(node):
 
     def remove(code="conflict", why="keeps its volumes"):
         fails(code, why, rpc.call, "volumes.remove", deployment="kept")
-        return rpc.call("kv.get", key="/volume/kept/data").get("entry")
+        return rpc.call("kv.range", prefix="/data/").get("entries")
     assert remove()
     rpc.call("deploy.apply", jaco=b"deployment: kept\n", compose=compose.replace(b":1", b":2"))
     assert msgpack.unpackb(rpc.call("kv.get", key="/revision/kept/2")["entry"]["value"])["volumes"] == {

@@ -325,7 +325,7 @@ def test_a_silent_engine_keeps_back_only_its_own_images(three):
 
 
 def test_files_of_get_deployment_can_be_applied_after_the_data_was_replaced(three, person):
-    """As by a restore or a move: the cluster then appends the names of the volumes to the compose file."""
+    """As by a restore or a move.  Earlier releases then appended the names of the volumes to the compose file."""
     node = three.nodes[0]
     node.rpc().call("deploy.apply", jaco=b"deployment: shop\n", volumes={"data": "jaco_shop_data.1"},
                     compose=b"services: {db: {image: 'x:1', volumes: ['data:/data']}}\nvolumes: {data: {}}\n")
@@ -335,14 +335,16 @@ def test_files_of_get_deployment_can_be_applied_after_the_data_was_replaced(thre
         return json.loads(person.ok("get", "deployment", "shop", "-o", "json"))["literal"]
 
     before = files()
-    assert "jaco_shop_data.1" in before["compose"]
+    saved = before["compose"] + "# The rest is the cluster's: x\nx-jaco-volumes: {data: other}\n"
     with open(person.home + "/jaco.yaml", "w", encoding="utf-8") as file:
         file.write(before["jaco"])
-    person.ok("apply", "-f", "-", "--no-wait", stdin=before["compose"] + "networks: {added: {}}\n")
-    after = files()["compose"]
-    assert "jaco_shop_data.1" in after and "added" in after, after
+    person.ok("apply", "-f", "-", "--no-wait", stdin=saved + "networks: {added: {}}\n")
+    assert "added" in files()["compose"]
+    key = "/revision/shop/%d" % json.loads(person.ok("get", "deployment", "shop", "-o", "json"))["revision"]
+    revision = msgpack.unpackb(node.rpc().call("kv.get", key=key)["entry"]["value"])
+    assert revision["volumes"] == {"data": "jaco_shop_data.1"}
     person.fails("validation_failed", 65, "x-jaco-volumes is reserved", "apply", "-f", "-", "--no-wait",
-                 stdin=before["compose"].replace("# The rest", "# Mine"))
+                 stdin=saved.replace("# The rest", "# Mine"))
 
 
 def test_a_token_is_never_silently_ignored(three, person):

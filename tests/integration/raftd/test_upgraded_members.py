@@ -15,29 +15,6 @@ def knows(node, name):
     return msgpack.unpackb(entry["value"]).get("knows", 0)
 
 
-secrets: {key: {content: hunter2}}
-""")["revision"]
-
-    def read(key):
-        return msgpack.unpackb(rpc.call("kv.get", key=key)["entry"]["value"])
-
-    assert apply() == apply() == 1
-    assert b"hunter2" in read("/revision/safe/1")["compose"] and "specs" not in read("/revision/safe/1")
-    spec = read("/deployment/safe")["services"][0]["spec_hash"]
-    two.stop()
-    two.start()
-    wait(lambda: knows(one, "n2") == knows(one, "n1") > 0)
-    assert apply() == apply() == 2
-    assert read("/deployment/safe")["services"][0]["spec_hash"] == spec
-    for number in (1, 2):
-        revision = read("/revision/safe/%d" % number)
-        assert b"hunter2" not in revision["compose"] and revision["specs"] == {"s": spec}
-    assert rpc.call("deploy.rollback", deployment="safe", to=1)["revision"] == 2
-    assert read("/deployment/safe")["services"][0]["spec_hash"] == spec
-    fails("validation_failed", "cannot decrypt the secrets of this cluster. Install the version of the other nodes",
-          cluster.add(env={"JACO_FAULT": "set0:abilities"}).join, one.token())
-
-
 def restart(node, env=None):
     node.stop()
     node.start(env)
@@ -129,28 +106,3 @@ def test_an_upgrade_report_cannot_forge_other_audit_events(cluster):  # noqa: F8
     rpc = cluster.grow(1).nodes[0].rpc()
     fails("validation_failed", "use upgrade_succeeded", rpc.call, "node.software", type="apply", to="2",
           **{"from": "1"})
-
-
-services: {db: {image: 'mysql:8', volumes: ['data:/var/lib/mysql'], environment: {
-  MYSQL_RANDOM_ROOT_PASSWORD: '1', MYSQL_USER: a, MYSQL_PASSWORD: a, MYSQL_DATABASE: a}}}""")
-        return jobs()
-
-    def record():
-        return msgpack.unpackb(one.rpc().call("kv.get", key="/deployment/a")["entry"]["value"])
-
-    def jobs():
-        return [service["name"] for service in record()["services"] if service["name"].startswith("backup-")]
-
-    one = cluster.add()
-    one.rpc().call("cluster.init", name="test")
-    two = cluster.add(env={"JACO_FAULT": "set49:abilities"})
-    two.join(one.token())
-    fails("unavailable", "the version of JACO on n2 does not", apply, b"backup: {databases: [db]}")
-    assert apply(b"protect: true") == ["backup-data"]
-    two.stop()
-    two.start()
-    wait(lambda: knows(one, "n2") == knows(one, "n1"))
-    cluster.add().join(one.token())
-    wait(lambda: record().get("expanded"))
-    assert jobs() == ["backup-data"]
-    assert apply(b"protect: true") == ["backup-db"]

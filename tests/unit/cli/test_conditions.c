@@ -441,7 +441,9 @@ JT_CASE(a_takeover_names_its_probable_loss_and_explains_a_failed_job)
 	begin(&world);
 	put(&world, "/node/n2", &wire_node_desc, &(struct wire_node){.host = "n2", .raft_id = 2});
 	put(&world, "/obs/node/n2/liveness", &wire_obs_liveness_desc,
-	    &(struct wire_obs_liveness){.state = JACO_LIVENESS_UNREACHABLE, .since = now - 38000});
+	    &(struct wire_obs_liveness){.state = JACO_LIVENESS_UNREACHABLE,
+					.since = now - 38000,
+					.heard = now - 38000});
 	put(&world, "/deployment/shop", &wire_deployment_desc,
 	    &(struct wire_deployment){
 		    .name = "shop", .revision = 1, .updated = 1, .services = {&service, 1}});

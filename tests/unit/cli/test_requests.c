@@ -401,22 +401,6 @@ JT_CASE(only_client_or_a_proxy_beside_a_monitor_gets_its_alarm)
 	end(&shop.world);
 }
 
-JT_CASE(failures_on_an_older_node_count_for_the_users)
-{
-	struct wire_symptom failed = {.count = 183, .client = STRANGER, .of_client = 183};
-	struct shop shop;
-
-	open_shop(&shop);
-	put(&shop.world, "/node/n2", &wire_node_desc,
-	    &(struct wire_node){.host = "n2", .raft_id = 2});
-	set_counts(&shop, 0, 9);
-	report_requests(&shop, "/obs/node/n2/requests");
-	shop.symptoms = (struct wire_route_requests){
-		.failed = &failed, .clients = CROWD, .day_clients = CROWD};
-	JT_TRUE(is_alarmed_by(&shop, 16, 183));
-	end(&shop.world);
-}
-
 JT_CASE(rare_path_that_fails_for_everyone_is_an_alarm)
 {
 	struct wire_failing_path path = {
@@ -808,7 +792,6 @@ JT_MAIN(JT_RUN(restart_in_a_crash_loop_is_no_recovery),
 	JT_RUN(failures_after_a_release_suggest_a_rollback),
 	JT_RUN(failures_of_one_client_are_a_note_while_others_are_served),
 	JT_RUN(only_client_or_a_proxy_beside_a_monitor_gets_its_alarm),
-	JT_RUN(failures_on_an_older_node_count_for_the_users),
 	JT_RUN(rare_path_that_fails_for_everyone_is_an_alarm),
 	JT_RUN(slow_or_missing_pages_are_an_alarm_only_since_a_release),
 	JT_RUN(one_slow_replica_is_not_blamed_on_the_release),

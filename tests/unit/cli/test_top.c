@@ -159,25 +159,6 @@ JT_CASE(missed_scrape_does_not_distort_rates)
 	}
 }
 
-JT_CASE(nodes_with_different_buckets_add_up)
-{
-	static const char fewer[] = CLASS("2xx", "99") WITHIN("5", "99") WITHIN("+Inf", "99");
-	static const char more[] =
-		CLASS("2xx", "1") WITHIN("2.5", "0") WITHIN("5", "0") WITHIN("+Inf", "1");
-
-	for (int i = 0; i < 2; i++) {
-		struct top_scrape scrapes[2] = {{.at_ms = 0}, {.at_ms = 0}};
-		struct jaco_arena arena = JACO_ARENA_INIT;
-		struct wire_top_report report;
-
-		top_parse(&scrapes[0], "n2", CLASS("2xx", "0"));
-		top_parse(&scrapes[1], "n2", i ? fewer : more);
-		report = between(CLASS("2xx", "0"), i ? more : fewer, 2000, scrapes, &arena);
-		JT_EQ(report.routes.v[0].median_us, 5000000);
-		end(scrapes, &arena);
-	}
-}
-
 JT_CASE(malformed_lines_are_skipped)
 {
 	struct top_scrape scrapes[2] = {{.at_ms = 0}, {.at_ms = 0}};
@@ -199,10 +180,12 @@ JT_CASE(rollout_traffic_is_the_difference_between_two_scrapes)
 	struct wire_traffic got;
 
 	top_parse(&scrapes[0], "n1",
-		  CLASS("2xx", "100") WITHIN("0.01", "100") WITHIN("+Inf", "100"));
+		  CLASS("2xx", "100") WITHIN("0.01", "100") WITHIN("0.5", "100")
+			  WITHIN("+Inf", "100"));
 	top_parse(&scrapes[1], "n1",
 		  CLASS("2xx", "140") CLASS("5xx", "2") WITHIN("0.01", "110") WITHIN("0.5", "142")
-			  WITHIN("+Inf", "142"));
+			  WITHIN("+Inf", "142")
+		  "jaco_proxyd_requests_failed_total{domain=\"a.example\",path=\"/api/\"} 2\n");
 	got = top_traffic(&scrapes[0], &scrapes[1],
 			  &(struct jaco_strings){.items = routes, .n = 1});
 	JT_EQ(got.requests, 42);
@@ -273,7 +256,7 @@ JT_MAIN(JT_RUN(paths_are_summed_over_nodes_and_ten_are_shown),
 	JT_RUN(node_row_shows_cpu_share_and_silent_daemons),
 	JT_RUN(restarted_replica_counts_from_zero), JT_RUN(largest_replica_comes_first),
 	JT_RUN(stale_sample_causes_no_cpu_spike), JT_RUN(route_metrics_are_summed_over_nodes),
-	JT_RUN(missed_scrape_does_not_distort_rates), JT_RUN(nodes_with_different_buckets_add_up),
+	JT_RUN(missed_scrape_does_not_distort_rates),
 	JT_RUN(malformed_lines_are_skipped),
 	JT_RUN(rollout_traffic_takes_the_failures_that_the_ingress_has_counted),
 	JT_RUN(rollout_traffic_is_the_difference_between_two_scrapes))

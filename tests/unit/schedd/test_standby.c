@@ -58,7 +58,9 @@ static void set_intent(const char *host, enum jaco_node_intent intent)
 static void set_liveness(const char *host, enum jaco_liveness state)
 {
 	put(TEXT("/obs/node/%s/liveness", host), &wire_obs_liveness_desc,
-	    &(struct wire_obs_liveness){.state = state, .since = (uint64_t)the.now_ms});
+	    &(struct wire_obs_liveness){.state = state,
+					.since = (uint64_t)the.now_ms,
+					.heard = (uint64_t)the.now_ms});
 }
 
 /* @keys: those of db in jaco.yaml; @volume: those of its volume in the compose file. */
