@@ -42,7 +42,8 @@ def read_releases() -> list[Release]:
             sys.exit("%s: %s needs the comment with its level, and these parts: %s" % (PAGE, version, ", ".join(PARTS)))
         parts = {title: [" ".join(item.split()) for item in re.split(r"^ +- ", body, flags=re.M) if item.strip()]
                  for title, body in zip(cuts[1::2], cuts[2::2])}
-        releases.append(Release(version, int(level), datetime.datetime.fromisoformat(date + "T00:00Z"), way_back, parts))
+        day = datetime.datetime.fromisoformat(date + "T00:00Z")
+        releases.append(Release(version, int(level), day, way_back, parts))
     return releases
 
 

@@ -219,8 +219,9 @@ static int connect_check_members(struct cli *cli, struct jaco_err *err)
 		if (jaco_release_check(node.host, node.version, node.knows, err) == 0)
 			continue;
 		jaco_err_detail(err, "hint", "run jaco server upgrade with %s",
-				got.entries.n > 1 ? "that release, and then with this one"
-						  : "this release: a single server may skip that one");
+				got.entries.n > 1
+					? "that release, and then with this one"
+					: "this release: a single server may skip that one");
 		return jaco_err_pass(err);
 	}
 	return 0;
@@ -344,7 +345,8 @@ int cli_view_routes_of(struct cli *cli, struct jaco_view *view, const char *cons
 	/* A view would wait for a cluster to exist; this call fails at once if there is none. */
 	if (cli_get(cli, "/cluster/meta", false, NULL, err) < 0)
 		return -(int)err->code;
-	jaco_view_open(view, &cli->loop, &cli->client, prefixes, 20, NULL, view_ignore_change, NULL);
+	jaco_view_open(view, &cli->loop, &cli->client, prefixes, 20, NULL, view_ignore_change,
+		       NULL);
 	view->routes_of = routes_of;
 	while (!view->is_current && cli->client.is_up && view->refused.code == JACO_OK &&
 	       jaco_time_before(jaco_loop_now(&cli->loop), deadline))

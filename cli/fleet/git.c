@@ -122,9 +122,10 @@ int git_upgrade_hooks(const char *host, struct jaco_err *err)
 {
 	jaco_auto(jaco_buf) struct jaco_buf script = JACO_BUF_INIT, output = JACO_BUF_INIT;
 
-	jaco_buf_add_str(&script, "set -e; for d in " REPOSITORIES "*/; do\n"
-				  "grep -qs 'jaco server git' \"$d/hooks/pre-receive\" || continue\n"
-				  "cd \"$d\"\n");
+	jaco_buf_add_str(&script,
+			 "set -e; for d in " REPOSITORIES "*/; do\n"
+			 "grep -qs 'jaco server git' \"$d/hooks/pre-receive\" || continue\n"
+			 "cd \"$d\"\n");
 	git_write_hooks(&script);
 	jaco_buf_add_str(&script, "\necho found; done");
 	if (ssh_run(host, jaco_buf_str(&script), -1, &output, err) < 0)

@@ -9,6 +9,7 @@
 #include "cli/fleet/install.h"
 #include "cli/fleet/package.h"
 #include "libjaco/base/str.h"
+#include "libjaco/io/sock.h"
 #include "libjaco/model/release.h"
 
 /* A command that prints the preinst of the newer version.  The package is its input. */

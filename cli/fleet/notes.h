@@ -2,8 +2,8 @@
  *
  * notes.h - shows the release notes before an upgrade changes a server, or refuses that upgrade.
  *
- * The newer of the two versions knows what lies between them, and may be newer than this command.  So
- * its contrib/deb/preinst decides, on the server. */
+ * The newer of the two versions knows what lies between them, and may be newer than this command.
+ * So its contrib/deb/preinst decides, on the server. */
 #pragma once
 
 #include "cli/fleet/trust.h"

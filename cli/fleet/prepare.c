@@ -468,7 +468,7 @@ int prepare_host(struct cli *cli, const char *host, void *ctx, struct jaco_err *
 	const struct prepare *prepare = ctx;
 	jaco_auto(jaco_buf) struct jaco_buf output = JACO_BUF_INIT;
 	struct member member = {.host = NULL};
-	struct facts facts;
+	struct facts facts = {.is_deb = false};
 	bool is_member;
 
 	if (facts_gather(host, &facts, err) < 0 || facts_check(&facts, err) < 0 ||
@@ -515,7 +515,7 @@ int prepare_check_upgrade(struct cli *cli, const char *host, const struct prepar
 			  struct notes_change *out_change, struct jaco_err *err)
 {
 	const char *package = NULL;
-	struct facts facts;
+	struct facts facts = {.is_deb = false};
 	int order = 0;
 	int rc = prepare_choose_upgrade(host, prepare, &facts, &package, &order, err);
 
@@ -532,7 +532,7 @@ int prepare_upgrade(const char *host, const struct prepare *prepare, struct jaco
 {
 	char version[PACKAGE_VERSION_BYTES];
 	const char *package = NULL;
-	struct facts facts;
+	struct facts facts = {.is_deb = false};
 	int order = 0;
 	int rc = prepare_choose_upgrade(host, prepare, &facts, &package, &order, err);
 

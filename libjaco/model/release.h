@@ -2,8 +2,8 @@
  *
  * release.h - says which releases of JACO can be members of one cluster: only consecutive ones.
  *
- * Each release has a level, one above that of its predecessor.  Members exchange it, and store it as
- * node.knows.  man/jaco-news.7 lists the releases with their levels. */
+ * Each release has a level, one above that of its predecessor.  Members exchange it, and store it
+ * as node.knows.  man/jaco-news.7 lists the releases with their levels. */
 #pragma once
 
 #include <stdbool.h>

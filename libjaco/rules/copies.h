@@ -5,7 +5,8 @@
  * Pure over a view.  The deployment's record lists its pieces of data, nodes report what they have,
  * and /expected/<deployment>/- remembers each copy and the services that have used it.  The rule:
  * a service never starts without a copy that it has used.  schedd keeps the record current,
- * runtimed enforces the rule, and raftd changes the record when a person replaces or gives up data. */
+ * runtimed enforces the rule, and raftd changes the record when a person replaces or gives up data.
+ */
 #pragma once
 
 #include "libjaco/daemon/view.h"

@@ -17,8 +17,8 @@ static inline int jaco_gate_require(const struct jaco_view *view, const char *wh
 	JACO_VIEW_FOREACH_RECORD(view, "/node/", wire_node, node)
 		if (node->knows < JACO_RELEASE_LEVEL)
 			return jaco_err_set(err, JACO_UNAVAILABLE,
-					    "%s needs JACO " JACO_VERSION " on all nodes, but %s has an "
-					    "older version. Run: jaco server upgrade",
+					    "%s needs JACO " JACO_VERSION " on all nodes, but %s "
+					    "has an older version. Run: jaco server upgrade",
 					    what, node->host);
 	return 0;
 }

@@ -37,12 +37,15 @@ bool jaco_operation_has_open_loss(const struct wire_operation *operation)
 const struct jaco_operation_type *jaco_operation_type(const struct wire_operation *operation)
 {
 	static const struct jaco_operation_type types[JACO_OPERATION_END] = {
-		[JACO_OPERATION_RESTORE] = {"backup restore", "restored", .replaces = true, .rewinds = true},
+		[JACO_OPERATION_RESTORE] = {"backup restore", "restored", .replaces = true,
+					    .rewinds = true},
 		[JACO_OPERATION_MOVE] = {"volume move", "moved", .has_hold = true,
 					 .changes_node = true},
-		[JACO_OPERATION_PROMOTE] = {"promote", "promoted", .has_hold = true, .changes_node = true},
+		[JACO_OPERATION_PROMOTE] = {"promote", "promoted", .has_hold = true,
+					    .changes_node = true},
 		[JACO_OPERATION_UPGRADE] = {"apply", "upgraded", .has_hold = true},
-		[JACO_OPERATION_IMPORT] = {"volume import", "imported", .replaces = true, .rewinds = true},
+		[JACO_OPERATION_IMPORT] = {"volume import", "imported", .replaces = true,
+					   .rewinds = true},
 		[JACO_OPERATION_RESET] = {"backup restore", "emptied", .replaces = true},
 		[JACO_OPERATION_UNDO] = {"backup restore", "switched back", .replaces = true,
 					 .rewinds = true},

@@ -431,8 +431,8 @@ static void backends_list_part(const struct backends_part *part, bool is_unsettl
 	}
 }
 
-bool backends_list_serving(const struct backends *backends, int64_t now_ms, struct jaco_arena *arena,
-			   struct wire_obs_ingress *out)
+bool backends_list_serving(const struct backends *backends, int64_t now_ms,
+			   struct jaco_arena *arena, struct wire_obs_ingress *out)
 {
 	size_t few = (size_t)CHAOS_NUMBER(serving_few, SERVING_FEW), n = 0;
 	bool is_brief;

@@ -88,8 +88,8 @@ const char *backends_choose_service(const struct backends *backends,
 
 /* Fill in what obs_ingress says about serving replicas.  If there are many, it lists only
  * those that somebody may wait for.  Returns whether it did. */
-bool backends_list_serving(const struct backends *backends, int64_t now_ms, struct jaco_arena *arena,
-			   struct wire_obs_ingress *out);
+bool backends_list_serving(const struct backends *backends, int64_t now_ms,
+			   struct jaco_arena *arena, struct wire_obs_ingress *out);
 
 void backends_fini(struct backends *backends);
 #define backends_cleanup backends_fini

@@ -64,15 +64,6 @@ int volume_check_request(const struct jaco_call *call, const struct jaco_manifes
 	return 0;
 }
 
-bool volume_is_replaced(const struct jaco_manifest *manifest)
-{
-	for (size_t i = 0; i < manifest->n_volumes; i++)
-		if (manifest->volumes[i].is_kept &&
-		    jaco_data_name(manifest->deployment, &manifest->volumes[i]).instead)
-			return true;
-	return false;
-}
-
 static bool volume_is_mount_requested(const struct wire_apply *req,
 				      const struct wire_data_name *kept)
 {

@@ -45,9 +45,6 @@ struct volume_choice volume_choose(const struct api_facts *facts,
 /* Does the last report of @host list that volume? */
 bool volume_is_on_node(const struct api_facts *facts, const char *host, const char *engine_name);
 
-/* Does a record replace a volume that has an explicit name: in the compose file? */
-bool volume_is_replaced(const struct jaco_manifest *manifest);
-
 struct volume_change {
 	const struct jaco_manifest *old, *manifest; /* @old: so far, or NULL */
 	struct wire_dict volumes;                   /* name in the compose file -> in the engine */

@@ -3,6 +3,8 @@
  * member.h - the leader keeps the raft membership in sync with /node/, using member_plan.h. */
 #pragma once
 
+#include <stdint.h>
+
 struct raftd;
 
 #define MEMBER_MS 200

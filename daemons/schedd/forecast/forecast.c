@@ -54,8 +54,10 @@ static void forecast_mark_node(struct forecast *f)
 	} else if (!jaco_liveness_is_lost(f->in->view, host)) {
 		*(struct wire_obs_liveness *)future_edit(
 			&f->future, jaco_arena_printf(f->arena, "/obs/node/%s/liveness", host)) =
-			(struct wire_obs_liveness){
-				.state = JACO_LIVENESS_UNREACHABLE, .since = now_ms, .down = true};
+			(struct wire_obs_liveness){.state = JACO_LIVENESS_UNREACHABLE,
+						   .since = now_ms,
+						   .heard = now_ms,
+						   .down = true};
 	}
 }
 

@@ -79,15 +79,13 @@ int64_t jaco_kinship_estimate_loss_ms(const struct jaco_view *view,
 				      const struct wire_operation *operation)
 {
 	const struct wire_obs_liveness *live;
-	uint64_t heard;
 
 	if (!jaco_kinship_is_of_outage(view, operation))
 		return 0;
 	live = jaco_view_getf(view, "/obs/node/%s/liveness", operation->from_node);
-	heard = live->heard ? live->heard : live->since;
-	if (!operation->copied || heard >= operation->copied + UINT32_MAX)
+	if (!operation->copied || live->heard >= operation->copied + UINT32_MAX)
 		return 0;
-	return (int64_t)(heard > operation->copied ? heard - operation->copied : 0) +
+	return (int64_t)(live->heard > operation->copied ? live->heard - operation->copied : 0) +
 	       JACO_TAKEOVER_PAUSE_MS;
 }
 
