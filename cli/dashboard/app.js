@@ -135,7 +135,7 @@ function follow() {
   }
   drawVerdict();
   after(patience = FIRST_MS, lose);
-  news = new EventSource("news");
+  news = new EventSource("news?patches=2"); // a node of level 58 sends another form without it
   news.onerror = lose;
   on("state", takeState);
   on("state-patch", (patch) => takeState(patched(state, patch)));
