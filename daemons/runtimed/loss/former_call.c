@@ -273,7 +273,7 @@ int runtimed_on_volume_former(struct runtimed *rt, struct jaco_call *call,
 		return former_call_send_kept(rt, call, fd, err);
 	if (container && !takeover && !req->owner)
 		return former_call_send_retained(rt, call, container, err);
-	if (req->rewound && (!takeover || takeover->rewound != req->rewound))
+	if (req->rewound && (!takeover || takeover->rewound < req->rewound))
 		return jaco_err_set(err, JACO_UNAVAILABLE, "%s has not heard of the takeover yet",
 				    rt->daemon->host);
 	if (former_check(rt, takeover, err) < 0)
