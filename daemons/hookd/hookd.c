@@ -153,7 +153,7 @@ static void hookd_merge_sent(struct hook *hook, const struct wire_obs_hooks *hoo
 					    .is_unnamed = one->unnamed,
 					    .times = one->times};
 
-		if (one->hooks.n && !wire_strs_has(&one->hooks, hook->id))
+		if (!wire_strs_has(&one->hooks, hook->id))
 			continue;
 		(void)jaco_str_format(sent.about, sizeof(sent.about), "%s", one->about);
 		(void)jaco_str_format(sent.event, sizeof(sent.event), "%s", one->event);

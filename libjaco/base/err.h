@@ -15,8 +15,6 @@
 
 #include "libjaco/base/auto.h"
 
-/* In the text of an error that leaves open whether the change was made.  Clients look for it: a
- * request that is repeated then may make the change twice. */
 /* X(NAME, wire string, exit status, sentence) */
 #define JACO_CODES(X)                                                                              \
 	X(CLUSTER_UNINITIALIZED, "cluster_uninitialized", 1,                                       \

@@ -59,7 +59,6 @@
 
 #define PLAN_DIGITS_MIN 12 /* of its hash: what jaco diff shows */
 
-
 /* @err has the first error of the findings.  Add the others to it, and fail. */
 static int admission_refuse(struct apply *apply, struct jaco_err *err)
 {

@@ -164,8 +164,7 @@ static bool switch_reaches(const struct wire_service *service, const struct wire
 }
 
 void switch_services(const struct ledger *ledger, struct wire_deployment *deployment,
-				 const struct jaco_manifest *manifest,
-				 const struct data_switch *change)
+		     const struct jaco_manifest *manifest, const struct data_switch *change)
 {
 	struct wire_strs users = {.n = 0};
 

@@ -37,8 +37,7 @@ int switch_records(struct ledger *ledger, const struct wire_deployment *owner,
 
 /* Give the new epoch to the services of @deployment that mount the replaced copies in @manifest. */
 void switch_services(const struct ledger *ledger, struct wire_deployment *deployment,
-				 const struct jaco_manifest *manifest,
-				 const struct data_switch *change);
+		     const struct jaco_manifest *manifest, const struct data_switch *change);
 
 /* All of a switch.  @owner is a copy of the stored deployment, and is updated and written.  The
  * transaction fails with a conflict if a deployment changes first.  Errors: as above. */

@@ -157,8 +157,7 @@ static bool evidence_is_to_blame(const struct evidence_facts *f, struct evidence
 	int64_t since_ms = (hangs ? f->now_ms : f->own.last_failed_ms) - JACO_TRAFFIC_SPAN_MS;
 	bool old_fails = f->old.is_failing && f->old.last_failed_ms >= since_ms;
 
-	if (f->dependencies_ms > since_ms || f->old.hung_ms ||
-	    (old_fails && f->old.sample.is_estimate))
+	if (f->dependencies_ms > since_ms || f->old.hung_ms)
 		return false;
 	return (hangs && !old_fails) ||
 	       (evidence_keeps_failing(&f->own) && evidence_would_old_serve(f));
@@ -334,8 +333,6 @@ struct evidence evidence_judge(const struct evidence_facts *facts)
 	if (facts->is_backend)
 		return verdict;
 	evidence_check_published_ports(facts, &verdict);
-	if (facts->old.sample.is_estimate)
-		return verdict;
 	evidence_check_missing(facts, &verdict);
 	evidence_check_speed(facts, &verdict);
 	return verdict;

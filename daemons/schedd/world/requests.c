@@ -28,20 +28,15 @@ static int64_t requests_local_ms(uint64_t time, int64_t skew_ms)
 	return time ? record_ms(time) - skew_ms : 0;
 }
 
-/* A refused connection does not depend on the client or its request.  The same is assumed for all
- * failures of an ingress that sends no sample. */
+/* A refused connection does not depend on the client or its request. */
 static struct world_sample requests_read_sample(const struct wire_replica_requests *row,
-						uint32_t failed, uint32_t refused)
+						uint32_t refused)
 {
 	const struct wire_request_sample *sample = row->sample;
 	struct world_sample out;
 
 	if (!sample)
-		return (struct world_sample){.ok = row->counts->ok,
-					     .failed = failed,
-					     .regressed = failed,
-					     .failed_clients = failed ? UINT64_MAX : 0,
-					     .is_estimate = failed > 0};
+		return (struct world_sample){.ok = 0};
 	out = (struct world_sample){.ok = sample->ok,
 				    .served = sample->served,
 				    .missing = sample->missing,
@@ -89,7 +84,7 @@ static void requests_add(struct world_requests *sum, const struct wire_replica_r
 		.status = counts->status,
 		.has_waiting = counts->waiting > 0,
 		.hung_ms = requests_local_ms(row->hung, skew_ms),
-		.sample = requests_read_sample(row, failed, is_checked ? 0 : refused)};
+		.sample = requests_read_sample(row, is_checked ? 0 : refused)};
 
 	more.span_ms = more.last_failed_ms - more.first_failed_ms;
 	requests_read_ports(row, more.ports);
@@ -135,7 +130,7 @@ static bool requests_has_route(const struct jaco_view *view, const struct world_
 	return false;
 }
 
-/* An older ingress reports nothing, and nobody waits for it. */
+/* Nobody waits for an ingress that reports nothing. */
 static void requests_mark_due_checks(struct world *world, const struct jaco_view *view,
 				     const bool *is_checked)
 {

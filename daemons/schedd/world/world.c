@@ -254,7 +254,6 @@ static void world_add_sample(struct world_sample *sum, const struct world_sample
 	sum->datagrams += more->datagrams;
 	for (size_t i = 0; i < WORLD_SLOW_STEPS; i++)
 		sum->slow[i] += more->slow[i];
-	sum->is_estimate |= more->is_estimate;
 }
 
 static void world_add_port(struct world_port ports[static WORLD_PORTS_MAX], struct world_port more)

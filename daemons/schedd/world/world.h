@@ -233,7 +233,6 @@ struct world_sample {
 	uint64_t ok, served, missing, failed, regressed, datagrams;
 	uint64_t slow[WORLD_SLOW_STEPS]; /* served after more than WORLD_SLOW_MS << index */
 	uint64_t served_clients, failed_clients, slow_clients;
-	bool is_estimate; /* an older ingress reports only the whole minute */
 };
 
 /* A port of a container that has had traffic. */
