@@ -133,16 +133,18 @@ const struct world_service *world_service(const struct world *world, const char 
 	return FIND(&key, world->services, world->n_services, cmp_owner);
 }
 
-/* The first that is not before (@deployment, @service). */
-static size_t lower_replica(const struct world *world, const char *deployment, const char *service)
+/* The first that is not before (@deployment, @service), or with @is_after the first after it. */
+static size_t bound_replica(const struct world *world, const char *deployment, const char *service,
+			    bool is_after)
 {
 	size_t low = 0, high = world->n_replicas;
 
 	while (low < high) {
 		size_t middle = low + (high - low) / 2;
 		const struct world_replica *replica = &world->replicas[middle];
+		int order = by_pair(replica->deployment, replica->service, deployment, service);
 
-		if (by_pair(replica->deployment, replica->service, deployment, service) < 0)
+		if (order < 0 || (order == 0 && is_after))
 			low = middle + 1;
 		else
 			high = middle;
@@ -150,22 +152,19 @@ static size_t lower_replica(const struct world *world, const char *deployment, c
 	return low;
 }
 
+/* Plans call this for each replica, so it must not visit them. */
 const struct world_replica *world_replicas(const struct world *world, const char *deployment,
 					   const char *service, size_t *out_n)
 {
-	size_t first = lower_replica(world, deployment, service), end = first;
+	size_t first = bound_replica(world, deployment, service, false);
 
-	while (end < world->n_replicas &&
-	       by_pair(world->replicas[end].deployment, world->replicas[end].service, deployment,
-		       service) == 0)
-		end++;
-	*out_n = end - first;
+	*out_n = bound_replica(world, deployment, service, true) - first;
 	return world->replicas + first;
 }
 
 bool world_has_replicas(const struct world *world, const char *deployment)
 {
-	size_t first = lower_replica(world, deployment, "");
+	size_t first = bound_replica(world, deployment, "", false);
 
 	return first < world->n_replicas &&
 	       strcmp(world->replicas[first].deployment, deployment) == 0;
