@@ -116,6 +116,11 @@ class Node:
             old.pop("replicas", None)
         return missing(old, new, path.stem)
 
+    def keys(self, prefix):
+        done = jaco("--root", self.root, "rpc", "kv.range", json.dumps({"prefix": prefix}))
+        assert done.returncode == 0, done.stderr
+        return [entry["key"] for entry in json.loads(done.stdout).get("entries", ())]
+
     def check(self, release, without=()):
         """All daemons have to have said what they see: a moment after the start."""
         for path in sorted((release / "expect").glob("*.json")):
@@ -148,6 +153,7 @@ def test_released_state_is_loaded_completely(release, tmp_path):
             status, *command = line.split()
             assert jaco("--root", root, *command).returncode == int(status), command
         assert jaco("--root", root, "node", "label", "n1", "after=upgrade").returncode == 0
+        wait_for("the conversion of the records of volumes", lambda: not node.keys("/volume/"))
 
 
 def test_latest_manifests_stay_valid_and_resolve_the_same():
