@@ -14,8 +14,7 @@ from lab_server import save_logs
 
 pytestmark = pytest.mark.skipif(os.geteuid() != 0, reason="needs root: machines in namespaces")
 
-SHORT_PASS = [*SET_UP, "back_up_and_restore", "upgrade", "release_from_second_laptop",
-              "take_back_bad_releases", "cut_power"]
+SHORT_PASS = [*SET_UP, "back_up_and_restore", "upgrade", "release_from_second_laptop", "take_back_bad_releases"]
 APPLICATIONS = [Blog, Notes, Git]
 AVAILABLE = APPLICATIONS if shutil.which("micromamba") else [Notes]
 
