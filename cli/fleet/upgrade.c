@@ -144,8 +144,7 @@ int server_upgrade(struct cli *cli, struct jaco_err *err)
 		return -(int)err->code;
 	if (upgrade_find_key(cli, members, (size_t)n, &prepare.trust, err) < 0)
 		return -(int)err->code;
-	prepare.may_downgrade =
-		cli_opt(cli, "allow-downgrade") || (prepare.is_named && !prepare.trust.has_key);
+	prepare.may_downgrade = cli_opt(cli, "allow-downgrade") != NULL;
 	if (upgrade_check_all(cli, members, (size_t)n, &prepare, err) < 0 ||
 	    upgrade_confirm(cli, members, (size_t)n, &prepare.trust, err) < 0)
 		return -(int)err->code;

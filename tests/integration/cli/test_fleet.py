@@ -461,8 +461,10 @@ def test_upgrade_does_not_downgrade_implicitly(fleet):
     fleet.use("prod", "a")
     fleet.machines = {"a": dict(machine(installed="1.10~deb12"), **member("n1"))}
     assert "keeps 1.10~deb12" in fleet.jaco("server", "upgrade").stdout
-    assert not fleet.asked("apt-get")
-    assert "downgraded from 1.10~deb12 to 1.9~deb12\n" in fleet.jaco("server", "upgrade", "dist").stdout
+    refused = fleet.jaco("server", "upgrade", "dist")
+    assert refused.returncode and "add --allow-downgrade" in refused.stdout and not fleet.asked("apt-get")
+    done = fleet.jaco("server", "upgrade", "--allow-downgrade", "dist")
+    assert "downgraded from 1.10~deb12 to 1.9~deb12\n" in done.stdout
     assert fleet.asked("apt-get") == ["a"]
 
 
