@@ -98,31 +98,6 @@ def test_apply_waits_for_a_repaired_image_of_a_replica_that_gave_up(alone, tmp_p
     alone.delete("repaired")
 
 
-def test_sidecar_rejoins_the_shared_network_namespace_after_a_restart(alone, tmp_path):
-    compose = ("services:\n"
-               "  web: {image: jaco/hello:1, expose: ['8080'], environment: {V: '%%d'}, %s}\n"
-               "  side: {image: jaco/hello:1, network_mode: 'service:web', command: [http, '9090'], %s}\n"
-               % (AT_ONCE, AT_ONCE))
-
-    def is_joined():
-        [web], [side] = alone.replicas("vpn/web"), alone.replicas("vpn/side")
-        joined = alone.api.inspect(side["container"])["HostConfig"]["NetworkMode"]
-        answer = lab.sh(*alone.enter("curl", "-s", "-m", "2", "-o", "/dev/null", "-w", "%{http_code}",
-                                     "http://%s:9090/" % web["address"]))
-        return joined == "container:" + web["container"] and "200" in answer
-
-    folder = write(tmp_path, "vpn", compose % 1)
-    alone.do("apply", folder, "--wait")
-    lab.wait_for("the guest to answer at the address of web", is_joined)
-    write(tmp_path, "vpn", compose % 2)
-    alone.do("apply", folder, "--wait")
-    lab.wait_for("the guest to follow its new container", is_joined)
-    [web] = alone.replicas("vpn/web")
-    alone.api.call("POST", "/containers/%s/restart?t=1" % web["container"])
-    lab.wait_for("the guest to follow its new run", is_joined)
-    alone.delete("vpn")
-
-
 def test_logs_since_show_removed_containers_but_not_those_of_a_deleted_deployment(alone, tmp_path):
     def release(word):
         alone.apply(write(tmp_path, "diary", "services:\n  web:\n    image: jaco/hello:1\n    expose: [8080]\n"

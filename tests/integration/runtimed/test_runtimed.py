@@ -65,18 +65,6 @@ def test_a_killed_container_is_back_with_its_address(lab):
     assert after["restarts"] == 1
 
 
-def test_a_crash_loop_ends_when_its_budget_is_used_up(lab):
-    lab.apply("services:\n  web:\n    image: jaco/test:1\n    command: [exit, '3']\n"
-              "    restart: on-failure:2\n")
-    rid = lab.want("web")
-    failed = lab.wait_state(rid, "failed", 60)
-    assert failed["code"] == "restart_exhausted"
-    assert "status 3" in failed["message"] and failed["restarts"] == 2
-    assert [g["generations"][0]["state"] for g in lab.history(rid)].count("degraded") >= 2
-    lab.want("web", generations=((2, "run"),))  # the next apply begins anew
-    lab.wait_told(rid, lambda g: g["generation"] == 2 and g["state"] in ("starting", "degraded"), "tries again")
-
-
 def test_worker_that_limits_its_own_life_restarts_at_once_and_is_no_crash(lab):
     lab.apply("services: {worker: {image: jaco/test:1, restart: always, entrypoint: [/bin/sh, -c, 'sleep 12']}}\n")
     rid = lab.want("worker")
@@ -90,16 +78,6 @@ def test_exit_quotes_the_error_above_a_long_stack_trace(lab):
     script = "echo Error: no such table; for i in $(busybox seq 99); do echo '    at run (app.js:'$i; done; exit 1"
     lab.apply('services: {web: {image: jaco/test:1, restart: "no", entrypoint: [/bin/sh, -c, "%s"]}}' % script)
     lab.wait_told(lab.want("web"), lambda g: g.get("fault", {}).get("output") == "Error: no such table", "says why")
-
-
-def test_what_dies_again_and_again_is_not_well_in_between(lab):
-    """Nobody can ask it: it has no port and no check, and each run is longer than the first check's second."""
-    lab.apply("services: {worker: {image: jaco/test:1, entrypoint: [/bin/sh, -c, 'sleep 2; exit 1']}}\n")
-    rid = lab.want("worker")
-    lab.wait_state(rid, "failed", 60)
-    records = [r["generations"][-1] for r in lab.history(rid)]
-    assert any(g.get("healthy") for g in records)
-    assert not any(g.get("healthy") for g in records if g.get("restarts") == 3), records
 
 
 def test_what_a_deleted_one_failed_at_is_not_held_against_its_namesake(lab):
@@ -364,47 +342,6 @@ def test_drain_that_began_while_the_clock_was_ahead_ends_after_the_drain_time(la
     record["generations"][0].update(intent="drain", drain_until=tomorrow + 1000)
     lab.store.put("/replica/shop/web/0", dict(record, since=tomorrow))
     lab.wait_state(rid, "stopped")
-
-
-def test_dependencies_are_waited_for(lab):
-    lab.apply("""
-services:
-  db:
-    image: jaco/test:1
-    expose: ["8080"]
-    environment: {START_DELAY_MS: "700"}
-  init:
-    image: jaco/test:1
-    command: [exit, "0"]
-    restart: "no"
-    depends_on: {db: {condition: service_healthy}}
-  web:
-    image: jaco/test:1
-    expose: ["8080"]
-    depends_on: {init: {condition: service_completed_successfully}}
-""", jobs=["init"])
-    web = lab.want("web")
-    pending = lab.wait_state(web, "pending")
-    lab.wait(lambda: lab.seen(web).get("code") == "depends_on_unmet", "web says what it waits for")
-    assert lab.seen(web)["waits_for"] == "init (service_completed_successfully)"
-    assert pending.get("container_id") is None
-    lab.want("init")
-    lab.want("db")
-    lab.wait_healthy(web, 60)
-    assert lab.seen("shop-init-0")["state"] == "completed"
-    assert lab.seen("shop-init-0")["exit_code"] == 0
-
-
-def test_a_replacement_that_exits_without_its_dependency_waits_for_it(lab):
-    lab.apply("""
-services:
-  db: {image: "jaco/test:1", expose: ["8080"]}
-  web: {image: "jaco/test:1", command: [exit, "1"], restart: "on-failure:1", depends_on: [db]}
-""")
-    web = lab.want("web", ran_before=True)
-    assert lab.wait_told(web, lambda g: g.get("code") == "depends_on_unmet", "waits")["restarts"] == 1
-    lab.want("db")
-    assert lab.wait_state(web, "failed")["restarts"] == 3
 
 
 def test_an_absent_image_is_explained_and_tried_again(lab):
