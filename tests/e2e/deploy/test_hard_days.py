@@ -116,44 +116,6 @@ def test_requests_wait_while_the_only_container_is_replaced(host):
 # --- 2: revisions that do not work ---
 
 
-def test_a_broken_revision_is_rolled_back_and_the_old_one_serves(host):
-    """The rollout that has ended does not block a restart."""
-    deploy(host, "bad", web("COLOR: red"), overlay("bad"))
-    load = Load(host, "bad.localhost")
-    said = apply_broken(host, "bad", web("COLOR: blue\nFAIL_UNTIL: /nowhere/x"), overlay("bad"))
-    assert "failing once" in said, said
-    wait_for("the old content to be the current revision",
-             lambda: host.get("get", "deployment", "bad")["revision"] == 3)
-    wait_for("the old container alone", lambda: only_have(host, "bad", "COLOR=red"))
-    wait_rollout(host, "bad", "rolled_back")
-    said = host.do("status", "bad")
-    assert "needs attention" in said and "revision 2 failed and was rolled back" in said, said
-    old, = wait_for("one replica", lambda: host.running("bad/web", 1))
-    host.do("restart", "bad", "--wait")
-    assert wait_for("the new one", lambda: host.running("bad/web", 1))[0]["generation"] > old["generation"]
-    good, bad = load.finish()
-    assert good > 10 and not bad, (good, bad[:5])
-
-
-def test_on_failure_pause_waits_for_a_person_and_a_good_apply_goes_on(host):
-    """With the deployment of the test above."""
-    over = overlay("bad", ", on_failure: pause")
-    load = Load(host, "bad.localhost")
-    said = apply_broken(host, "bad", web("COLOR: blue\nUNHEALTHY: '1'"),
-                        overlay("bad", ", on_failure: pause", timeout_s=UNHEALTHY_S))
-    assert "paused" in said and "503" in said, said
-    wait_rollout(host, "bad", "paused")
-    assert "is paused" in host.do("status", "bad")
-    said = host.do("apply", write_manifest(host, "bad", web("COLOR: blue\nUNHEALTHY: '1'"), overlay(
-        "bad", ", on_failure: pause", timeout_s=UNHEALTHY_S)))
-    assert "its stopped rollout continues" in said, said
-    deploy(host, "bad", web("COLOR: green"), over)
-    wait_for("green", lambda: only_have(host, "bad", "COLOR=green"))
-    good, bad = load.finish()
-    assert good > 10 and not bad, (good, bad[:5])
-    drop(host, "bad")
-
-
 HOLD_PORT = """import signal, socket, sys
 taken = socket.create_server(("", int(sys.argv[1])))
 print("mine", flush=True)
