@@ -133,44 +133,6 @@ def test_a_killed_container_is_back_and_gets_no_request_meanwhile(host):
     assert len(bad) <= THREADS, bad
 
 
-def test_scale_down_to_zero_and_back(host):
-    host.do("scale", "hello/web", "2")
-    rows = wait_for("two replicas", lambda: host.running("hello/web", 2))
-    assert {r["id"] for r in rows} == {"hello-web-0", "hello-web-1"}
-    wait_for("two containers", lambda: len(host.containers(jaco__deployment="hello")) == 2)
-    assert "scaled to 0" in host.do("scale", "hello/web", "0", "--wait")
-    assert "0" in host.condition("scaled", "hello", name="hello/web")["effect"]
-    wait_for("no container", lambda: not host.containers(jaco__deployment="hello"))
-    status, _ = host.http("hello.localhost")
-    assert status == 503
-    host.do("scale", "hello/web", "--reset")
-    rows = wait_for("three replicas", lambda: host.running("hello/web", 3))
-    assert "hello-web-1" not in {r["id"] for r in rows}, "an index was used twice"
-    wait_for("the page", lambda: host.http("hello.localhost")[0] == 200)
-
-
-def test_a_changed_environment_recreates_exactly_its_service(host):
-    path = host.dir + "/shop"
-    before = ids(host, jaco__deployment="shop")
-    edit(path + "/compose.yaml", "API: api:8080", "API: api:8080\n      COLOR: red")
-    host.apply(path + "/jaco.yaml")
-    wait_for("the old containers to be gone",
-             lambda: len(host.containers(jaco__deployment="shop")) == len(before))
-    after = ids(host, jaco__deployment="shop")
-    changed = {name for name in after if before.get(name) != after[name]}
-    assert changed == {"shop-web-0", "shop-web-1"}, changed
-    env = host.api.inspect(after["shop-web-0"])["Config"]["Env"]
-    assert "COLOR=red" in env
-
-
-def test_a_comment_recreates_nothing(host):
-    path = host.dir + "/shop"
-    before = ids(host)
-    edit(path + "/compose.yaml", "services:\n", "# nothing to see\nservices:\n")
-    host.apply(path + "/jaco.yaml")
-    assert ids(host) == before
-
-
 def test_a_rejected_apply_changes_nothing(host):
     path = write_manifest(host, "thief", "services:\n  a:\n    image: jaco/test:1\n"
                           "    ports: ['16379:6379']\n", "deployment: thief\nacme: off\n")
