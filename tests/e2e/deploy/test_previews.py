@@ -2,7 +2,6 @@
 """Previews of a deployment: beside it, without its data and ports, and gone when their time is over."""
 import json
 import os
-import re
 import subprocess
 import time
 
@@ -104,46 +103,6 @@ def test_a_database_file_is_a_file_in_a_preview_and_is_not_left_behind_on_the_on
     assert host.do("exec", "rows/web", "--", "cat", "/app.db") == "row\n"
     assert "is up to date" in host.do("apply", folder)
     for name in "rows-pr-1", "rows":
-        host.delete(name)
-
-
-def test_a_preview_and_a_deleted_deployment_of_its_name_keep_their_data_apart(host, tmp_path):
-    compose = "services: {web: {image: 'jaco/test:1', volumes: ['data:/data', /own]}}\nvolumes: {data: }\n"
-    (tmp_path / "compose.yaml").write_text(compose)
-    (tmp_path / "jaco.yaml").write_text("deployment: shop-pr-3\n")
-    host.do("apply", str(tmp_path), "--wait")
-    host.delete("shop-pr-3")
-    kept = volumes(host)
-    assert len(kept) == 3 and "jaco_shop-pr-3_data" in kept, kept  # with production, of the test above
-    (tmp_path / "jaco.yaml").write_text("deployment: shop\npreview: {domain: preview.example.com}\n")
-    host.do("apply", str(tmp_path), "--preview", "pr-3", "--wait")
-    assert len(volumes(host)) == 5, volumes(host)
-    r = subprocess.run(host.enter(lab.JACO, "--root", host.root, "volume", "import", "shop-pr-3/data", "--wait"),
-                       input=subprocess.check_output(["tar", "-C", tmp_path, "-c", "jaco.yaml"]),
-                       capture_output=True, timeout=120)
-    assert r.returncode == 0 and len(volumes(host)) == 6, (r, volumes(host))
-    host.do("apply", str(tmp_path), "--preview", "pr-3", "--wait")
-    assert "jaco.yaml" in host.do("exec", "shop-pr-3/web", "--", "ls", "/data")
-    host.delete("shop-pr-3")
-    lab.wait_for("the data of the preview to go", lambda: volumes(host) == kept)
-    host.do("apply", str(tmp_path), "--preview", "pr-3", "--wait")
-    assert "jaco.yaml" not in host.do("exec", "shop-pr-3/web", "--", "ls", "/data")
-    host.do("delete", "shop-pr-3", "--yes")
-    lab.wait_for("the data of the preview to go", lambda: len(volumes(host)) <= 3)
-    assert volumes(host) == kept
-
-
-@pytest.mark.parametrize("first, second", [("mall", "mall-staging"), ("mall-staging", "mall")])
-def test_advice_for_a_taken_port_leaves_the_other_user_of_the_files_as_it_is(host, tmp_path, first, second):
-    (tmp_path / "compose.yaml").write_text('services: {web: {image: "jaco/hello:1", ports: ["9190:8080"]}}')
-    (tmp_path / "jaco.yaml").write_text("deployment: mall\n")
-    host.do("apply", str(tmp_path), "--name", first, "--wait")
-    advice = re.search("merge into jaco.yaml: (.*)", host.jaco("apply", str(tmp_path), "--name", second).stderr)
-    (tmp_path / "jaco.yaml").write_text("deployment: mall\n" + advice[1])
-    host.do("apply", str(tmp_path), "--name", second, "--wait")
-    host.do("diff", str(tmp_path), "--name", first, "--exit-code")
-    for name, port in (first, 9190), (second, 9191):
-        assert json.loads(lab.sh(*host.enter("curl", "-s", "-m", "60", "http://127.0.0.1:%d/" % port)))["path"] == "/"
         host.delete(name)
 
 

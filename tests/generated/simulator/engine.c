@@ -15,10 +15,12 @@
 
 /* --- containers --- */
 
-/* @device: the directory that a new volume binds; "": none. */
+/* @options: those of a new volume; NULL: none. */
 static void container_add_mount(struct sim_node *node, json_t *container, const char *source,
-				const char *target, bool is_writable, const char *device)
+				const char *target, bool is_writable, const json_t *options)
 {
+	const json_t *driver = json_object_get(options, "DriverConfig");
+	const char *device = sim_text(json_object_get(driver, "Options"), "device");
 	const char *deployment = sim_text(json_object_get(container, "labels"), "jaco.deployment");
 	bool is_new = !json_object_get(node->disk, source);
 	json_t *entry;
@@ -29,16 +31,10 @@ static void container_add_mount(struct sim_node *node, json_t *container, const 
 	entry = disk_ensure(node, source, *source == '/' ? NULL : deployment);
 	if (is_new && *device)
 		json_object_set_new(entry, "device", json_string(device));
+	if (is_new && *sim_text(json_object_get(options, "Labels"), "jaco.preview"))
+		sim_set(entry, "preview", 1);
 	json_object_set_new(json_object_get(container, "mounts"), target,
 			    json_pack("{s:s, s:b}", "source", source, "is_writable", is_writable));
-}
-
-static const char *container_read_device(const json_t *mount)
-{
-	const json_t *driver =
-		json_object_get(json_object_get(mount, "VolumeOptions"), "DriverConfig");
-
-	return sim_text(json_object_get(driver, "Options"), "device");
 }
 
 static void container_read_request(struct sim_node *node, json_t *container, const json_t *body)
@@ -58,7 +54,7 @@ static void container_read_request(struct sim_node *node, json_t *container, con
 	}
 	json_array_foreach(json_object_get(host, "Mounts"), i, item) container_add_mount(
 		node, container, sim_text(item, "Source"), sim_text(item, "Target"),
-		!json_object_get(item, "ReadOnly"), container_read_device(item));
+		!json_object_get(item, "ReadOnly"), json_object_get(item, "VolumeOptions"));
 	json_array_foreach(json_object_get(host, "Devices"), i, item) json_array_append(
 		json_object_get(container, "devices"), json_object_get(item, "PathOnHost"));
 	json_array_foreach(json_object_get(host, "Binds"), i, item)
@@ -69,7 +65,7 @@ static void container_read_request(struct sim_node *node, json_t *container, con
 		(void)strsep(&rest, ":");
 		target = strsep(&rest, ":");
 		container_add_mount(node, container, text, target, !rest || !strstr(rest, "ro"),
-				    "");
+				    NULL);
 	}
 }
 
@@ -331,7 +327,8 @@ static void volume_report(struct request *request, const char *name, const json_
 {
 	if (*sim_text(volume, "deployment"))
 		request->call.each.volume(request->call.ctx, name, sim_text(volume, "deployment"),
-					  sim_number(volume, "created"), false);
+					  sim_number(volume, "created"),
+					  sim_number(volume, "preview"));
 }
 
 static void volume_on_list(struct request *request)
@@ -414,7 +411,8 @@ struct engine_call *engine_volume_create(struct engine *engine,
 {
 	struct engine_call *call = request_plain(engine, READ_MS, request_succeed, "", done, ctx);
 
-	(void)disk_ensure(((struct request *)call)->node, spec->name, spec->deployment);
+	sim_set(disk_ensure(((struct request *)call)->node, spec->name, spec->deployment),
+		"preview", spec->is_preview);
 	return call;
 }
 
