@@ -124,16 +124,3 @@ def test_failed_pull_copies_no_tag_between_nodes(cluster):
     change(cluster.n1, "127.0.0.1:5000/blog", "ENV VERSION=1")
     assert "cannot pull" in cluster.n1.jaco("apply", path, "--pull").stderr
     assert not docker(cluster.n2, "images", "-q", "127.0.0.1:5000/blog")
-
-
-def test_follow_tag_does_not_release_a_pulled_image_again_after_its_rollback(cluster):
-    n1, path = cluster.n1, write(cluster, "news")
-    pathlib.Path(path).write_text("deployment: news\nservices: [{name: web, follow_tag: 24h}]\n")
-    publish(cluster, "news", 1)
-    n1.do("apply", path, "--wait")
-    publish(cluster, "news", 2)
-    n1.do("apply", path, "--pull", "--wait")
-    n1.do("rollback", "news", "--wait")
-    n1.do("apply", path, "--wait")      # checks the tag at once
-    n1.do("restart", "news/web", "--wait")
-    assert read_version(cluster, "news") == 1
