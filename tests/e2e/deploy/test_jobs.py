@@ -106,7 +106,7 @@ def test_job_runs_on_schedule_and_old_containers_are_removed(host):
     wait_for("two runs by the schedule", lambda: len(history(host, "often")) >= 2, 180)
     runs = history(host, "often")
     assert all(r["due"] for r in runs)
-    for _ in range(6):
+    for _ in range(4):      # one run more than is kept
         assert host.jaco("run", "app/often").stdout == "tick\n"
     wait_for("the older containers to go", lambda: len(
         host.containers(jaco__service="often")) <= 5)

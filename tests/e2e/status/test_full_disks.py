@@ -46,6 +46,11 @@ def is_well(host):
     return "all is well" in host.do("status")
 
 
+def check_disks(host):
+    """Spares the wait for the next listing."""
+    host.do("node", "disk", host.name)
+
+
 def refusal(host):
     """Changes are taken as long as the log has room.  What the first is told that is not."""
     def look():
@@ -185,6 +190,7 @@ def test_container_that_fills_the_disk_is_named_and_the_remedy_frees_it(host):
     host.exec("first-a-0", "sh", "-c", "echo precious >/data/f; cat /dev/zero >/tmp/app.log")
     for words in commands(wait_full(host, "n9", "first-a-0")):
         docker(host, *words.split()[1:])
+    check_disks(host)
     wait_for_disk_check("all to be well", lambda: host.running("first", 1) and is_well(host))
     assert host.exec("first-a-0", "cat", "/data/f") == (0, "precious\n")
 
@@ -194,6 +200,7 @@ def test_volume_that_fills_the_disk_is_named_with_its_container(host):
     full = wait_full(host, "n9", "jaco_first_data")
     assert "first-a-0" in docker(host, *advised(full, "docker ps")[1:])
     assert host.exec("first-a-0", "rm", "/data/large") == (0, "")
+    check_disks(host)
     wait_for_disk_check("all to be well", lambda: is_well(host))
 
 
@@ -205,6 +212,7 @@ def test_build_cache_that_fills_the_disk_is_named_and_the_remedy_frees_it(host, 
     docker(host, "rmi", "old")
     host.fill(DATA)
     docker(host, *advised(wait_full(host, "n9", "build cache"), "docker builder prune")[1:])
+    check_disks(host)
     wait_for_disk_check("all to be well", lambda: is_well(host))
     host.make_room(DATA)
 

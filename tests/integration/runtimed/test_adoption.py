@@ -35,12 +35,12 @@ class Adopting(Lab):
         except FileNotFoundError:
             return {}
 
-    def two_in_service(self):
+    def put_in_service(self, count):
         self.apply(WEB)
-        self.rids = [self.want("web", i) for i in range(2)]
+        self.rids = [self.want("web", i) for i in range(count)]
         self.before = {rid: self.wait_healthy(rid, 30)["container_id"] for rid in self.rids}
         self.wait(lambda: self.verdicts() == dict.fromkeys(self.rids, True), "verdicts are remembered", 30)
-        self.runtimed.wait_saved(*("/replica/shop/web/%d" % i for i in range(2)))
+        self.runtimed.wait_saved(*("/replica/shop/web/%d" % i for i in range(count)))
         self.told = {rid: len(self.history(rid)) for rid in self.rids}
         return self.rids
 
@@ -72,7 +72,7 @@ def lab(engine, tmp_path):  # noqa: F811
 @pytest.mark.parametrize("is_taken", [False, True])
 def test_a_node_that_is_added_again_has_the_subnets_that_the_cluster_gives_it(lab, is_taken):
     """Its containers ran on while its package was purged and it was no member."""
-    rid, other = lab.two_in_service()
+    rid, other = lab.put_in_service(2)
     key, address = "/subnet/shop/_default/n1", lab.seen(rid)["addresses"][0]["address"]
     subnet = lab.store.get(key)
     lab.runtimed.stop()
@@ -99,7 +99,7 @@ def test_a_node_that_is_added_again_has_the_subnets_that_the_cluster_gives_it(la
 
 
 def test_a_subnet_that_is_another_while_runtimed_runs_is_followed(lab):
-    rid, _ = lab.two_in_service()
+    rid, _ = lab.put_in_service(2)
     key = "/subnet/shop/_default/n1"
     lab.store.put(key, dict(lab.store.get(key), cidr="10.203.77.0/24", gateway="10.203.77.1"))
     seen = lab.wait_healthy(rid, 40, other_than=lab.before[rid])
@@ -109,7 +109,7 @@ def test_a_subnet_that_is_another_while_runtimed_runs_is_followed(lab):
 @pytest.mark.parametrize("signo", [signal.SIGTERM, signal.SIGKILL])
 def test_a_verdict_outlives_a_life_that_was_too_short_to_ask(lab, signo):
     """Ended while the engine still owes what it knows of one container."""
-    late, soon = lab.two_in_service()
+    late, soon = lab.put_in_service(2)
     lab.runtimed.kill()
     part = "/containers/%s/json" % lab.before[late]
     lab.relay.hold(part)
@@ -131,7 +131,7 @@ def test_a_verdict_outlives_a_life_that_was_too_short_to_ask(lab, signo):
 
 
 def test_a_failed_inspection_is_no_missing_container(lab):
-    rid, _ = lab.two_in_service()
+    rid, _ = lab.put_in_service(2)
     lab.runtimed.kill()
     part = "/containers/%s/json" % lab.before[rid]
     lab.relay.fail(part)
@@ -144,7 +144,7 @@ def test_a_failed_inspection_is_no_missing_container(lab):
 
 
 def test_a_late_inspection_of_what_is_gone_says_nothing_of_what_came_after_it(lab):
-    rid, _ = lab.two_in_service()
+    rid, = lab.put_in_service(1)
     gone = lab.before[rid]
     part = "/containers/%s/json" % gone
     asked = sum(part in line for line in lab.relay.asked)
@@ -161,7 +161,7 @@ def test_a_late_inspection_of_what_is_gone_says_nothing_of_what_came_after_it(la
 
 def test_an_engine_that_has_yet_to_answer_takes_nothing_out_of_service(lab):
     """However long ago this runtimed was started; one that refuses is told."""
-    rid, _ = lab.two_in_service()
+    rid, = lab.put_in_service(1)
     lab.runtimed.kill()
     lab.relay.hold("/_ping")
     lab.runtimed.env["JACO_FAULT"] = "set100:silence_ms"
@@ -181,7 +181,7 @@ def test_an_engine_that_has_yet_to_answer_takes_nothing_out_of_service(lab):
 
 
 def test_an_engine_that_says_nothing_of_itself_runs_containers(lab):
-    lab.two_in_service()
+    lab.put_in_service(1)
     lab.runtimed.kill()
     lab.relay.fail("/info")
     lab.runtimed.start()
@@ -192,7 +192,7 @@ def test_an_engine_that_says_nothing_of_itself_runs_containers(lab):
 
 def test_an_engine_whose_info_hangs_holds_up_nothing_and_is_told(lab):
     """As with a stuck storage driver, or a volume whose server is away."""
-    lab.two_in_service()
+    lab.put_in_service(1)
     lab.runtimed.kill()
     lab.relay.hold("/info")
     lab.runtimed.start()
@@ -209,7 +209,7 @@ def test_an_engine_whose_info_hangs_holds_up_nothing_and_is_told(lab):
 
 def test_what_the_engine_cannot_start_again_is_made_anew(lab):
     """As containerd after a restart: "failed to start shim: mkdir ...: file exists", for good."""
-    rid, _ = lab.two_in_service()
+    rid, = lab.put_in_service(1)
     old = lab.before[rid]
     pid = lab.api.inspect(old)["State"]["Pid"]
     part = "/containers/%s/start" % old
@@ -225,13 +225,13 @@ def test_a_saved_view_that_is_older_takes_nothing_out_of_service(lab):
     """The record of a replica was not in the store yet when it was saved."""
     lab.wait(lambda: os.path.exists(lab.root + "/cache/runtimed/view"), "the view is saved", 30)
     shutil.copy(lab.root + "/cache/runtimed/view", lab.root + "/older")
-    rid, _ = lab.two_in_service()
+    rid, = lab.put_in_service(1)
     lab.runtimed.kill()
     lab.raftd.close()
     shutil.copy(lab.root + "/older", lab.root + "/cache/runtimed/view")
     lab.runtimed.start()
     lab.runtimed.wait(lambda: "engine ready" in lab.runtimed.log().rsplit("started", 1)[-1], 30, "adopted")
-    lab.runtimed.wait_status("'replicas': '2'", 30)
+    lab.runtimed.wait_status("'replicas': '1'", 30)
     lab.raftd = FakeRaftd(lab.root + "/run", "n1", lab.store, roles=("ipamd", "runtimed"))
     lab.wait_told(rid)
     lab.stayed_in_service()

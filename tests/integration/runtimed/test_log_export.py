@@ -246,9 +246,9 @@ def test_a_removed_container_is_read_to_its_end(lab):
 def test_lines_rotated_during_an_outage_are_sent(lab, end):
     """More than two log files: an engine that only follows the log can skip one."""
     lab.answer("503 1")
-    rid = lab.run("sleep 1; seq 1 100000 | sed 's/$/ %s/'; %s" % ("x" * 150, end))
-    lab.wait(lambda: lab.docker("logs", "--tail=1", lab.seen(rid)["container_id"]).startswith("100000 "),
+    rid = lab.run("sleep 1; seq 1 25000 | sed 's/$/ %s/'; %s" % ("x" * 830, end))
+    lab.wait(lambda: lab.docker("logs", "--tail=1", lab.seen(rid)["container_id"]).startswith("25000 "),
              "all are written", 60)
     lab.answer("200")
-    lab.wait(lambda: lab.metric("log_lines_total") >= 100000, "all arrive", 60)
-    assert [int(text.split()[0]) for text in lab.texts()] == list(range(1, 100001))
+    lab.wait(lambda: lab.metric("log_lines_total") >= 25000, "all arrive", 60)
+    assert [int(text.split()[0]) for text in lab.texts()] == list(range(1, 25001))
