@@ -39,3 +39,18 @@ def test_paused_release_continues_with_the_same_apply_and_ends_with_a_good_one(g
     assert "its stopped rollout continues" in gen.run("apply", "--no-wait")
     gen.apply({"web": server(3, expose=[80])}, overlay)
     assert gen.releases("web") == [3] and len(gen.replicas()) == 1 and not list_outages(gen)
+
+
+def test_check_that_keeps_the_old_port_is_rolled_back_with_data_too(gen):
+    def save(port):
+        web = server(volumes=["data:/data"], healthcheck={"test": "wget http://127.0.0.1:80/", "interval": "2s"})
+        web["environment"].update(PORT=port, FAILS_CHECK=int(port != 80))
+        gen.save({"web": web}, "routes: [{domain: web.test, service: web, port: %d}]" % port)
+
+    save(80)
+    gen.run("apply", "--wait")
+    save(9090)
+    gen.run("apply", "--no-wait")
+    gen.cluster.settle(90, None)
+    assert gen.get("get", "deployment", "gen")["revision"] == 3
+    assert gen.events("routes")[-1]["routes"] == {"web.test": "answered"}

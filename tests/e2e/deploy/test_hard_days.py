@@ -136,21 +136,6 @@ def test_a_port_that_another_program_has_is_a_failure(host):
     drop(host, "taken")
 
 
-def test_a_check_that_keeps_the_old_port_is_rolled_back_with_data_too(host):
-    def write(port):
-        compose = web("PORT: %d" % port, more="""    volumes: ["data:/data"]
-    healthcheck: {test: "wget -qO- http://127.0.0.1:8080/", interval: 2s}
-volumes: {data: {}}
-""")
-        return write_manifest(host, "stale", compose, "deployment: stale\nacme: off\n"
-                              "routes: [{domain: stale.test, service: web, port: %d}]\n" % port)
-    host.apply(write(8080))
-    host.do("apply", write(9090), "--no-wait")
-    wait_for("the old port", lambda: host.get("get", "deployment", "stale")["revision"] == 3, 180)
-    wait_for("its answer", lambda: host.do("exec", "stale/web", "--", "wget", "-qO-", "http://127.0.0.1:8080/"))
-    drop(host, "stale")
-
-
 def test_a_database_that_exits_in_its_init_script_causes_a_warning(host):
     """Like the images of databases, it runs its scripts only on empty data."""
     compose = web(

@@ -114,6 +114,7 @@ static void container_describe(const json_t *container, struct engine_container 
 {
 	const json_t *labels = json_object_get(container, "labels");
 	bool is_ready = program_is_ready(container);
+	bool is_failing = is_ready && sim_parse(json_object_get(container, "env"), "FAILS_CHECK");
 	const char *target;
 	json_t *mount;
 
@@ -121,8 +122,9 @@ static void container_describe(const json_t *container, struct engine_container 
 		.state = (enum engine_container_state)sim_number(container, "state"),
 		.health = !json_is_true(json_object_get(container, "has_check"))
 				  ? ENGINE_HEALTH_NONE
-			  : is_ready ? ENGINE_HEALTH_GOOD
-				     : ENGINE_HEALTH_STARTING,
+			  : is_failing ? ENGINE_HEALTH_BAD
+			  : is_ready   ? ENGINE_HEALTH_GOOD
+				       : ENGINE_HEALTH_STARTING,
 		.exit_code = (int)sim_number(container, "status"),
 		.is_inspected = true,
 		.started_ms = sim_number(container, "started"),

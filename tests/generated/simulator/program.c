@@ -61,13 +61,14 @@ bool diagnose_list_listeners(const struct slot *slot, struct procfs_listeners *o
 void probe_send(struct slot *slot)
 {
 	const json_t *container = json_object_get(node_of(slot->rt)->containers, slot->c.id);
-	bool is_good = slot->rule.kind == HEALTH_ENGINE
-			       ? program_is_ready(container)
-			       : program_listens(container, slot->rule.port);
+	bool is_engine = slot->rule.kind == HEALTH_ENGINE;
+	bool is_good = is_engine ? program_is_ready(container) &&
+					   !program_setting(container, "FAILS_CHECK")
+				 : program_listens(container, slot->rule.port);
 
 	health_on_probe(&slot->r.health, &slot->rule, is_good ? HEALTH_PASSED : HEALTH_FAILED,
 			"connection refused", runtimed_now(slot->rt));
-	if (!is_good && program_is_ready(container))
+	if (!is_good && !is_engine && program_is_ready(container))
 		slot->r.health.fault = JACO_FAULTS_WRONG_PORT;
 	if (is_good)
 		slot->r.health.next_ms = INT64_MAX;
