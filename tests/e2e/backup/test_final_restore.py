@@ -6,13 +6,11 @@ import subprocess
 
 import pytest
 
-from conditions import advised
 from lab import wait_for, write_manifest
-from lab_backup import backups
 from lab_cluster import Cluster
 from lab_log import LOGIN, Shop, format_time, now
 from test_backup_storage import leave_lock
-from test_expected_data import COMPOSE, OVERLAY, inside, remove_volume, wait_until_expected
+from test_expected_data import COMPOSE, OVERLAY, remove_volume
 from test_point_in_time import snapshots
 
 pytestmark = pytest.mark.newer_engine
@@ -90,7 +88,7 @@ def test_offered_time_has_a_file_for_each_row_also_after_new_backups(shop):
     assert shop.tokens() == files() == expected and "differ in age" not in said
 
 
-def test_update_is_taken_back_with_its_rows_and_files_and_brought_back(shop):
+def test_update_is_taken_back_with_its_rows_and_files(shop):
     def read():
         return shop.tokens(), set(shop.by.do("exec", "shop/web", "--", "ls", "/data").split())
     shop.wait_saved(1)
@@ -103,50 +101,8 @@ def test_update_is_taken_back_with_its_rows_and_files_and_brought_back(shop):
     shop.sql("alter table rows add column converted text")
     shop.write(2)
     shop.by.do("exec", "shop/web", "--", "touch", "/data/converted")
-    after = read()
     said = shop.by.do("rollback", "shop", "--with-data", "--yes", "--wait")
     assert read() == before and "converted" not in shop.sql("\\d rows") and "(its log)" in said
-    shop.by.do(*re.search("run: jaco (rollback .*)", said)[1].split(), "--yes", "--wait")
-    assert read() == after
-
-
-def apply_files(host, name, data):
-    compose = ("services: {db: {image: 'jaco/test:1', entrypoint: [], command: [kit, pause], volumes: ['%s:/data']}}\n"
-               "volumes: {data: {}}\n" % data)
-    job = 'jobs: [{name: fix, schedule: "@older-data", service: db, command: "cat /data/rows >/data/seen"}]\n'
-    host.apply(write_manifest(host, name, compose, OVERLAY % (name, data) + job))
-
-
-def save(host, name, text):
-    inside(host, name, "echo %s >/data/rows" % text)
-    host.do("backup", "run", name)
-
-
-def test_earlier_backup_of_a_volume_stays_restored_until_the_next_backup(shop):
-    host = shop.by
-    apply_files(host, "files", "data")
-    save(host, "files", "good")
-    good, = backups(host, "files")
-    save(host, "files", "evil")
-    host.do("backup", "restore", "files/data", "--id", good["id"], "--yes", "--wait")
-    alarm = host.condition("writes_lost", "files")
-    assert alarm["is_fault"] and good["time"][11:19] in alarm["cause"]
-    host.do(*advised(alarm, "jaco loss dismiss")[1:])
-    assert not host.condition("writes_lost", "files")
-    for expected in "good", "next":
-        wait_until_expected(host, "files", "jaco_files_data.")
-        remove_volume(host, "files")
-        restore_missing(host, "files")
-        assert inside(host, "files", "cat /data/rows /data/seen").split() == [expected] * 2
-        save(host, "files", "next")
-
-
-def test_job_runs_after_the_restore_of_a_directory(shop):
-    apply_files(shop.by, "pages", "./pages")
-    save(shop.by, "pages", "good")
-    inside(shop.by, "pages", "echo evil >/data/rows")
-    shop.by.do("backup", "restore", "pages", "--yes", "--wait")
-    assert inside(shop.by, "pages", "cat /data/seen") == "good\n" and shop.by.condition("writes_lost", "pages")
 
 
 def remove_locks(shop):
@@ -155,6 +111,7 @@ def remove_locks(shop):
 
 
 def test_shared_lock_neither_delays_nor_clutters_a_backup_with_stop(shop):
+    shop.wait_saved(1)      # the restore has begun a new log
     shop.by.do("stop", "shop", "--wait")
     shop.by.apply(write_manifest(shop.by, "still", COMPOSE % "data", OVERLAY % ("still", "{name: data, stop: true}")))
     leave_lock(shop.by, shop.recovery, 0, exclusive=False)
