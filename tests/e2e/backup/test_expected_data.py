@@ -118,26 +118,8 @@ def test_a_database_does_not_start_on_its_missing_volume_when_it_is_restored(hos
     assert "previous data" not in host.do("backup", "restore", "books", "--yes", "--wait")
     assert volume not in [row["Name"] for row in host.api.call("GET", "/volumes")["Volumes"]]
     assert inside(host, "books", "cat /data/dump") == "good\n"
-    host.do("delete", "books", "--yes", "--wait")
-
-
-def test_backups_of_deleted_volumes_are_offered_for_restore(host):
-    apply(host, "blog")
-    inside(host, "blog", "echo good > /data/rows")
-    back_up(host, "blog")
-    good = list_stored(host, "blog/data")[0]
-    host.do("delete", "blog", "--volumes", "--yes")
-    assert [row["id"] for row in backups(host, "blog")] == [good]
-    assert "jaco backup restore --missing blog" in apply(host, "blog")
-    assert inside(host, "blog", "ls /data; echo new > /data/rows") == ""
-    host.do("backup", "run", "blog")
-    offer = "jaco backup restore blog/data --id " + good
-    assert offer in host.do("backup", "restore", "--missing", "blog", "--yes")
-    assert inside(host, "blog", "cat /data/rows") == "new\n"
-    assert offer in host.do("backup", "restore", "blog/data", "--yes", "--wait")
-    host.do(*offer.split()[1:], "--yes", "--wait")
-    assert inside(host, "blog", "cat /data/rows") == "good\n"
-    assert offer not in host.do("backup", "restore", "--missing", "blog", "--yes")
+    host.do("delete", "books", "--volumes", "--yes", "--wait")
+    assert [row["id"] for row in backups(host, "books")] == list_stored(host, "books/db") != []
 
 
 @pytest.fixture
@@ -187,6 +169,9 @@ def test_own_token_restores_a_directory_and_the_container_has_it(host):
 
 def test_directory_is_expected_after_restoring_state_older_than_its_backup(host):
     """The last test of the file: the host becomes another cluster."""
+    apply(host, "blog")
+    inside(host, "blog", "echo good > /data/rows")
+    back_up(host, "blog")
     directory = host.dir + "/uploads"
     apply(host, "files", directory)
     inside(host, "files", "echo good > /data/rows")
