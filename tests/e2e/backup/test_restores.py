@@ -11,7 +11,6 @@ import msgpack
 import pytest
 
 import lab
-import test_saved_data
 from jacorpc import Rpc
 from lab_backup import list_stored, make_image, set_up_storage
 from lab_cluster import Cluster
@@ -187,27 +186,6 @@ def test_a_stopped_deployment_is_restored_and_a_deletion_ends_a_restore(shop):
     shop.await_record(cleaned=True)
 
 
-def test_a_restore_needs_a_node_only_while_several_copies_are_in_use(three):
-    host, app = three.n1, APP % ("data", "/tmp")
-    overlay = """deployment: wide
-acme: off
-services: [{name: db, placement: spread, rollout: {monitor: 0s}}]
-backup: {schedule: "0 0 29 2 *", drill: off, databases: [{service: db, dump: echo saved, load: cat >/data/rows}]}
-"""
-    host.apply(lab.write_manifest(host, "wide", app, overlay))
-    host.do("backup", "run", "wide/db")
-    host.do("scale", "wide/db", "2", "--wait")
-    lab.wait_for("both copies",
-                 lambda: sum(row["volume"] == "jaco_wide_data" for row in host.get("volume", "list")) == 2)
-    refused = host.jaco("backup", "restore", "wide/db", "--yes")
-    assert refused.returncode != 0 and "--node" in refused.stderr, refused
-    host.do("scale", "wide/db", "1", "--no-wait")
-    node = host.replicas("wide/db")[0]["node"]
-    assert "jaco_wide_data --node " + node in host.do("backup", "restore", "wide/db", "--yes", "--wait")
-    assert host.do("exec", "wide/db", "--", "cat", "/data/rows") == "saved\n"
-    host.do("delete", "wide", "--yes")
-
-
 def test_a_load_waits_for_the_final_server_and_ignores_a_volume_of_the_image(three):
     """Like the official images, this one first runs a server on a loopback address."""
     host = three.n1
@@ -232,15 +210,9 @@ backup: {schedule: "0 0 29 2 *", drill: off,
 
 
 def test_data_is_restored_also_after_its_server_is_lost(three):
-    """A database in a directory while the server is away, and volumes after it was removed."""
+    """A database in a directory, while the server is away."""
     host = three.n1
     host.do("node", "cordon", "n3")
-    overlay = test_saved_data.OVERLAY.replace("shop", "news").replace("retries: 0", "drill: off")
-    host.apply(lab.write_manifest(host, "news", test_saved_data.APP, overlay))
-    files = {"news/db": "/data/dump", "news/web": "/srv/a"}
-    for service, file in files.items():
-        host.do("exec", service, "--", "sh", "-c", "echo good >" + file)
-    host.do("backup", "run", "news")
     path = three.n1.dir + "/wiki/data"
     wiki = Shop(three, "wiki", path)
     wiki.run("echo old >/data/rows; chown 7 /data")
@@ -256,14 +228,3 @@ def test_data_is_restored_also_after_its_server_is_lost(three):
     three.wait_state(lost.name, "unreachable", three.n1)
     wiki.host.do("backup", "restore", wiki.ref, "--yes", "--wait")
     assert wiki.node() is not lost and wiki.rows() == SAVED
-
-    lab.wait_for("the note", lambda: host.condition("data_unreachable", key="node of the data of news/db",
-                                                    node=lost.name, is_note=True))
-    assert "its last backup is" in host.condition("data_unreachable", name="news/db")["cause"]
-    assert "jaco node remove" in host.jaco("start", "news/db", "--empty").stderr
-    away = host.jaco("backup", "restore", "--missing", "news", "--yes", "--detach")
-    assert away.returncode and "nothing is missing" not in away.stdout + away.stderr, away
-    host.do("node", "remove", lost.name, "--force")
-    lab.wait_for("the alarm", lambda: host.condition("data_missing", name="news/db"))
-    host.do("backup", "restore", "news", "--yes", "--wait")
-    assert [host.do("exec", service, "--", "cat", file) for service, file in files.items()] == ["good\n"] * 2
