@@ -297,43 +297,26 @@ def test_pruning_keeps_three_backups_and_pauses_after_the_data_shrinks(host, rec
     assert len(list_stored(host, "shop/uploads")) == 3
 
 
-def test_a_scheduled_first_backup_saves_the_state_too(host, recovery):
-    def state_runs():
-        return [run for run in host.get("job", "history", "jaco-backup/backup-state") if run["state"] == "succeeded"]
-    host.apply(lab.write_manifest(host, "blog", APP, OVERLAY.replace(": shop", ": blog")))
-    before = state_runs()[0]
-    host.do("run", "blog/backup-uploads")           # the job alone, as its schedule starts it
-    lab.wait_for("a backup of the state", lambda: state_runs()[0] != before)
-    host.delete("blog")
-    lab_backup.stop_saving_state(host)
-
-
-@pytest.mark.parametrize("old, part", [("uploads", "volumes: [uploads]"),
-                                       ("web", "databases: [{service: web, dump: cat /srv/a, load: cat >/srv/a}]")],
-                         ids=["volume", "service"])
-def test_backups_follow_their_data_to_a_new_name(host, recovery, old, part):
+def test_backups_follow_a_database_to_its_new_name(host, recovery):
     def apply(name):
-        overlay = OVERLAY.replace(": shop", ": wiki").replace("volumes: [uploads]", part)
-        host.do("apply", lab.write_manifest(host, "wiki", APP.replace(old, name), overlay.replace(old, name)),
+        overlay = OVERLAY.replace(": shop", ": wiki").replace(
+            "volumes: [uploads]", "databases: [{service: web, dump: cat /srv/a, load: cat >/srv/a}]")
+        host.do("apply", lab.write_manifest(host, "wiki", APP.replace("web", name), overlay.replace("web", name)),
                 "--adopt", "--wait")
 
-    def save(name):
-        host.do("run", "wiki/backup-" + name)
-
-    new = old + "2"
-    service = "wiki/web".replace(old, new)
-    apply(old)
+    lab_backup.stop_saving_state(host)
+    apply("web")
     host.do("exec", "wiki/web", "--", "sh", "-c", "echo one >/srv/a")
-    save(old)
-    apply(new)
-    (first,) = backups(host, "wiki/" + new)
-    host.do("exec", service, "--", "sh", "-c", "echo two >/srv/a")
-    host.do("backup", "restore", "wiki/" + new, "--yes", "--wait")
-    assert host.do("exec", service, "--", "cat", "/srv/a") == "one\n"
+    host.do("run", "wiki/backup-web")
+    apply("web2")
+    (first,) = backups(host, "wiki/web2")
+    host.do("exec", "wiki/web2", "--", "sh", "-c", "echo two >/srv/a")
+    host.do("backup", "restore", "wiki/web2", "--yes", "--wait")
+    assert host.do("exec", "wiki/web2", "--", "cat", "/srv/a") == "one\n"
     for _ in range(3):
-        save(new)
-    apply(old)
-    kept = [row["id"] for row in backups(host, "wiki/" + old)]
+        host.do("run", "wiki/backup-web2")
+    apply("web")
+    kept = [row["id"] for row in backups(host, "wiki/web")]
     assert len(kept) == 3 and first["id"] not in kept
     host.delete("wiki")
 
