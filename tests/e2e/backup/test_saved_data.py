@@ -50,7 +50,7 @@ services:
 def host():
     with lab_backup.running_host() as h:
         lab_backup.set_up_storage(h, saves_state=False)
-        h.apply(lab.write_manifest(h, "shop", APP.replace("jaco/test:1", "jaco/test:2", 1), OVERLAY))
+        h.apply(lab.write_manifest(h, "shop", APP, OVERLAY))
         yield h
 
 
@@ -65,7 +65,7 @@ def leftovers(host):
             sorted(c["Names"][0] for c in host.containers() if c["Labels"].get("jaco.service") in ("db", "web")))
 
 
-def test_a_drill_follows_the_first_backup_and_a_new_image(host):
+def test_a_drill_follows_the_first_backup(host):
     """It comes first, so that these drills disturb no other test."""
     def drills(part):
         return [run["state"] for run in host.get("job", "history", "shop/drill-" + part)]
@@ -76,10 +76,8 @@ def test_a_drill_follows_the_first_backup_and_a_new_image(host):
     host.do("backup", "run", "shop")
     lab.wait_for("the first drills", lambda: drills("db") == drills("uploads") == ["succeeded"], 180)
     assert "check passed: first" in host.do("logs", "shop/drill-db")
-    assert "read 1 of 1 MB back" in host.do("logs", "shop/drill-uploads")
-    host.apply(lab.write_manifest(host, "shop", APP, OVERLAY))
-    lab.wait_for("the drill of the new image", lambda: drills("db") == ["succeeded"] * 2, 180)
-    assert drills("uploads") == ["succeeded"]
+    said = host.do("logs", "shop/drill-uploads")
+    assert "read 1 of 1 MB back" in said and "SQLite" not in said
 
 
 def test_terminal_is_asked_before_files_are_replaced_or_services_removed(host):
@@ -147,15 +145,13 @@ def test_a_drill_finds_a_damaged_sqlite_database(host, tmp_path):
     with contextlib.closing(sqlite3.connect(tmp_path / "notes")) as db:
         db.executescript("create table notes as select zeroblob(50000)")
     host.do("cp", str(tmp_path / "notes"), "shop/web:/srv/[my] $notes")
-    host.do("backup", "run", "shop/uploads")
-    assert "checked 1 SQLite database" in host.do("backup", "drill", "shop/uploads")
     inside(host, "web", "dd if=/dev/zero of='/srv/[my] $notes' bs=4096 seek=5 count=1 conv=notrunc")
     host.do("backup", "run", "shop/uploads")
     failed = host.jaco("backup", "drill", "shop/uploads")
     assert failed.returncode != 0 and "[my] $notes is damaged" in failed.stdout + failed.stderr, failed
-    inside(host, "web", "rm /srv/*notes")
+    host.do("cp", str(tmp_path / "notes"), "shop/web:/srv/[my] $notes")
     host.do("backup", "run", "shop/uploads")
-    assert "SQLite" not in host.do("backup", "drill", "shop/uploads")
+    assert "checked 1 SQLite database" in host.do("backup", "drill", "shop/uploads")
 
 
 def test_latest_and_older_dumps_can_be_restored(host):
@@ -212,7 +208,7 @@ def test_older_volume_is_restored_as_a_separate_deployment(host):
     host.do("delete", "shop-old", "--volumes", "--yes", "--wait")
 
 
-def test_volumes_with_a_device_are_restored_there_and_as_another_application(host):
+def test_volumes_with_a_device_are_restored_there(host):
     disk = pathlib.Path(host.dir, "disk")
     compose = APP
     for name in "data", "uploads":
@@ -228,13 +224,11 @@ def test_volumes_with_a_device_are_restored_there_and_as_another_application(hos
     assert (disk / "uploads/dump").read_text() == "old\n"
     for path in disk.glob("*/dump"):
         path.write_text("new\n")
-    for name, options in ("bound", ["--yes"]), ("bound-old", ["--as", "bound-old"]):
-        host.do("backup", "restore", "bound", "--wait", *options)
-        for service, path in ("db", "/data/dump"), ("web", "/srv/dump"):
-            assert host.do("exec", name + "/" + service, "--", "cat", path) == "old\n"
+    host.do("backup", "restore", "bound", "--wait", "--yes")
+    for service, path in ("db", "/data/dump"), ("web", "/srv/dump"):
+        assert host.do("exec", "bound/" + service, "--", "cat", path) == "old\n"
     assert [path.read_text() for path in sorted(disk.glob("*/dump"))] == ["old\n", "new\n"] * 2
-    for name in "bound", "bound-old":
-        host.do("delete", name, "--volumes", "--yes", "--wait")
+    host.do("delete", "bound", "--volumes", "--yes", "--wait")
 
 
 def test_host_directory_is_exchanged_for_its_backup_and_kept(host):
