@@ -155,16 +155,18 @@ def test_own_token_restores_a_single_database_and_takes_that_back(host, tmp_path
     own, restore = issue(image), "backup restore %s/db --database " % image
     odd = restore + shlex.quote(ODD) + " --yes"
 
-    for words, reason in {"bob --undo": "cannot be used together", "bob --id 1 --at now": "cannot be used together",
-                          "template1" if image == "postgres" else "mysql": "system database",
-                          "''": "needs a name", "'a\nb'": "needs a name", "'a\tb'": "needs a name",
-                          "amy": "these databases: %s, bob" % ODD, "bob --at 2020-01-01": "no backup that old",
-                          "bob --id 0123abcd": "no such backup", "bob --id before-1 --yes": "no such copy",
-                          "bob --at now": "the last dump before that time.*--yes"}.items():
+    refusals = {"template1" if image == "postgres" else "mysql": "system database",
+                "amy": "these databases: %s, bob" % ODD, "bob --id before-1 --yes": "no such copy"}
+    if image == "postgres":     # these do not depend on the kind of server
+        refusals |= {"bob --undo": "cannot be used together", "bob --id 1 --at now": "cannot be used together",
+                     "''": "needs a name", "'a\nb'": "needs a name", "'a\tb'": "needs a name",
+                     "bob --at 2020-01-01": "no backup that old", "bob --id 0123abcd": "no such backup",
+                     "bob --at now": "the last dump before that time.*--yes"}
+        assert "one database server" in run("backup restore %s --database bob" % image, fails=True)
+        assert "TMPDIR" in run(restore + "bob --yes", fails=True, TMPDIR=str(tmp_path / "none"))
+        run(restore + "bob --yes", issue("not-" + image), fails=True)
+    for words, reason in refusals.items():
         assert re.search(reason, run(restore + words, fails=True), re.S)
-    assert "one database server" in run("backup restore %s --database bob" % image, fails=True)
-    assert "TMPDIR" in run(restore + "bob --yes", fails=True, TMPDIR=str(tmp_path / "none"))
-    run(restore + "bob --yes", issue("not-" + image), fails=True)
     run(restore + "bob --output %s/bob.sql" % tmp_path)
     assert "bobs" in (tmp_path / "bob.sql").read_text() and "n/n" not in (tmp_path / "bob.sql").read_text()
 

@@ -7,6 +7,7 @@ import os
 import re
 import shlex
 import subprocess
+import types
 
 import pytest
 
@@ -209,16 +210,8 @@ def test_postgres_keeps_all_databases_and_roles(host, source):
     source.sh("rm /bin/pg_dumpall")
     assert "the roles cannot be saved" in source.refuses("dump")
     assert "is not a dump of PostgreSQL" in new.refuses("load")
-    assert "is incomplete" in postgres(host).refuses("load", dump[:dump.index(b"-- JACO: end of roles\n\\.")])
+    assert "is incomplete" in new.refuses("load", dump[:dump.index(b"-- JACO: end of roles\n\\.")])
     assert "invalid input syntax" in postgres(host).refuses("load", dump.replace(b"\n500\t", b"\nx\t"))
-
-
-def test_postgres_lists_what_a_migration_changes_and_a_restore_does_not(host):
-    old = postgres(host).wait()
-    assert old.list_changes(lambda script: psql(old, script), MIGRATES) == MIGRATES
-    new = postgres(host)
-    new.restore(old.run("dump"))
-    assert sorted(new.run("schema").splitlines()) == sorted(old.run("schema").splitlines())
 
 
 def test_postgres_loads_the_archive_of_one_database(host, source):
@@ -290,21 +283,6 @@ def test_postgres_restores_paths_and_versions_and_names_what_is_missing(host):
     assert "needs timescaledb 2.1.0" in new.refuses("load", dump.replace(b" hstore 1.4\n", b" timescaledb 2.1.0\n"))
 
 
-def test_postgres_restores_the_owner_of_an_extension_and_calls_no_operator_of_the_application(host):
-    old, new = postgres(host).wait(), postgres(host)
-    psql(old, 'create role rss; grant create on database "Shop" to rss; set role rss; create extension hstore')
-    psql(old, "create function public.format(text, name, name) returns text language sql as $$select ''$$")
-    new.run("load", old.run("dump"))
-    assert psql(new, "set role rss; drop extension hstore; select 'dropped'")[-1] == "dropped"
-
-    for operator, left, right in ("||", "name", "text"), (">=", "oid", "int"):
-        psql(old, """create function refuse({1}, {2}) returns bool language plpgsql as $$begin raise 'called'; end$$;
-                     create operator {0} (function = refuse, leftarg = {1}, rightarg = {2})
-                  """.format(operator, left, right))
-    assert b" plpgsql 1.0\n" in old.run("dump")
-    assert b"table" in old.run("check")
-
-
 PG_SETTINGS = """
     set password_encryption = md5; create role app login password 'app';
     create table t(system_user text); insert into t values ('kept'); grant select on t to app;
@@ -315,12 +293,43 @@ PG_SETTINGS = """
 """
 
 
-def test_postgres_keeps_its_settings_and_logins(host):
+@pytest.fixture(scope="module")
+def restored(host):
+    """A server after its migrations, and a second one that has loaded its dump.  The tests run in order."""
     old = postgres(host).wait()
+    changes = old.list_changes(lambda script: psql(old, script), MIGRATES)
     psql(old, PG_SETTINGS)
-    dump = old.run("dump")
-    new = postgres(host)
-    assert new.restore(dump).endswith("; not carried over: archive_mode")
+    psql(old, 'create role rss; grant create on database "Shop" to rss; set role rss; create extension hstore')
+    psql(old, "create function public.format(text, name, name) returns text language sql as $$select ''$$")
+    dump, new = old.run("dump"), postgres(host)
+    found = new.restore(dump)
+    for server in old, new:
+        lab.at_end_of_test.remove(server.remove)
+    yield types.SimpleNamespace(old=old, new=new, changes=changes, dump=dump, found=found)
+    old.remove()
+    new.remove()
+
+
+def test_postgres_lists_what_a_migration_changes_and_a_restore_does_not(restored):
+    assert restored.changes == MIGRATES
+    assert sorted(restored.new.run("schema").splitlines()) == sorted(restored.old.run("schema").splitlines())
+
+
+def test_postgres_restores_the_owner_of_an_extension_and_calls_no_operator_of_the_application(restored):
+    old, new = restored.old, restored.new
+    assert psql(new, "set role rss; drop extension hstore; select 'dropped'")[-1] == "dropped"
+
+    for operator, left, right in ("||", "name", "text"), (">=", "oid", "int"):
+        psql(old, """create function refuse({1}, {2}) returns bool language plpgsql as $$begin raise 'called'; end$$;
+                     create operator {0} (function = refuse, leftarg = {1}, rightarg = {2})
+                  """.format(operator, left, right))
+    assert b" plpgsql 1.0\n" in old.run("dump")
+    assert b"table" in old.run("check")
+
+
+def test_postgres_keeps_its_settings_and_logins(restored):
+    new, dump = restored.new, restored.dump
+    assert restored.found.endswith("; not carried over: archive_mode")
     assert psql(new, "table t; show max_connections; show timezone; show archive_mode", "app", "app") \
         == ["kept", "77", "ETC/GMT-3", "off"]
     assert psql(new, "show shared_preload_libraries") == ["unaccent"]

@@ -315,7 +315,18 @@ def test_copy_that_has_lost_a_volume_is_not_complete(cluster):
     assert lost not in volumes(other)
 
 
+def test_deletion_removes_the_original_and_the_copy(cluster):
+    for host in cluster:
+        cluster.wait_state(host.name, "ready")
+        wait_for("its engine", lambda: "docker" in host.get("rpc", "status", "--daemon", "runtimed")["facts"]["engine"])
+    cluster.n1.do("delete", "shop", "--volumes", "--yes")
+    for host in cluster:
+        wait_for("the cleanup", lambda: not volumes(host) and not host.api.call("GET", "/containers/json?all=1"))
+    wait_for("no copy", lambda: not any(".standby-" in name for name in os.listdir(os.path.dirname(uploads(cluster)))))
+
+
 def test_redis_saves_before_each_pass(cluster):
+    """It comes last, so that the busy services no longer run."""
     cluster.each(lambda host: lab_databases.make_image(host.socket, "redis"))
     compose = {"volumes": {"data": {}}, "services": {"db": {
         "image": "redis:test", "command": ["redis-server", "--requirepass", "tiger"], "volumes": ["data:/data"]}}}
@@ -349,13 +360,5 @@ def test_redis_saves_before_each_pass(cluster):
     run("rmdir /data/dump.rdb")
     wait_for("a good save", lambda: read_row()["copied"] != copied)
     cluster.n1.do("delete", "cache", "--volumes", "--yes")
-
-
-def test_deletion_removes_the_original_and_the_copy(cluster):
     for host in cluster:
-        cluster.wait_state(host.name, "ready")
-        wait_for("its engine", lambda: "docker" in host.get("rpc", "status", "--daemon", "runtimed")["facts"]["engine"])
-    cluster.n1.do("delete", "shop", "--volumes", "--yes")
-    for host in cluster:
-        wait_for("the cleanup", lambda: not volumes(host) and not host.api.call("GET", "/containers/json?all=1"))
-    wait_for("no copy", lambda: not any(".standby-" in name for name in os.listdir(os.path.dirname(uploads(cluster)))))
+        wait_for("the cleanup", lambda: not host.api.call("GET", "/containers/json?all=1"))
