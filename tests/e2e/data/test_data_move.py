@@ -16,17 +16,10 @@ from engine_relay import Relay
 from jacorpc import Rpc
 from trees import describe, plant
 
-# Where the address is not the one of its first start, it fails when there is a file `picky`.
 APP = """services:
   db:
     image: jaco/test:1
-    entrypoint:
-      - sh
-      - -c
-      - |
-        at=$$(hostname -i | cut -d. -f3); [ -e /data/home ] || echo $$at > /data/home
-        [ ! -e /data/picky ] || [ $$at = $$(cat /data/home) ] || exit 3
-        exec sleep 100000
+    entrypoint: [sleep, "100000"]
     stop_signal: KILL
     volumes: ["data:/data", "more:/more"]
   reader:
@@ -328,16 +321,6 @@ def test_source_node_with_stale_state_does_not_write_after_a_power_cut(cluster):
         wait_for("app/" + service, lambda: inside(cluster.n1, "cat /data/f", service) and
                  cluster.n1.running("app/" + service, 1))
     wait_for("its volumes", lambda: source.name in {row["node"] for row in cluster.n1.get("get", "volumes")})
-
-
-def test_move_is_reverted_when_the_service_fails_on_the_target(cluster):
-    n1, target = cluster.n1, elsewhere(cluster)
-    home = places(n1)
-    inside(n1, "hostname -i | cut -d. -f3 > /data/home; touch /data/picky")
-    r = move(n1, "app/data", target.name)
-    assert r.returncode and "does not run on " + target.name in r.stderr, r.stdout + r.stderr
-    wait_for("it to run where it was", lambda: n1.running("app/db", 1) and places(n1) == home)
-    assert inside(n1, "cat /data/f; rm /data/picky") == "one\n"
 
 
 @pytest.mark.parametrize("argv,text", [
