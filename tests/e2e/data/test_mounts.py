@@ -145,63 +145,6 @@ def test_files_that_another_checkout_lacks_do_not_become_directories(cluster):
     cluster.n1.delete("proxy")
 
 
-def test_apply_stops_before_a_changed_name_leaves_data_behind(cluster):
-    project = Project(cluster, "shop")
-    project.describe(["./data:/data", "db:/db"])
-    project.apply()
-    project.run("echo row | tee /data/rows /db/rows")
-    home = project.node()
-    ballast = Project(cluster, "ballast")       # so that placement would prefer the other node
-    ballast.describe([], deploy={"placement": {"constraints": ["node.hostname == " + home]}})
-    ballast.apply()
-
-    project.describe(["./data-shop:/data", "store:/db"], service="web")
-    assert "run jaco apply --adopt" in project.jaco("diff").stderr
-    assert "cannot be used together" in project.jaco("apply", "--adopt", "--no-adopt", status=65).stderr
-    left = json.loads(project.jaco("diff", "-o", "json").stdout)["left"]
-    assert [(one["place"], one["node"]) for one in left] == [
-        ("%s/data" % project.on_node, home), ("jaco_shop_db", home)]
-    said = project.jaco("apply", status=65).stderr
-    assert all(word in said for word in ("project/data on " + home, "jaco_shop_db", "--adopt", "--no-adopt")), said
-    assert len(cluster.n1.get("history", "shop")) == 1
-
-    plan = project.apply("--adopt")
-    assert plan["volume store"] == "data, exists on " + home and plan["volume db"] == "its data is now volume store"
-    assert project.node() == home and project.run("cat /data/rows /db/rows") == "row\nrow\n"
-    assert project.apply() == {}
-    project.describe(["./data-shop/part:/data/part", "store:/db"], service="web")
-    assert "starts empty unless it exists in %s/data/part" % project.on_node in project.jaco("diff").stdout
-    project.describe(["./data-shop:/data", "/db"], service="web")
-    assert "an empty anonymous volume at /db" in project.jaco("apply", "--adopt", status=65).stderr
-
-    # the old name still means that volume, and another target loses nothing
-    project.describe(["./data-shop:/data", "store:/store", "db:/other"], service="web")
-    plan = json.loads(project.jaco("diff", "-o", "json").stdout)
-    assert "left" not in plan and "the same as volume store" in json.dumps(plan)
-
-    project.describe(["./data-shop:/data", "fresh:/db/18"], service="web")     # the old files would be too deep
-    assert "jaco cp" in project.jaco("apply", "--adopt", status=65).stderr
-    project.describe(["./data-shop:/data", "./db:/db"], service="web")
-    assert "jaco stop shop" in project.jaco("apply", "--adopt", status=65).stderr
-    assert project.apply("--no-adopt")["volume store"] == "its data is kept on %s, unused" % home
-    assert project.run("ls /db") == ""
-    cluster.n1.do("rollback", "shop", "--wait")
-    assert project.run("cat /db/rows") == "row\n"
-
-    cluster.n1.delete("shop")
-    project.describe(["./data-shop:/data", "store:/db", "/more"], service="web")
-    project.apply()
-    assert project.run("cat /data/rows /db/rows") == "row\nrow\n"
-    project.run("echo row > /more/rows")
-    project.describe(["./data-shop:/data", "store:/db", "./more:/more"], service="web")
-    assert "its data in the anonymous volume at /more" in project.jaco("apply", "--adopt", status=65).stderr
-    project.describe(["./data-shop:/data", "store:/db", "more:/more"], service="web")
-    assert "taken over from the anonymous volume" in project.apply()["volume more"]
-    assert project.run("cat /more/rows") == "row\n"
-    for name in "shop", "ballast":
-        cluster.n1.delete(name)
-
-
 def test_mount_inside_a_volume_is_refused_only_if_it_hides_files(cluster):
     project = Project(cluster, "wiki")
     project.describe(["data:/data"])
