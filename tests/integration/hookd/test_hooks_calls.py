@@ -158,8 +158,10 @@ def test_node_that_was_cut_off_does_not_report_its_side_of_the_outage_later(star
     lose(store, "n2")
     wait(lambda: "status 503" in node.daemon.log(), node.daemon.log)
     lose(store, "n2", "alive")
+    store.wait(lambda: "hooks" in (store.get("/obs/node/n1/hooks") or {}), why="the id of the hook")
     store.put("/obs/node/n3/hooks", {"told": [
-        {"about": "node n1", "event": "node", "text": "n1 is unreachable", "time": int(time.time() * 1000)}]})
+        {"about": "node n1", "event": "node", "text": "n1 is unreachable", "time": int(time.time() * 1000),
+         "hooks": store.get("/obs/node/n1/hooks")["hooks"]}]})
     store.wait(lambda: "told" in store.get("/obs/node/n1/hooks"), why="n1 knows what was told")
     store.delete("/obs/node/n3/hooks")
     phone.status = 200
