@@ -23,7 +23,7 @@ class Phone(Receiver):
     """What administrators look at."""
 
     def __init__(self):
-        self.told = []
+        self.told, self.refused = [], []
         super().__init__()
 
     @property
@@ -34,9 +34,9 @@ class Phone(Receiver):
         return [call["text"] for call in self.told]
 
     def take(self, request, body):
-        if self.status == 200:
-            self.told.append(json.loads(body))
-        return self.status, {}
+        status = self.status
+        (self.told if status == 200 else self.refused).append(json.loads(body))
+        return status, {}
 
 
 class Node:
@@ -164,6 +164,7 @@ def test_node_that_was_cut_off_does_not_report_its_side_of_the_outage_later(star
          "hooks": store.get("/obs/node/n1/hooks")["hooks"]}]})
     store.wait(lambda: "told" in store.get("/obs/node/n1/hooks"), why="n1 knows what was told")
     store.delete("/obs/node/n3/hooks")
+    wait(lambda: phone.refused[-1]["text"] == "n1 is back", node.daemon.log)    # no earlier call is still under way
     phone.status = 200
     wait(lambda: phone.told, node.daemon.log)
     assert phone.texts() == ["n1 is back"]
