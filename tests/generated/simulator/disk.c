@@ -53,6 +53,14 @@ void disk_share(struct sim_node *node, const char *name)
 	sim_set(disk_ensure(node, name, NULL), "is_shared", 1);
 }
 
+void disk_note_change(json_t *entry, int64_t mark)
+{
+	if (!json_object_get(entry, "changes"))
+		json_object_set_new(entry, "changes", json_array());
+	json_array_append_new(json_object_get(entry, "changes"), json_integer(jaco_time_wall_ms()));
+	sim_set(entry, "changed", mark);
+}
+
 /* --- faults of the disk --- */
 
 /* The system and JACO's own state are on the root file system. */
@@ -143,6 +151,7 @@ void disk_copy_files(json_t *copy, const json_t *original)
 				     : json_array());
 	json_object_set_new(copy, "until",
 			    json_real(json_real_value(json_object_get(original, "until"))));
+	json_object_set_new(copy, "format", json_string(sim_text(original, "format")));
 }
 
 static bool disk_can_copy(const char *from, const struct sim_node *to)

@@ -89,6 +89,7 @@ static void container_on_create(struct request *request)
 			  json_object_get(body, "Labels"), "has_check",
 			  json_object_get(body, "Healthcheck") != NULL, "env", "mounts", "devices");
 	sim_set(container, "version", image_model_version(image));
+	json_object_set_new(container, "image_name", json_string(image_model_name(image)));
 	container_read_request(request->node, container, body);
 	json_object_set(container, "command", json_object_get(body, "Cmd"));
 	if (json_array_size(json_object_get(body, "Cmd")) == 1) /* a job names its own role */

@@ -17,6 +17,7 @@
 #define PULLED   "00000000" /* after the first digit of the id */
 
 static uint64_t newest = 1; /* the version of every tag */
+static json_t *names;       /* by id */
 
 void image_model_push(void)
 {
@@ -42,6 +43,14 @@ static void image_model_resolve(const char *name, char out[static ENGINE_ID_BYTE
 	else
 		(void)jaco_str_format(out, ENGINE_ID_BYTES, "sha256:%c%.63s", first,
 				      digest + strlen(digest) - 64);
+	names = names ? names : json_object();
+	if (!exact && !image_model_is_pulled(out))
+		json_object_set_new(names, out, json_string(name));
+}
+
+const char *image_model_name(const char *id)
+{
+	return sim_text(names, id);
 }
 
 bool image_model_find(const struct sim_node *node, const char *name,

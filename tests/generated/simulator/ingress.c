@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * ingress.c - reports what a request to each route would get.  proxyd's own code chooses the
- * replicas.  This ingress is beside the leader, and reports only the nodes' connect checks. */
+ * replicas.  This ingress is beside the leader, and reports the nodes' connect checks and what
+ * visitors.c has counted. */
 #include "daemons/proxyd/control/backends.h"
 #include "libjaco/base/str.h"
 #include "libjaco/rules/targets.h"
@@ -16,7 +17,8 @@ static struct backends backends;
 static json_t *reported; /* by domain */
 static json_t *closed;   /* since when, by container and port */
 
-static bool ingress_gets_answer(const struct backend *backend, uint32_t port)
+/* The container that answers on @port, or NULL. */
+static json_t *ingress_find_listener(const struct backend *backend, uint32_t port)
 {
 	const struct sim_node *node = node_find(backend->host);
 	json_t *container;
@@ -29,9 +31,9 @@ static bool ingress_gets_answer(const struct backend *backend, uint32_t port)
 		if (jaco_str_eq(sim_text(labels, "jaco.replica_id"), backend->id) &&
 		    sim_parse(labels, "jaco.generation") == backend->generation &&
 		    program_listens(container, port))
-			return network_reaches(node);
+			return network_reaches(node) ? container : NULL;
 	}
-	return false;
+	return NULL;
 }
 
 /* proxyd tries the other replicas, and then holds the request if the service is to run. */
@@ -43,11 +45,45 @@ static const char *ingress_judge(const struct wire_route *route)
 	for (size_t i = 0; i < service->n_serving; i++) {
 		const struct backend *one = &service->serving[i];
 
-		if (ingress_gets_answer(one, jaco_targets_get_port(route, name, one->revision,
-								   one->is_healthy)))
+		if (ingress_find_listener(one, jaco_targets_get_port(route, name, one->revision,
+								     one->is_healthy)))
 			return "answered";
 	}
 	return service->is_staying ? "held" : "refused";
+}
+
+/* The replicas take turns. */
+static void ingress_visit_route(const struct wire_route *route, size_t turn)
+{
+	const char *name = backends_choose_service(&backends, route);
+	const struct backends_service *service = backends_get(&backends, route->deployment, name);
+
+	for (size_t i = 0; i < service->n_serving; i++) {
+		const struct backend *one = &service->serving[(turn + i) % service->n_serving];
+		uint32_t port = jaco_targets_get_port(route, name, one->revision, one->is_healthy);
+		json_t *container = ingress_find_listener(one, port);
+
+		if (container) {
+			visitors_send(node_find(one->host), container, route->domain, port);
+			return;
+		}
+	}
+}
+
+static void ingress_update_backends(void)
+{
+	backends_update(&backends, &(struct jaco_changes){.is_all = true},
+			&(struct backends_input){.view = &proxyd.view, .host = proxyd.host});
+}
+
+void ingress_visit(void)
+{
+	static size_t turn;
+
+	ingress_update_backends();
+	turn++;
+	JACO_VIEW_FOREACH_RECORD(&proxyd.view, "/route/", wire_route, route)
+		ingress_visit_route(route, turn);
 }
 
 static void ingress_knock(const struct backend *one, uint32_t port, struct jaco_arena *arena,
@@ -56,7 +92,7 @@ static void ingress_knock(const struct backend *one, uint32_t port, struct jaco_
 	static struct wire_request_counts none;
 	const char *key = jaco_arena_printf(arena, "%s %u %u", one->id, one->generation, port);
 
-	if (ingress_gets_answer(one, port))
+	if (ingress_find_listener(one, port))
 		json_object_del(closed, key);
 	else if (!json_object_get(closed, key))
 		json_object_set_new(closed, key, json_integer(jaco_time_wall_ms()));
@@ -104,21 +140,20 @@ static void ingress_report(const struct sim_node *node)
 			if (port != route->port && jaco_targets_is_tried(route, one->revision))
 				ingress_knock(one, route->port, &arena, &report);
 		}
+		visitors_report_route(node, route, &arena, &report);
 	}
+	visitors_report_containers(node, &arena, &report);
 	control_report(node->name, "requests", &wire_obs_requests_desc, &report);
 }
 
 void ingress_check(void)
 {
 	struct jaco_view *view = &proxyd.view;
-	struct jaco_changes all = {.is_all = true};
 	json_t *routes = json_object();
 
 	JACO_VIEW_FOREACH_RECORD(view, "/route/", wire_route, route) {
 		if (json_object_size(routes) == 0)
-			backends_update(
-				&backends, &all,
-				&(struct backends_input){.view = view, .host = proxyd.host});
+			ingress_update_backends();
 		json_object_set_new(routes, route->domain, json_string(ingress_judge(route)));
 	}
 	for (size_t i = 0; i < SIM_NODES; i++)
@@ -142,5 +177,6 @@ void ingress_open(void)
 	closed = json_object();
 	proxyd = JACO_DAEMON_INIT(proxyd_spec);
 	sim_begin_daemon(&proxyd, sim_directory, "leader");
+	visitors_open(&proxyd.loop);
 	SIM_MUST(jaco_daemon_subscribe(&proxyd, ingress_on_view, NULL, &err));
 }

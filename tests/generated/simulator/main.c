@@ -8,6 +8,7 @@
  *   ["env", NAME, VALUE]      for later commands; null removes it
  *   ["wait", SECONDS]
  *   ["write"]                 every running container writes a mark
+ *   ["visitors", true or false]   they send requests to every route, which write marks
  *   ["store", KEY, RECORD]    writes to the store, as an earlier release did; null deletes
  *   ["push"]                  every tag of the registry moves to a new version
  *   ["images", NODE]          the status is 1 if it has pulled any
@@ -100,7 +101,8 @@ double sim_now_s(void)
 
 void sim_record(const char *what, const json_t *container, json_t *take_details)
 {
-	static const char *const keys[] = {"id", "node", "env", "mounts", "devices", "version"};
+	static const char *const keys[] = {"id",      "node",    "env",       "mounts",
+					   "devices", "version", "image_name"};
 
 	json_object_update_new(take_details,
 			       json_pack("{s:s, s:f}", "event", what, "time", sim_now_s()));
@@ -219,6 +221,8 @@ static int sim_obey(const json_t *words)
 	else if (jaco_str_eq(verb, "write"))
 		for (size_t i = 0; i < SIM_NODES; i++)
 			program_write_all(&sim_nodes[i]);
+	else if (jaco_str_eq(verb, "visitors"))
+		visitors_set_present(json_is_true(json_array_get(words, 1)));
 	else if (jaco_str_eq(verb, "backups"))
 		program_set_backups(json_integer_value(json_array_get(words, 1)),
 				    1000 * json_integer_value(json_array_get(words, 2)));

@@ -3,7 +3,14 @@
  * program.c - models tests/images/kit/judged.c, the program in every container.
  *
  * It adds a mark to its data when it starts, and on request.  Between the marks it writes all the
- * time, so each entry of a disk also has the time of its newest write. */
+ * time, so each entry of a disk also has the time of its newest write.
+ *
+ * Only the model has these settings:
+ *
+ *   MODE=crash       it exits, as it does in an image with "broken" in its name
+ *   MODE=errors      it fails most requests
+ *   MODE=loopback    it listens on 127.0.0.1
+ *   CONVERTS=PATH    its image converts that mount, and an older image exits on it */
 #include <string.h>
 
 #include "daemons/runtimed/decide/procfs.h"
@@ -15,6 +22,9 @@
 
 #define TASK_MS 2000 /* that a task or a crashing program runs; twice that at most */
 #define EXEC_MS 100
+#define OK_EACH 5 /* with MODE=errors, one of so many requests succeeds */
+
+static unsigned n_marks;
 
 static bool program_is_running(const json_t *container)
 {
@@ -25,6 +35,11 @@ static bool program_has_role(const json_t *container, const char *role)
 {
 	return !sim_number(container, "rejects") &&
 	       jaco_str_eq(sim_text(json_object_get(container, "env"), "ROLE"), role);
+}
+
+static bool program_has_mode(const json_t *container, const char *mode)
+{
+	return jaco_str_eq(sim_text(json_object_get(container, "env"), "MODE"), mode);
 }
 
 static int64_t program_setting(const json_t *container, const char *name)
@@ -45,7 +60,8 @@ bool program_is_ready(const json_t *container)
 
 bool program_listens(const json_t *container, uint32_t port)
 {
-	return program_is_ready(container) && program_setting(container, "PORT") == port;
+	return program_is_ready(container) && program_setting(container, "PORT") == port &&
+	       !program_has_mode(container, "loopback");
 }
 
 bool diagnose_list_listeners(const struct slot *slot, struct procfs_listeners *out)
@@ -53,8 +69,10 @@ bool diagnose_list_listeners(const struct slot *slot, struct procfs_listeners *o
 	const json_t *container = json_object_get(node_of(slot->rt)->containers, slot->c.id);
 
 	*out = (struct procfs_listeners){.n = program_is_ready(container)};
-	return out->n == 0 || jaco_str_format(out->v[0], sizeof(out->v[0]), "0.0.0.0:%u",
-					      (unsigned)program_setting(container, "PORT"));
+	return out->n == 0 ||
+	       jaco_str_format(out->v[0], sizeof(out->v[0]), "%s:%u",
+			       program_has_mode(container, "loopback") ? "127.0.0.1" : "0.0.0.0",
+			       (unsigned)program_setting(container, "PORT"));
 }
 
 /* Its answer never changes, so a server that has passed is not probed again. */
@@ -69,7 +87,9 @@ void probe_send(struct slot *slot)
 	health_on_probe(&slot->r.health, &slot->rule, is_good ? HEALTH_PASSED : HEALTH_FAILED,
 			"connection refused", runtimed_now(slot->rt));
 	if (!is_good && !is_engine && program_is_ready(container))
-		slot->r.health.fault = JACO_FAULTS_WRONG_PORT;
+		slot->r.health.fault = program_has_mode(container, "loopback")
+					       ? JACO_FAULTS_LOOPBACK_ONLY
+					       : JACO_FAULTS_WRONG_PORT;
 	if (is_good)
 		slot->r.health.next_ms = INT64_MAX;
 	slot_poke(slot);
@@ -116,7 +136,6 @@ void program_flush_all(struct sim_node *node)
 /* Reports what is in each mount, and then adds a mark to those that are writable. */
 static void program_write(struct sim_node *node, json_t *container, const char *event)
 {
-	static unsigned n_marks;
 	json_t *found = json_object(), *until = json_object(), *mount;
 	const char *target;
 
@@ -133,11 +152,35 @@ static void program_write(struct sim_node *node, json_t *container, const char *
 		if (!program_writes(container, mount))
 			continue;
 		json_array_append_new(marks, json_integer(n_marks));
-		if (!program_setting(container, "ONLY_LOGS"))
-			sim_set(entry, "changed", n_marks);
+		if (!program_setting(container, "ONLY_LOGS") &&
+		    !sim_number(container, "is_too_old"))
+			disk_note_change(entry, n_marks);
 	}
 	sim_record(event, container,
 		   json_pack("{s:o, s:o, s:i}", "found", found, "until", until, "mark", n_marks));
+}
+
+bool program_answer(struct sim_node *node, json_t *container)
+{
+	int64_t n_before = sim_number(container, "requests");
+	const char *target;
+	json_t *mount;
+
+	sim_set(container, "requests", n_before + 1);
+	if (program_has_mode(container, "errors") && n_before % OK_EACH != 0)
+		return false;
+	n_marks++;
+	json_object_foreach(json_object_get(container, "mounts"), target, mount)
+	{
+		json_t *entry = disk_find(node, sim_text(mount, "source"));
+
+		if (!program_writes(container, mount))
+			continue;
+		json_array_append_new(json_object_get(entry, "marks"), json_integer(n_marks));
+		disk_note_change(entry, n_marks);
+	}
+	sim_record("upload", container, json_pack("{s:i}", "mark", n_marks));
+	return true;
 }
 
 void program_write_all(struct sim_node *node)
@@ -304,6 +347,22 @@ static void program_start_backup(struct sim_node *node, json_t *container)
 		       is_files ? backup_ms : TASK_MS);
 }
 
+/* Returns false if a newer image has converted the data. */
+static bool program_convert(struct sim_node *node, const json_t *container)
+{
+	const char *target = sim_text(json_object_get(container, "env"), "CONVERTS");
+	const json_t *mount = json_object_get(json_object_get(container, "mounts"), target);
+	json_t *entry = mount ? disk_find(node, sim_text(mount, "source")) : NULL;
+	const char *image = sim_text(container, "image_name");
+	int order = entry ? strverscmp(image, sim_text(entry, "format")) : 0;
+
+	if (order > 0) {
+		json_object_set_new(entry, "format", json_string(image));
+		disk_note_change(entry, ++n_marks);
+	}
+	return order >= 0;
+}
+
 /* It crashes on BAD_NODE, and if its data begins with BAD_MARK. */
 static bool program_rejects(const struct sim_node *node, const json_t *container)
 {
@@ -319,7 +378,9 @@ static bool program_rejects(const struct sim_node *node, const json_t *container
 		if (bad && json_integer_value(json_array_get(marks, 0)) == bad)
 			return true;
 	}
-	return jaco_str_eq(sim_text(json_object_get(container, "env"), "BAD_NODE"), node->name);
+	return sim_number(container, "is_too_old") || program_has_mode(container, "crash") ||
+	       strstr(sim_text(container, "image_name"), "broken") ||
+	       jaco_str_eq(sim_text(json_object_get(container, "env"), "BAD_NODE"), node->name);
 }
 
 void program_start(struct sim_node *node, json_t *container)
@@ -327,6 +388,7 @@ void program_start(struct sim_node *node, json_t *container)
 	int64_t delay_ms = program_setting(container, "START_DELAY_MS");
 	int64_t life_ms;
 
+	sim_set(container, "is_too_old", !program_convert(node, container));
 	sim_set(container, "rejects", program_rejects(node, container));
 	life_ms = program_life_ms(container);
 	program_flush_all(node);

@@ -97,8 +97,22 @@ bool network_blocks(int fd);
 void ingress_open(void);
 /* Call when a request may have another result than before. */
 void ingress_check(void);
+/* A visitor sends one request to each route. */
+void ingress_visit(void);
 /* No route has had a request, so services with idle go to sleep. */
 void ingress_report_quiet(void);
+
+/* --- visitors.c --- */
+
+void visitors_open(struct jaco_loop *loop);
+void visitors_set_present(bool is_on);
+/* @container listens on @port.  It keeps the wall time of its "first_request". */
+void visitors_send(struct sim_node *node, json_t *container, const char *domain, uint32_t port);
+/* Add the requests that have entered at @node to @report, failing ones first. */
+void visitors_report_route(const struct sim_node *node, const struct wire_route *route,
+			   struct jaco_arena *arena, struct wire_obs_requests *report);
+void visitors_report_containers(const struct sim_node *node, struct jaco_arena *arena,
+				struct wire_obs_requests *report);
 
 /* --- image.c --- */
 
@@ -109,6 +123,8 @@ bool image_model_find(const struct sim_node *node, const char *name,
 		      char out[static ENGINE_ID_BYTES]);
 /* 0 for an image that is not from the registry. */
 int64_t image_model_version(const char *id);
+/* The name of an image that is not from the registry; else "". */
+const char *image_model_name(const char *id);
 
 /* --- program.c --- */
 
@@ -121,6 +137,8 @@ void program_set_backups(int64_t status, int64_t ms);
 void program_cut_power(struct sim_node *node);
 bool program_is_ready(const json_t *container);
 bool program_listens(const json_t *container, uint32_t port);
+/* Answer a visitor.  True: it succeeded, and has added a mark that is no log. */
+bool program_answer(struct sim_node *node, json_t *container);
 /* Each running container adds a mark to its writable mounts. */
 void program_write_all(struct sim_node *node);
 /* The disk gets the time of their newest writes. */
@@ -141,6 +159,8 @@ void disk_share(struct sim_node *node, const char *name);
 void disk_set_full(struct sim_node *node, bool is_full);
 void disk_report_low(struct sim_node *node);
 void disk_rename(struct sim_node *node, const char *from, const char *to);
+/* @mark is no log.  @entry keeps the last one as "changed", and the wall times as "changes". */
+void disk_note_change(json_t *entry, int64_t mark);
 /* @original may be NULL. */
 void disk_copy_files(json_t *copy, const json_t *original);
 
