@@ -3,7 +3,7 @@
 simulator_command = static_library('simulator-command', files('../../cli/main.c'),
     c_args: ['-Dmain=jaco_main', '-Wno-missing-prototypes'], dependencies: dep_cli)
 simulator = executable('simulator', build_version,
-    files('simulator/archive.c',
+    files('simulator/archive.c', 'simulator/database.c',
           'simulator/control.c', 'simulator/disk.c', 'simulator/engine.c', 'simulator/image.c', 'simulator/ingress.c',
           'simulator/loop.c', 'simulator/main.c', 'simulator/network.c', 'simulator/node.c', 'simulator/program.c',
           'simulator/request.c', 'simulator/storage.c', 'simulator/visitors.c',

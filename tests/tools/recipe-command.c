@@ -3,6 +3,7 @@
  * recipe-command - prints a shell command of the database "db", as a node would run it.
  *
  *   recipe-command dump|configure|load|check|schema JACO-YAML-TEXT COMPOSE-TEXT
+ *   recipe-command login|activity JACO-YAML-TEXT COMPOSE-TEXT
  *   recipe-command single postgres|mysql          the script that replaces one database
  *   recipe-command section postgres|mysql NAME    its input, from the dump on standard input */
 #include <stdio.h>
@@ -64,6 +65,9 @@ int main(int argc, char **argv)
 		puts(job->backup->dump);
 	else if (strcmp(argv[1], "schema") == 0)
 		puts(jaco_recipe_schema(jaco_manifest_service(manifest, "db"), &arena));
+	else if (strcmp(argv[1], "login") == 0 || strcmp(argv[1], "activity") == 0)
+		puts(jaco_recipe_query(jaco_manifest_service(manifest, "db"),
+				       strcmp(argv[1], "login") == 0, &arena));
 	else if (strcmp(argv[1], "configure") == 0)
 		puts(job->backup->configure ? job->backup->configure : "true");
 	else

@@ -84,6 +84,7 @@ static const struct {
 	       {"backup.open", "runtimed", SPREAD_ONE, 0},
 	       {"volume.users", "runtimed", SPREAD_ONE, 0},
 	       {"volume.peek", "runtimed", SPREAD_ONE, 0},
+	       {"database.check", "runtimed", SPREAD_ONE, 0},
 	       {"volume.remove", "runtimed", SPREAD_ONE, 0},
 	       {"volume.list", "runtimed", SPREAD_ROWS, 0},
 	       {"volume.look", "runtimed", SPREAD_ROWS, 0},

@@ -7,6 +7,7 @@
 #include "daemons/runtimed/backup/questions.h"
 #include "daemons/runtimed/backup/unsaved.h"
 #include "daemons/runtimed/change/change.h"
+#include "daemons/runtimed/change/database.h"
 #include "daemons/runtimed/image/update.h"
 #include "daemons/runtimed/outside/retained.h"
 #include "daemons/runtimed/session/feed.h"
@@ -85,6 +86,7 @@ static void end_sessions(struct runtimed *rt, const struct jaco_err *why)
 	questions_sweep(rt, true);
 	grant_fini(rt);
 	change_sweep(rt, true);
+	database_stop_all(rt, why);
 	operation_fini(rt);
 	loss_stop_all(rt);
 	former_call_stop_all(rt, why);
@@ -161,6 +163,7 @@ int runtimed_open(struct runtimed *rt, struct jaco_daemon *daemon, struct jaco_e
 	TAILQ_INIT(&rt->copiers);
 	TAILQ_INIT(&rt->freezers);
 	TAILQ_INIT(&rt->changes);
+	TAILQ_INIT(&rt->database_queries);
 	TAILQ_INIT(&rt->unpacks);
 	TAILQ_INIT(&rt->seeds);
 	TAILQ_INIT(&rt->move_sends);

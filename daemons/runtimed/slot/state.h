@@ -138,6 +138,7 @@ struct runtimed {
 	TAILQ_HEAD(, copier) copiers;
 	TAILQ_HEAD(, freezer) freezers;
 	TAILQ_HEAD(, change) changes;
+	TAILQ_HEAD(, database_query) database_queries;
 	TAILQ_HEAD(, unpack) unpacks;
 	TAILQ_HEAD(, seed) seeds;
 	struct kept *kept;       /* outside/kept.h */

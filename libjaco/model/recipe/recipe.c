@@ -334,6 +334,26 @@ const char *jaco_recipe_schema(const struct jaco_service *service, struct jaco_a
 				 recipe_common_sh, recipe->script, recipe_schema_sh);
 }
 
+const char *jaco_recipe_query(const struct jaco_service *service, bool is_login,
+			      struct jaco_arena *arena)
+{
+	const struct jaco_recipe *recipe = jaco_recipe_find(service);
+	jaco_auto(jaco_buf) struct jaco_buf variables = JACO_BUF_INIT;
+	const char *script = recipe ? recipe->script : NULL;
+	const char *kind = script == recipe_postgres_sh            ? "postgres"
+			   : script == recipe_mysql_sh             ? "mysql"
+			   : script == recipe_mongo_sh && is_login ? "mongo"
+								   : NULL;
+
+	if (!kind)
+		return NULL;
+	recipe_add_variables(&variables, service, NULL);
+	return jaco_arena_printf(arena, "own_login=%s %s%s%s%s%s_%s",
+				 jaco_recipe_uses_own_login(recipe, service) ? "1" : "",
+				 jaco_buf_str(&variables), recipe_common_sh, script,
+				 recipe_query_sh, is_login ? "login" : "activity", kind);
+}
+
 const char *jaco_recipe_log(const struct jaco_service *service, const struct jaco_backup *backup,
 			    struct jaco_arena *arena)
 {

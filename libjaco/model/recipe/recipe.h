@@ -79,11 +79,16 @@ const char *jaco_recipe_save(const struct jaco_service *service, struct jaco_are
 /* The command that lists the schema of @service, for which jaco_schema_is_readable() holds. */
 const char *jaco_recipe_schema(const struct jaco_service *service, struct jaco_arena *arena);
 
+/* The command of query.sh that tries a login, or else reports the activity.  NULL if @service is no
+ * database that has one. */
+const char *jaco_recipe_query(const struct jaco_service *service, bool is_login,
+			      struct jaco_arena *arena);
+
 /* The value for log_script of @backup, a PostgreSQL database. */
 const char *jaco_recipe_log(const struct jaco_service *service, const struct jaco_backup *backup,
 			    struct jaco_arena *arena);
 
 /* The scripts, embedded by the build. */
 extern const char recipe_common_sh[], recipe_mongo_sh[], recipe_mysql_sh[], recipe_postgres_sh[],
-	recipe_postgres_log_sh[], recipe_postgres_settings_sh[], recipe_redis_sh[],
-	recipe_schema_sh[];
+	recipe_postgres_log_sh[], recipe_postgres_settings_sh[], recipe_query_sh[],
+	recipe_redis_sh[], recipe_schema_sh[];

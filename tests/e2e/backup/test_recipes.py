@@ -13,6 +13,7 @@ import pytest
 
 import lab
 import lab_databases
+from waiting import wait_for
 
 pytestmark = pytest.mark.newer_engine
 
@@ -118,6 +119,32 @@ class Server:
             schemas.append(set(self.run("schema").decode().splitlines()))
         return {script: {line.split(None, 1)[1] for line in before ^ after}
                 for script, before, after in zip(scripts, schemas, schemas[1:])}
+
+    def query(self, action, **variables):
+        """The answer to database.check, by field."""
+        command = lab.sh(lab.BUILD + "/tests/tools/recipe-command", action, self.overlay, self.compose)
+        exports = shlex.join("JACO_%s=%s" % (name.upper(), value) for name, value in variables.items())
+        return dict(line.partition(" ")[::2] for line in self.sh("export %s\n" % exports + command).decode().split("\n")
+                    if line)
+
+    def check_logins(self, user, password):
+        for tried, answer in (password, "accepted"), ("w'r $ong", "refused"):
+            assert list(self.query("login", address="127.0.0.1", user=user, password=tried)) == [answer]
+        assert not self.query("login", address="192.0.2.1", user=user, password=password)     # it has no route
+
+    def check_activity(self, client, write):
+        """`client` runs its input over TCP."""
+        idle = self.query("activity", clients="127.0.0.1")
+        assert list(idle) == ["writes"] and self.query("activity", clients="127.0.0.1") == idle
+        self.docker("exec", "--detach", self.name, "/bin/sh", "-c", """(echo "begin; %s;"
+            until [ -e /tmp/commit ]; do sleep 0.1; done; echo 'commit;'
+            until [ -e /tmp/leave ]; do sleep 0.1; done) | %s""" % (write, client))
+        wait_for(lambda: "open" in self.query("activity", clients="::1,127.0.0.1"), "the transaction")
+        assert list(self.query("activity", clients="127.0.0.11")) == ["writes"]
+        self.sh("touch /tmp/commit")
+        wait_for(lambda: set(self.query("activity", clients="127.0.0.1")) == {"writes", "recent"}, "the commit")
+        self.sh("touch /tmp/leave")
+        assert self.query("activity", clients="")["writes"] != idle["writes"]
 
     def restore(self, dump):
         """Load, check, and replace the container.  Returns what check found."""
@@ -315,6 +342,11 @@ def test_postgres_lists_what_a_migration_changes_and_a_restore_does_not(restored
     assert sorted(restored.new.run("schema").splitlines()) == sorted(restored.old.run("schema").splitlines())
 
 
+def test_postgres_tries_a_login_and_reports_activity(restored):
+    restored.old.check_logins("app", "app")
+    restored.old.check_activity("PGPASSWORD=old psql -h 127.0.0.1 -U Shop Shop", "insert into orders(id) values (6000)")
+
+
 def test_postgres_restores_the_owner_of_an_extension_and_calls_no_operator_of_the_application(restored):
     old, new = restored.old, restored.new
     assert psql(new, "set role rss; drop extension hstore; select 'dropped'")[-1] == "dropped"
@@ -459,6 +491,9 @@ def test_mysql_keeps_all_databases_and_accounts(host, image, variable):
     assert "is incomplete" in new.refuses("load", dump[:dump.index(b"\n--\n") + 1])
     assert "Column count" in new.refuses("load", dump.replace(b"(2,'two',", b"(2,"))
     assert old.list_changes(lambda script: mysql(old, "use shop; " + script, "old"), MIGRATES) == MIGRATES
+    old.check_logins("web", "old")
+    old.check_activity("MYSQL_PWD=old $(command -v mariadb || echo mysql) -h127.0.0.1 -uweb shop",
+                       "insert into orders(id) values (6000)")
     mysql(old, "alter user root@localhost identified by ''", "old")  # as in linuxserver's image
     assert b"end of dump" in old.run("dump")
     mysql(old, "alter user root@localhost identified by 'changed'", "")

@@ -214,6 +214,9 @@ static int sim_obey(const json_t *words)
 
 		return word ? setenv(name, word, 1) : unsetenv(name);
 	}
+	if (jaco_str_eq(verb, "password") && word)
+		return database_set_password(json_string_value(json_array_get(words, 1)), word,
+					     json_string_value(json_array_get(words, 3)));
 	if (jaco_str_eq(verb, "images") && node)
 		return json_object_size(node->images) > 0;
 	if (jaco_str_eq(verb, "wait"))

@@ -21,7 +21,6 @@
 #include "tests/generated/simulator/request.h"
 
 #define TASK_MS 2000 /* that a task or a crashing program runs; twice that at most */
-#define EXEC_MS 100
 #define OK_EACH 5 /* with MODE=errors, one of so many requests succeeds */
 
 static unsigned n_marks;
@@ -194,31 +193,6 @@ void program_write_all(struct sim_node *node)
 		if (program_is_running(container))
 			program_write(node, container, "write");
 	}
-}
-
-/* All databases have one schema, and each start of a program with NEW_TABLE adds to it. */
-static unsigned n_tables;
-
-static void program_on_exec(struct request *request)
-{
-	char line[32];
-
-	for (unsigned i = 0; request->call.each.line && i <= n_tables; i++) {
-		(void)jaco_str_format(line, sizeof(line), "1 table t%u", i);
-		request->call.each.line(request->call.ctx, false, line, strlen(line));
-	}
-	request_succeed(request);
-}
-
-struct engine_call *engine_exec(struct engine *engine, const char *container,
-				const struct jaco_hook *hook, demux_line_fn *each_line,
-				engine_done_fn *done, void *ctx)
-{
-	struct engine_call *call =
-		request_plain(engine, EXEC_MS, program_on_exec, container, done, ctx);
-
-	call->each.line = each_line;
-	return call;
 }
 
 /* Only a server that is not ready has a log. */
@@ -396,7 +370,7 @@ void program_start(struct sim_node *node, json_t *container)
 	sim_set(container, "started", jaco_time_wall_ms());
 	sim_set(container, "finished", 0);
 	program_write(node, container, "start");
-	n_tables += program_setting(container, "NEW_TABLE") != 0;
+	database_note_start(container);
 	ingress_check();
 	if (delay_ms)
 		jaco_timer_arm(&program_schedule(node, container, 1, program_on_ready)->timer,

@@ -164,6 +164,13 @@ void disk_note_change(json_t *entry, int64_t mark);
 /* @original may be NULL. */
 void disk_copy_files(json_t *copy, const json_t *original);
 
+/* --- database.c --- */
+
+void database_note_start(const json_t *container);
+/* Change the password that @variable has given to the database @name, which is deployment/service.
+ * Returns 1 if that has never started. */
+int database_set_password(const char *name, const char *variable, const char *password);
+
 /* --- storage.c --- */
 
 /* Do what the command of a backup job's @container asks for.  Returns its exit status. */

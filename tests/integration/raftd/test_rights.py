@@ -39,6 +39,7 @@ AT = {"node": "n1", "session": "s"}
 REQUESTS = {
     "apply": {"jaco": b"deployment: mine", "compose": COMPOSE, "dry_run": True},
     "backup_open": dict(AT, deployment="mine", part="data", snapshot="latest"),
+    "database_query": {"node": "n1", "deployment": "mine", "service": "db"},
     "delete": {"deployment": "pr-1"},
     "deploy_report": {"deployment": "mine", "revision": 1, "traffic": {"requests": 1, "failures": 0}},
     "exec_open": dict(AT, replica="mine-web-0", command=["id"]),
@@ -122,7 +123,8 @@ NAMES = {
     "operation_submit.backup_of": DEPLOYMENTS,
     "watch.routes_of": anything("mine", "theirs"),
     **dict.fromkeys(["lease_request.deployment", "metrics_filter.routes_of", "metrics_query.routes_of",
-                     "standby_ask.deployment", "volume_send.deployment"], nothing("mine", "theirs")),
+                     "database_query.deployment", "standby_ask.deployment", "volume_send.deployment"],
+                    nothing("mine", "theirs")),
     "token_issue.deployments": nothing(["mine"], ["theirs"]),
     "exec_open.replica": REPLICAS,
     "exec_send.replica": REPLICAS._replace(own=["mine-web-0", "-"]),
