@@ -195,6 +195,9 @@ static void requests_add(const struct requests *r, const struct ledger_entry *en
 			.sample = requests_fill_sample(entry, arena),
 			.connects = entry->knock.is_open,
 			.unreachable = requests_wall_time(r, entry->knock.failing_ms),
+			.first = requests_wall_time(r, atomic_load(&entry->outcome->first_ms)),
+			.first_ok =
+				requests_wall_time(r, atomic_load(&entry->outcome->first_ok_ms)),
 			.hung = requests_wall_time(r, atomic_load(&entry->outcome->hung_ms))};
 }
 

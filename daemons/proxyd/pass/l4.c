@@ -353,6 +353,7 @@ static void l4_connected(struct l4_conn *c, const struct route_l4 *l4)
 	balance_succeeded(&c->upstream->peer);
 	outcome_count(l4 ? l4->outcome : NULL, c->part.worker->index, OUTCOME_ACCEPTED, 0);
 	outcome_count(c->upstream->endpoint.outcome, c->part.worker->index, OUTCOME_ACCEPTED, 0);
+	outcome_note_client(c->upstream->endpoint.outcome, c->part.worker->now_ms);
 	jaco_sock_set_keepalive(c->server.fd, ALIVE_IDLE_S, ALIVE_INTERVAL_S, ALIVE_PROBES);
 	c->is_connecting = false;
 	c->waits_since_ms = c->part.worker->now_ms;

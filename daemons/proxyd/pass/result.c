@@ -85,9 +85,11 @@ void result_response(struct stream *s)
 	outcome_count(replica, worker, kind, s->status);
 	observe_path(s, kind != OUTCOME_OK);
 	result_sample(s, kind != OUTCOME_OK);
-	if (replica && kind == OUTCOME_OK)
+	if (replica && kind == OUTCOME_OK) {
 		atomic_store_explicit(&replica->lanes[worker].ok_ms, s->part.worker->now_ms,
 				      memory_order_relaxed);
+		outcome_note_first(&replica->first_ok_ms, s->part.worker->now_ms);
+	}
 	if (JACO_UNLIKELY(outcome_is_hung(replica)))
 		atomic_store(&replica->hung_ms, 0);
 	if (JACO_UNLIKELY(s->route_gauge)) {

@@ -447,6 +447,7 @@ static void stream_on_upstream(struct uconn *u, void *user)
 		if (error || !u->writable)
 			return;
 		u->is_connecting = false;
+		outcome_note_client(s->upstream->endpoint.outcome, s->part.worker->now_ms);
 		queue_connected(s->route->queue, &s->waiter);
 		attempt_set_deadline(s, route_response_ms(s->route, s->is_stream));
 	}
@@ -509,6 +510,8 @@ static void stream_attempt(struct stream *s)
 					     : s->route->connect_ms);
 	else if (s->waiter.line)
 		queue_connected(s->route->queue, &s->waiter);
+	if (!s->uconn->is_connecting)
+		outcome_note_client(s->upstream->endpoint.outcome, s->part.worker->now_ms);
 	stream_advance(s);
 }
 

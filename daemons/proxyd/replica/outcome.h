@@ -45,6 +45,8 @@ struct outcome_lane {
 };
 
 struct outcome {
+	_Atomic int64_t first_ms;      /* monotonic: the replica got its first request; 0: none */
+	_Atomic int64_t first_ok_ms;   /* the same for its first response without an error */
 	_Atomic int64_t hung_ms;       /* monotonic: since when the replica hangs; 0: it does not */
 	_Atomic int64_t watched_ms;    /* monotonic: no other probe for a hang starts before then */
 	_Atomic uint32_t n_probes;     /* recent ones without a quick response */
@@ -74,6 +76,20 @@ static inline void outcome_count(struct outcome *outcome, unsigned worker, enum 
 			      memory_order_relaxed);
 	if (kind != OUTCOME_OK)
 		atomic_store_explicit(&outcome->status, status, memory_order_relaxed);
+}
+
+/* Set first_ms or first_ok_ms, once.  Later calls only read, so the cache line stays shared. */
+static inline void outcome_note_first(_Atomic int64_t *first_ms, int64_t now_ms)
+{
+	if (!atomic_load_explicit(first_ms, memory_order_relaxed))
+		atomic_compare_exchange_strong(first_ms, &(int64_t){0}, now_ms);
+}
+
+/* The replica gets a client's request or connection.  @outcome may be NULL. */
+static inline void outcome_note_client(struct outcome *outcome, int64_t now_ms)
+{
+	if (outcome)
+		outcome_note_first(&outcome->first_ms, now_ms);
 }
 
 /* The sum over all workers; any thread may call. */
