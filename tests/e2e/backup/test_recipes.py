@@ -627,6 +627,7 @@ def test_mongo_replaces_documents_and_users(host):
         db.changeUserPassword('app', 'app'); db.orders.createIndex({t: 1});
         db.getSiblingDB('other').t.insertMany([{_id: 'first-id'}, {_id: 'other-id'}])""")
     dump = old.run("dump")
+    old.check_logins("root", "old")
     new = mongo(host, "unused", MONGODB_INITDB_ROOT_USERNAME="root", MONGODB_INITDB_ROOT_PASSWORD="new")
     assert new.restore(dump).startswith("2 databases, 2 collections, ")
     assert mongo_shell(new, "-u app -p app",
