@@ -27,6 +27,7 @@ void visitors_send(struct sim_node *node, json_t *container, const char *domain,
 {
 	static unsigned n_visits;
 	int64_t now_ms = jaco_time_wall_ms();
+	bool is_ok = program_answer(node, container);
 
 	if (!sim_number(container, "first_request"))
 		sim_set(container, "first_request", now_ms);
@@ -34,8 +35,9 @@ void visitors_send(struct sim_node *node, json_t *container, const char *domain,
 	json_array_append_new(visits, json_pack("{s:I, s:s, s:s, s:s, s:i, s:i}", "time",
 						(json_int_t)now_ms, "node", node->name, "id",
 						sim_text(container, "id"), "domain", domain,
-						"client", n_visits++ % CLIENTS, "is_ok",
-						program_answer(node, container)));
+						"client", n_visits++ % CLIENTS, "is_ok", is_ok));
+	if (is_ok && !sim_number(container, "first_ok"))
+		sim_set(container, "first_ok", now_ms);
 }
 
 static void visitors_on_tick(struct jaco_timer *ticking, void *ctx)
@@ -179,6 +181,8 @@ void visitors_report_containers(const struct sim_node *node, struct jaco_arena *
 		row = visitors_get_row(container, arena, report);
 		row->counts = &tally->counts;
 		row->sample = &tally->sample;
+		row->first = (uint64_t)sim_number(container, "first_request");
+		row->first_ok = (uint64_t)sim_number(container, "first_ok");
 		while (visitors_are_failing(&tally->counts) && row > report->replicas.v) {
 			struct wire_replica_requests other = row[-1];
 
