@@ -41,6 +41,20 @@ struct jaco_migrated jaco_migrated_find(const struct jaco_view *view,
 	return any;
 }
 
+const char *jaco_migrated_find_extension(const struct jaco_view *view,
+					 const struct wire_deployment *deployment,
+					 uint64_t revision)
+{
+	for (size_t i = 0; i < deployment->services.n; i++) {
+		const struct wire_counter *counter =
+			migrated_find_counter(view, deployment, deployment->services.v[i].name);
+
+		if (counter && counter->extended > revision && counter->extension)
+			return counter->extension;
+	}
+	return NULL;
+}
+
 uint64_t jaco_migrated_asked(const struct jaco_view *view, const struct wire_deployment *deployment)
 {
 	uint64_t asked = 0;

@@ -19,6 +19,12 @@ struct jaco_migrated jaco_migrated_find(const struct jaco_view *view,
 					const struct wire_deployment *deployment,
 					uint64_t revision);
 
+/* What has changed in a schema after @revision in a way that its code can use; NULL: nothing.  A
+ * rollback keeps that change. */
+const char *jaco_migrated_find_extension(const struct jaco_view *view,
+					 const struct wire_deployment *deployment,
+					 uint64_t revision);
+
 /* The latest counter.asked of the services of @deployment. */
 uint64_t jaco_migrated_asked(const struct jaco_view *view,
 			     const struct wire_deployment *deployment);
