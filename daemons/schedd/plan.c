@@ -149,8 +149,9 @@ static void end_service(struct plan_pass *pass)
 		pass->next_index = counter ? counter->next : 0;
 		pass->home = counter ? counter->home : "";
 	}
-	/* after a stop its replicas have their names again, and their data with them */
-	for (size_t i = 0; i < pass->n_work && is_stopped; i++)
+	/* After a stop, replicas get their names again, and with them their data.  A run of a job
+	 * needs a new name, since the history still has the earlier ones. */
+	for (size_t i = 0; i < pass->n_work && is_stopped && !pass->service->job; i++)
 		if (!pass->work[i].is_global)
 			pass->next_index = JACO_MIN(pass->next_index, pass->work[i].index);
 	for (size_t i = 0; i < pass->n_work && !is_needed; i++)

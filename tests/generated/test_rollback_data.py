@@ -243,3 +243,10 @@ def test_backup_that_would_overlap_an_update_is_ended_and_repeated(gen):
     gen.apply(release(2), PROTECT)
     runs = gen.get("job", "history", "gen/backup-files")
     assert [run["state"] for run in runs] == ["succeeded", "succeeded", "stopped", "succeeded"]
+
+
+def test_first_update_after_a_rollback_with_data_is_backed_up(gen):
+    update(gen)
+    gen.run(*BACK)
+    gen.settle()
+    assert "warning" not in gen.apply(release(3), PROTECT)
