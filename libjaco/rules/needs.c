@@ -183,7 +183,10 @@ static bool needs_is_left(const struct jaco_copies *copies, const struct jaco_ne
 	bool is_carried = needs_is_carried(move, copy->place);
 	const struct wire_service *user = jaco_records_service(copies->deployment, service);
 	const struct wire_need *need = JACO_FIND(user->needs.v, user->needs.n, .what, copy->place);
-	bool is_provided = to && need && need->settings && !needs_is_lacking(copies, need, to);
+	/* a switch leaves an older copy at the same path, which looks like the user's settings */
+	bool has_older_copies = piece && piece->writers.n == 0 && user->epoch;
+	bool is_provided = to && need && need->settings && !has_older_copies &&
+			   !needs_is_lacking(copies, need, to);
 
 	if (!is_own || is_provided || is_carried || (*copy->place == '/' && !copy->id))
 		return false;

@@ -199,6 +199,7 @@ static void standby_add_gap(const struct standby_check *check)
 	struct jaco_conditions_item *one =
 		standby_add(check, JACO_CONDITIONS_STANDBY_UNFIT, node,
 			    jaco_needs_describe(gap, node, check->list->arena));
+	const struct wire_piece *piece;
 
 	if (gap->need)
 		return;
@@ -208,8 +209,14 @@ static void standby_add_gap(const struct standby_check *check)
 			       "standby copies it; then run `jaco apply`");
 		return;
 	}
-	if (jaco_records_piece(check->deployment, gap->place) ||
-	    check->seen.record->kind == JACO_STANDBY_POSTGRES) {
+	piece = jaco_records_piece(check->deployment, gap->place);
+	if (piece && piece->writers.n == 0 && check->seen.record->kind != JACO_STANDBY_POSTGRES) {
+		standby_advise(check, one,
+			       "mount that path without :ro, so that the standby copies it; then "
+			       "run `jaco apply`");
+		return;
+	}
+	if (piece || check->seen.record->kind == JACO_STANDBY_POSTGRES) {
 		standby_advise(check, one,
 			       "mount that path with :ro if the service only reads it, or write "
 			       "protect: true in jaco.yaml, then run `jaco apply`; PostgreSQL with "
