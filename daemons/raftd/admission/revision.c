@@ -98,8 +98,11 @@ static uint32_t revision_find_closed_port(const struct api_facts *facts,
 					  const struct wire_replica *replica)
 {
 	const struct wire_replica_gen *gen = settled_gen(replica);
+	const struct wire_revision *release =
+		old->release ? deploy_find_revision(facts, old->name, old->release) : NULL;
+	uint64_t since_ms = release ? release->time : old->updated;
 	const struct wire_obs_requests *report =
-		gen && gen->generation == 1 && gen->placed >= old->updated &&
+		gen && gen->generation == 1 && gen->placed >= since_ms &&
 				facts->now_ms < gen->placed + STEADY_MS
 			? jaco_view_getf(facts->view, "/obs/node/%s/requests", gen->host)
 			: NULL;
