@@ -233,16 +233,16 @@ static const char *colocate_choose_target(const struct jaco_copies *copies,
 	return host;
 }
 
-/* The command that brings @data closer to @other and leaves nothing behind; or NULL. */
-static const char *colocate_find_move(const struct apply *apply, const struct wire_service *service,
-				      struct jaco_sites_tie data, struct jaco_sites_tie other)
+/* The name of the piece of @data if it can move to @host and leave nothing behind; else NULL. */
+static const char *colocate_plan_move(const struct apply *apply, struct jaco_sites_tie data,
+				      const char *host)
 {
 	const struct wire_piece *piece = jaco_records_piece(&apply->old, data.place);
-	struct wire_operation move = {
-		.deployment = apply->old.name,
-		.part = piece ? piece->name : NULL,
-		.from_node = colocate_find_node(&apply->copies, NULL, data.nodes),
-		.node = colocate_choose_target(&apply->copies, service, other)};
+	struct wire_operation move = {.deployment = apply->old.name,
+				      .part = piece ? piece->name : NULL,
+				      .from_node =
+					      colocate_find_node(&apply->copies, NULL, data.nodes),
+				      .node = host};
 	struct jaco_err ignored = JACO_ERR_INIT;
 	struct move_plan plan;
 
@@ -250,8 +250,41 @@ static const char *colocate_find_move(const struct apply *apply, const struct wi
 	    move_plan(apply->facts, &move, &apply->old, apply->old_manifest, &plan, &ignored) < 0 ||
 	    plan.questions.n > 0)
 		return NULL;
+	return move.part;
+}
+
+/* Can all written data of @service reach @host?  Otherwise the next hint would move it back. */
+static bool colocate_can_gather(const struct apply *apply, const char *service, const char *host)
+{
+	const struct jaco_copies *copies = &apply->copies;
+
+	for (const struct wire_copy *copy = copies->v; copy < copies->v + copies->n; copy++) {
+		const struct wire_piece *piece = jaco_records_piece(apply->after, copy->place);
+		struct jaco_sites_tie data = {copy->place,
+					      jaco_copies_locate(copies, service, copy->place)};
+		bool is_needed = piece ? jaco_records_is_user(piece, service) && !piece->disposable
+				       : jaco_copies_is_anonymous(copies, copy) &&
+						 wire_strs_has(&copy->users, service);
+
+		if (is_needed && copy->written && data.nodes &&
+		    !jaco_sites_has(copies, data.nodes, host) &&
+		    !colocate_plan_move(apply, data, host))
+			return false;
+	}
+	return true;
+}
+
+/* The command that brings @data closer to @other; or NULL. */
+static const char *colocate_find_move(const struct apply *apply, const struct wire_service *service,
+				      struct jaco_sites_tie data, struct jaco_sites_tie other)
+{
+	const char *host = colocate_choose_target(&apply->copies, service, other);
+	const char *part = colocate_plan_move(apply, data, host);
+
+	if (!part || !colocate_can_gather(apply, service->name, host))
+		return NULL;
 	return jaco_arena_printf(apply->arena, "first run: jaco volume move %s/%s %s",
-				 move.deployment, move.part, move.node);
+				 apply->old.name, part, host);
 }
 
 static void colocate_warn(struct apply *apply, const char *name, const char *text)
