@@ -25,6 +25,7 @@ struct placed {
 	const struct jaco_copies_member *member; /* NULL: it was removed */
 	const struct wire_obs_gen *seen;         /* of a current container; else NULL */
 	bool is_current;
+	bool is_skipped; /* it counts as completed, and has no container */
 };
 
 struct user {
@@ -52,7 +53,9 @@ static struct user update_read_user(struct jaco_copies *copies, const struct wir
 			.is_current = jaco_str_eq(gen->spec_hash, service->spec_hash) &&
 				      replica->restart_nonce == service->restart_nonce &&
 				      !jaco_data_is_replaced(copies->view, copies->deployment,
-							     service, gen)};
+							     service, gen),
+			.is_skipped = seen && seen->state == JACO_REPLICA_COMPLETED &&
+				      !seen->container_id};
 		if (one.is_current && seen && seen->container_id && jaco_copies_has_run(seen) &&
 		    !jaco_str_eq(seen->code, JACO_REPLICA_DATA_MISSING))
 			one.seen = seen;
@@ -186,10 +189,15 @@ static void update_anonymous(struct jaco_copies *copies, const struct user *user
 	bool is_data = is_single && is_lasting && !service->job;
 	/* a node knows the mounts of a new container only once it has inspected it */
 	bool has_mounts = one && (one->seen->started || JACO_HAS(one->seen, obs_gen, exit_code));
+	/* A rollback does not run a one-shot again, so no container shows its mounts.  With covers,
+	 * a volume that it still mounted would have a name. */
+	bool has_only_named = service->covers && user->is_done && user->n == 1 &&
+			      user->v->is_current && user->v->is_skipped;
 
 	for (size_t i = 0; i < copies->n; i++) {
 		bool is_unmounted =
-			has_mounts && !wire_strs_has(&one->seen->volumes, copies->v[i].place);
+			has_only_named ||
+			(has_mounts && !wire_strs_has(&one->seen->volumes, copies->v[i].place));
 
 		if ((!is_data || is_unmounted) && jaco_copies_is_anonymous(copies, &copies->v[i]))
 			update_set_user(copies, &copies->v[i], service->name, false);
