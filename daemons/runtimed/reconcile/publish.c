@@ -34,6 +34,23 @@ struct addresses {
 	char names[ENGINE_ANONYMOUS_MAX][JACO_REPLICA_VOLUME_BYTES];
 };
 
+/* Has a container that waits for its turn no anonymous volume?  It is not inspected before its
+ * start, so its files and its image tell. */
+static bool publish_lacks_anonymous(const struct slot *slot)
+{
+	if (!slot->is_held || !slot->is_made_here || !slot->service || slot->c.keeps_data)
+		return false;
+	for (size_t i = 0; i < slot->service->n_mounts; i++) {
+		const struct jaco_mount *mount = &slot->service->mounts[i];
+
+		if (mount->type == JACO_MOUNT_VOLUME &&
+		    (!mount->source ||
+		     jaco_str_starts(mount->engine_name, JACO_REPLICA_VOLUME_PREFIX)))
+			return false;
+	}
+	return content_choose(slot)->info.n_volumes == 0;
+}
+
 /* The IPv6 address is the one that the engine gave: networks of earlier versions have none. */
 static void add_address(const struct slot *slot, struct addresses *a, struct wire_obs_gen *gen,
 			const char *network, uint32_t address)
@@ -137,6 +154,8 @@ static void fill_gen(const struct slot *slot, struct addresses *a, struct wire_o
 		gen->created = (uint64_t)slot->created_wall_ms;
 	}
 	gen->keeps_data = slot->c.keeps_data;
+	if (publish_lacks_anonymous(slot)) /* absent would mean that it is not known yet */
+		JACO_SET(gen, obs_gen, keeps_data, false);
 	gen->postgres = slot->c.postgres.major;
 	gen->volumes = (struct wire_strs){a->volumes, slot->c.anonymous.n};
 	gen->targets = (struct wire_strs){a->targets, slot->c.anonymous.n};

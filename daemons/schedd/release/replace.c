@@ -356,6 +356,16 @@ static enum verdict_finding replace_judge(struct plan_pass *pass, size_t i,
 	return finding;
 }
 
+/* Was @replica prepared only for anonymous volumes, which its new container does not mount?  An
+ * image may declare them, so only the node can tell. */
+static bool replace_drops_volumes(const struct plan_pass *pass, const struct world_replica *replica)
+{
+	const struct world_observed *seen = world_seen(pass->world, replica);
+
+	return seen && seen->keeps_none && !pass->service->is_stop_first &&
+	       !pass->service->is_single;
+}
+
 /* The old one is let go when the new one beside it is healthy, or in PREPARING ready to start. */
 static void advance_starting(struct plan_pass *pass, size_t i)
 {
@@ -379,7 +389,10 @@ static void advance_starting(struct plan_pass *pass, size_t i)
 	if (replace_judge(pass, i, VERDICT_START) != VERDICT_GOOD)
 		return;
 	if (replica->phase == WORLD_PREPARING) {
-		(void)stop_old(pass, i, "prepared");
+		if (replace_drops_volumes(pass, replica))
+			pass_enter(pass, i, WORLD_STARTING, "it takes over no volume");
+		else
+			(void)stop_old(pass, i, "prepared");
 		return;
 	}
 	if (replica->uses_missing && pass->world->now_ms < replica->since_ms + USE_WAIT_MS) {

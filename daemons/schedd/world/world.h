@@ -276,6 +276,7 @@ struct world_observed {
 	unsigned restarts; /* without 60 s of running in between */
 	const char *code, *message;
 	bool keeps_data; /* on its node, in volumes that nobody named */
+	bool keeps_none; /* it is prepared, and known to have no such volume */
 	const char *content; /* its image by digest or id; "" unknown */
 	int exit_code;       /* of the last run */
 	int64_t fence_ms;    /* that its node goes by; 0: none */
