@@ -27,8 +27,7 @@ def edit_step(edit):
         life.apply(edit(dice, life.project))
         for s in life.project.active:
             if life.ledger.starts[s.name] > s.replicas:
-                life.report(Violation("runs", "%s started %d times" % (s.name, life.ledger.starts[s.name]),
-                                      service=s.name, versions=life.ledger.list_versions(s.name, life.began)))
+                raise Violation("runs", "%s started %d times" % (s.name, life.ledger.starts[s.name]))
         if not life.has_moved_data and not life.cluster.judge:
             life.last_checks.append(lambda: life.check_requests(list_domains(life.before) & list_domains(life.project)))
     run.__name__ = edit.__name__
@@ -55,8 +54,8 @@ def check_bad_release(life, service):
     status = life.cluster.jaco("status")[1]
     status += life.cluster.jaco("explain", NAME)[1] if "`jaco explain %s`" % NAME in status else ""
     if life.find_current() == life.project and "jaco rollback" not in status:
-        life.report(Violation("trial", "the bad release of %s stays, and status says: %s" % (
-            service.name, status.split("\n\n")[0]), service=service.name))
+        raise Violation("trial", "the bad release of %s stays, and status says: %s" % (
+            service.name, status.split("\n\n")[0]))
     if service.domain and (service.is_shared or not service.pieces) and not service.has_device \
             and life.project.find(service.name).fault not in LATE_CRASHES and not life.cluster.judge:
         life.check_requests([service.domain])
@@ -97,7 +96,7 @@ def restart_after_pause(life, dice):
     life.wait(SETTLE_S + site.start_s * site.replicas)
     if life.ledger.releases_of(site.name).count(str(site.release)) != site.replicas:
         raise Violation("trial", "after the restart, %s runs the releases %s" % (
-            site.name, life.ledger.releases_of(site.name)), service=site.name)
+            site.name, life.ledger.releases_of(site.name)))
     if not life.cluster.judge:
         life.check_requests([site.domain])
     life.apply(good.change(task.name, release=2))
@@ -127,7 +126,7 @@ def roll_back(life, dice):
             if s.fault in LATE_CRASHES and has_converted:
                 life.apply(life.project.change(s.name, fault=""))
             elif s.fault:
-                raise Violation("trial", "the rollback returns to the bad release of " + s.name, service=s.name)
+                raise Violation("trial", "the rollback returns to the bad release of " + s.name)
         life.recover()
 
 

@@ -38,7 +38,7 @@ def replace_data(life, piece, marks, *words):
         life.must(*words)
     except Violation as refusal:
         rows = [row for row in life.get("volume", "list") if row["volume"] == life.ledger.find_source(piece)]
-        if "Choose one with --node" not in refusal.facts.get("output", "") or len(rows) < 2:
+        if "Choose one with --node" not in refusal.output or len(rows) < 2:
             raise
         life.must(*words, "--node", max(rows, key=lambda row: "data_of" in row)["node"])
     life.ledger.rewind(piece)
@@ -98,7 +98,7 @@ def share(life, dice):
     pieces = sorted({piece for s in life.project.active if s.role == "server" for piece in s.writes} & {"v1", "v2"})
     if not pieces:
         return
-    piece, known = dice.choice(pieces), set(life.known)
+    piece = dice.choice(pieces)
     volume = add_guest(life, piece, is_writer=dice.random() < 0.5)
     switches = [lambda: restore_piece(life, piece), lambda: import_piece(life, piece),
                 lambda: life.jaco("volume", "move", format_part(life, piece), dice.choice(NODES))]
@@ -109,8 +109,5 @@ def share(life, dice):
         act()
         life.end_step()
         life.begin_part()
-        if life.known != known:     # the ledger cannot follow two copies
-            life.is_over = True
-            return
     life.must("delete", GUEST, "--yes", "--wait")
     life.guest = None

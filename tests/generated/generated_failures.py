@@ -85,7 +85,7 @@ def lose(life, dice):
             n -= sum(row["service"] == name and not row.get("to") for row in rows)
             if len(life.ledger.releases_of(name)) != n:
                 raise Violation("prediction", "%s has not the %d replicas that status --without %s predicted: %s" % (
-                    name, n, node, [row for row in rows if row["service"] == name]), service=name)
+                    name, n, node, [row for row in rows if row["service"] == name]))
         life.check_outage_is_reported()
     node = choose_node(life, dice)
     rows = list_predicted(life, node)
@@ -211,7 +211,7 @@ def join(life, dice):
     before = {row["service"] for row in life.get("status").get("standbys", ())}
     life.apply(life.project)
     for service in sorted({row["service"] for row in life.get("status").get("standbys", ())} - before)[:1]:
-        life.report(Violation("standby", "%s gets its standby only with another apply" % service, service=service))
+        raise Violation("standby", "%s gets its standby only with another apply" % service)
 
 
 WEIGHTS = {reboot: 2, blip: 4, partition: 2, lose: 5, fail_twice: 3, fill_standby: 2, reboot_as_planned: 3,

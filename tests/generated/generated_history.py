@@ -55,7 +55,7 @@ def play_steps(life, history):
 
 
 def play(history, make_cluster):
-    """The life, and the violation that is no known fault, or None."""
+    """The life, and its violation or None."""
     with contextlib.closing(make_cluster()) as cluster:
         life = Life(cluster)
         try:
@@ -63,8 +63,7 @@ def play(history, make_cluster):
         except Impossible as why:
             life.say("# %s" % why)
         except Violation as violation:
-            if not life.excuse(violation):
-                return life, violation
+            return life, violation
     return life, None
 
 
@@ -85,7 +84,7 @@ def explain(seed, life, violation, data_steps=DATA_STEPS):
     def fails(history):
         nonlocal life, violation
         other_life, other = play(history, type(life.cluster))
-        if other and (other.rule, other.facts.get("piece")) == (violation.rule, violation.facts.get("piece")):
+        if other and (other.rule, other.piece) == (violation.rule, violation.piece):
             life, violation = other_life, other
         return violation is other
     history = generate(seed, data_steps)

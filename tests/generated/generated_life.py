@@ -6,7 +6,6 @@ import os
 import re
 import shlex
 
-import generated_known
 from generated_outage import HOLD_S, Availability
 from generated_project import (ABSOLUTE, BOUND, DEVICE, NAME, REAL_SETTINGS, SETTINGS, SHARED, Project, image_name,
                                write_files)
@@ -48,7 +47,7 @@ class Revision:
 class Life:
     def __init__(self, cluster):
         self.cluster, self.transcript = cluster, []
-        self.ledger, self.availability = Ledger(self.report), Availability()
+        self.ledger, self.availability = Ledger(), Availability()
         self.project, self.applied, self.files = None, [], {}
         self.ended = {}             # the marks of the volumes that are no longer mounted
         self.saved = {}             # by part: the marks of its last backup
@@ -56,7 +55,7 @@ class Life:
         self.newest_version = 1     # of the tags in the registry
         self.failed_nodes = []      # once for each failure so far
         self.happened = []          # the names of the steps so far
-        self.is_over, self.known = False, set()
+        self.is_over = False
         self.has_moved_data = self.is_releasing = False
         self.reset_step()
 
@@ -97,7 +96,7 @@ class Life:
         status, output = self.jaco(*words, node=node)
         if status != 0:
             raise Violation("command", "jaco %s fails: %s" % (words[0], output.strip().splitlines()[-2:]),
-                            command=words[0], output=output)
+                            output=output)
 
     def get(self, *words):
         return json.loads(self.cluster.jaco(*words, "-o", "json")[1] or "null")
@@ -200,18 +199,6 @@ class Life:
 
     # --- the judge ---
 
-    def excuse(self, violation):
-        """Is it a known fault?"""
-        name = generated_known.find(self, violation)
-        self.known |= {name} - {None}
-        return bool(name)
-
-    def report(self, violation):
-        """The history continues after a known fault, so that this hides no later one."""
-        if not self.excuse(violation):
-            raise violation
-        self.say("# known: %s" % violation)
-
     def settle(self, seconds, check):
         def is_done():
             self.read_events()
@@ -262,12 +249,11 @@ class Life:
     def check_outage_is_reported(self):
         down = [s.name for s in self.project.active if s.role == "server" and not self.ledger.releases_of(s.name)]
         if down and self.cluster.jaco("status", "--exit-code")[0] != NEEDS_ACTION:
-            raise Violation("silence", "%s is down, and status reports no fault" % down[0], service=down[0])
+            raise Violation("silence", "%s is down, and status reports no fault" % down[0])
 
     def check_loss_is_reported(self, n_before):
         if len(self.ledger.losses) > n_before and not any(map(tells_of_loss, self.list_alarms())):
-            self.report(Violation("unreported", "%s has lost writes, and no alarm says so"
-                                  % self.ledger.losses[-1]))
+            raise Violation("unreported", "%s has lost writes, and no alarm says so" % self.ledger.losses[-1])
 
     def check_outages(self):
         """One server under docker compose is down while it is away, and after a boot until the service has started."""
@@ -280,8 +266,8 @@ class Life:
             plain_s = sum(f.ended - f.began + start_s * (f.kind == "power") for f in self.failures)
             down_s = self.availability.count_down_s(s, self.began, self.cluster.now, self.failures)
             if down_s > plain_s + MARGIN_S:
-                self.report(Violation("outage", "%s is down for %.0f s, and under docker compose for %.0f s" % (
-                    s.name, down_s, plain_s), service=s.name, extra_s=down_s - plain_s))
+                raise Violation("outage", "%s is down for %.0f s, and under docker compose for %.0f s" % (
+                    s.name, down_s, plain_s))
 
     def check_requests(self, domains):
         """Unless two containers may share its data or its device, a service is away while it starts."""
@@ -293,8 +279,7 @@ class Life:
             wait_s = max(HOLD_S, s.start_s + 5 if (s.pieces and not is_shared) or s.has_device or has_own else 0)
             if s.domain in domains and (failed := self.availability.find_failed_requests(
                     s.domain, self.began, self.cluster.now, wait_s)):
-                self.report(Violation("requests", "requests to %s are %s for %.2f s" % (s.domain, *failed),
-                                      service=s.name, how=failed[0], seconds=failed[1]))
+                raise Violation("requests", "requests to %s are %s for %.2f s" % (s.domain, *failed))
 
     def begin_step(self, name):
         self.happened.append(name)

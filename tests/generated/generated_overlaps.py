@@ -46,7 +46,7 @@ def fail_meanwhile(life, dice):
         for service in sorted(promised - {one["env"]["SERVICE"] for one in life.ledger.started[n_started:]}):
             if not life.ledger.releases_of(service):
                 raise Violation("overlap", "%s is still down, and status says: %s" % (
-                    service, life.cluster.jaco("status", NAME)[1]), service=service)
+                    service, life.cluster.jaco("status", NAME)[1]))
     node, words = choose_primary(life, dice), choose_command(life, dice)
     is_command_first = dice.random() < 0.7
     if is_command_first:

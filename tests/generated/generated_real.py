@@ -129,5 +129,4 @@ class Real:
         self.reference.bring_up(project)
         poll(COMPARE_S, lambda: not find_difference())
         if difference := find_difference():
-            raise Violation("difference", "%s is %r under docker compose, and %r under JACO" % difference,
-                            service=difference[0].split()[0], fact=difference[0].split()[1])
+            raise Violation("difference", "%s is %r under docker compose, and %r under JACO" % difference)

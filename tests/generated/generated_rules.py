@@ -15,11 +15,11 @@ LAST = "last"   # among the marks: the last write of a container that has ended
 
 
 class Violation(Exception):
-    """@rule stays the same while a history is shrunk.  @facts are for generated_known.py."""
+    """@rule and @piece stay the same while a history is shrunk.  @output: that of a command that has failed."""
 
-    def __init__(self, rule, text, **facts):
+    def __init__(self, rule, text, piece=None, output=""):
         super().__init__("%s: %s" % (rule, text))
-        self.rule, self.facts = rule, facts
+        self.rule, self.piece, self.output = rule, piece, output
 
 
 def piece_of(event, target):
@@ -33,9 +33,7 @@ def written(event):
 
 
 class Ledger:
-    def __init__(self, report):
-        """@report gets each violation after which a history can continue."""
-        self.report = report
+    def __init__(self):
         self.marks = collections.defaultdict(dict)      # by piece: the time of each mark
         self.writers = collections.defaultdict(list)    # by piece: the starts of those that have written to it
         self.may_lose = {}                              # by piece: the seconds that a takeover may lose now
@@ -85,13 +83,13 @@ class Ledger:
         return until - since - sum(end - start for start, end in subtract([(since, until)], spans))
 
     def check_piece(self, event, target):
-        """Afterwards the ledger has what the container found, so one loss is one violation."""
+        """After a takeover, the ledger has what the container found."""
         piece, found = piece_of(event, target), set(event["found"][target])
         if event["event"] == "start" and found == self.expected.get(piece):
             self.rewind(piece, but=event["id"])
         if found & self.undone[piece]:
             raise Violation("data", "%s runs on %s with the copy of %s that was replaced" % (
-                event["env"]["SERVICE"], event["node"], piece), service=event["env"]["SERVICE"], piece=piece)
+                event["env"]["SERVICE"], event["node"], piece), piece=piece)
         marks, newest = self.marks[piece], event.get("until", {}).get(target)
         lost = [time for mark, time in marks.items()
                 if (mark not in found if mark != LAST else newest is not None and time > newest + ROUNDING_S)]
@@ -99,19 +97,13 @@ class Ledger:
             return
         self.marks[piece] = {mark: time for mark, time in marks.items() if mark in found}
         seconds = self.count_writing_s(piece, newest or min(lost), max(lost))
-        facts = {"service": event["env"]["SERVICE"], "piece": piece, "node": event["node"], "seconds": seconds,
-                 "until": max(lost), "is_empty": not self.marks[piece],
-                 "home": self.writers[piece] and self.writers[piece][-1]["node"]}
-        text = "%s runs on %s without %s writes to %s" % (
-            facts["service"], event["node"], "any" if facts["is_empty"] else "the last %.0f s of" % seconds, piece)
-        if facts["is_empty"]:
-            self.forget(piece, but=event["id"])
-        if facts["is_empty"] or piece not in self.may_lose:
-            self.report(Violation("data", text, **facts))
-            return
+        which = "the last %.0f s of" % seconds if self.marks[piece] else "any"
+        text = "%s runs on %s without %s writes to %s" % (event["env"]["SERVICE"], event["node"], which, piece)
+        if not self.marks[piece] or piece not in self.may_lose:
+            raise Violation("data", text, piece=piece)
         self.losses.append(piece)
         if seconds > self.may_lose[piece]:
-            self.report(Violation("loss", "%s; the limit is %d s" % (text, self.may_lose[piece]), **facts))
+            raise Violation("loss", "%s; the limit is %d s" % (text, self.may_lose[piece]), piece=piece)
 
     def check_data(self, event):
         for target, mount in event["mounts"].items():
@@ -128,8 +120,7 @@ class Ledger:
                 may_share = "SHARES" in event["env"] or "SHARES" in other["env"]
                 if (is_twin and not may_share) or other["node"] != event["node"]:
                     raise Violation("writers", "%s on %s and %s on %s write to %s" % (
-                        service, event["node"], other["env"]["SERVICE"], other["node"], piece),
-                        service=service, piece=piece)
+                        service, event["node"], other["env"]["SERVICE"], other["node"], piece), piece=piece)
 
     def take(self, event):
         env = event["env"]
@@ -162,29 +153,22 @@ class Ledger:
     def nodes_of(self, service):
         return {one["node"] for one in self.running.values() if one["env"]["SERVICE"] == service}
 
-    def list_versions(self, service, since):
-        """Of its containers that have started after that time."""
-        return {one.get("version") for one in self.started if one["env"]["SERVICE"] == service and one["time"] > since}
-
     def check_versions(self, versions):
-        """@versions: by service, that of the current revision.  A new service or image name may get any.  After a
-        violation it is 0, and no longer judged."""
+        """@versions: by service, that of the current revision.  A new service or image name may get any."""
         for one in self.running.values():
             service = one["env"]["SERVICE"]
-            if one.get("version") and versions.setdefault(service, one["version"]) not in (0, one["version"]):
-                expected, versions[service] = versions[service], 0
-                self.report(Violation("image", "%s runs version %d on %s instead of %d" % (
-                    service, one["version"], one["node"], expected), service=service, node=one["node"],
-                    version=one["version"], expected=expected, began=one["time"]))
+            if one.get("version") and versions.setdefault(service, one["version"]) != one["version"]:
+                raise Violation("image", "%s runs version %d on %s instead of %d" % (
+                    service, one["version"], one["node"], versions[service]))
 
     def check_state(self, project):
         """Whatever came before, the same files give the same containers."""
         for name in sorted({one["env"]["SERVICE"] for one in self.running.values()} - {s.name for s in project.active}):
-            raise Violation("state", "%s still runs" % name, service=name)
+            raise Violation("state", "%s still runs" % name)
         for s in project.active:
             wanted = [str(s.release)] * s.replicas * (s.role == "server")
             if self.releases_of(s.name) != wanted:
                 raise Violation("state", "%s runs the releases %s instead of %s" % (
-                    s.name, self.releases_of(s.name), wanted), service=s.name)
+                    s.name, self.releases_of(s.name), wanted))
             if s.role == "task" and (s.name, str(s.release)) not in self.completed:
-                raise Violation("state", "release %d of the task %s has not run" % (s.release, s.name), service=s.name)
+                raise Violation("state", "release %d of the task %s has not run" % (s.release, s.name))

@@ -3,25 +3,21 @@
 import pytest
 
 import generated_history
-import generated_known
 from generated_simulator import Simulated
 
 SEEDS = range(75)
-# They find faults that these miss.  Further steps would change what they find.
+# They have found faults that these miss.  Further steps would change what they find.
 RARE_SEEDS = [149, 152, 527, 1479, 1484, 20336, 50071, 310655, 400638, 401645, 411014, 500153, 503751, 505977, 508665,
               509857, 509961, 510984, 514504, 515201, 516842, 603504, 606616, 618970, 3001150, 7000345, 8301177]
 
 
 def play(seeds, data_steps=generated_history.DATA_STEPS):
-    """The known faults that they meet.  Any other one fails the test."""
-    known = set()
     for seed in seeds:
         life, violation = generated_history.play(generated_history.generate(seed, data_steps), Simulated)
         if violation:
             pytest.fail(generated_history.explain(seed, life, violation, data_steps), pytrace=False)
-        known |= life.known
-    return known
 
 
-def test_histories_meet_all_known_faults_and_no_other():
-    assert play(SEEDS) | play(RARE_SEEDS, {}) == set(generated_known.KNOWN) - generated_known.NEED_REAL_CONTAINERS
+def test_histories_meet_no_fault():
+    play(SEEDS)
+    play(RARE_SEEDS, {})

@@ -24,7 +24,6 @@ def life():
         made = Life(cluster)
         yield made
         made.settle(SETTLE_S, made.check_well)
-        assert not made.known
 
 
 def apply(life, *services, generation=0):
@@ -497,3 +496,57 @@ def test_service_that_returns_with_other_volumes_goes_to_the_files_that_it_reads
     life.must("node", "uncordon", "n2")
     apply(life, WEB, replace(DB, writes=("v2",), reads=("settings",)))
     assert life.ledger.nodes_of("db") == {"n2"}
+
+
+def apply_protected(life, *services):
+    assert life.apply(Project(services, is_protected=True))
+    life.recover()
+
+
+def test_reader_of_a_directory_without_a_writer_never_gets_an_older_copy(life):
+    writer, reader = replace(WEB, writes=("relative",)), replace(DB, reads=("relative",))
+    apply_protected(life, writer, reader)
+    move(life, "v1", "db")
+    apply_protected(life, reader)
+    assert "which is not copied" in life.jaco("promote", "gen/db", "--yes")[1]
+    assert "without :ro" in life.jaco("explain", "gen")[1]
+    apply_protected(life, replace(DB, writes=("v1", "relative")))
+    life.must("promote", "gen/db", "--yes")
+
+
+def test_rollback_skips_a_wrong_port_of_a_new_service(life):
+    """The anonymous volume gets a name in between, which makes a revision."""
+    cache = Service("cache", writes=("v1",), own="above", has_check=True, port="route")
+    apply_protected(life, WEB)
+    good = life.project
+    life.apply(replace(good, services=(WEB, replace(cache, fault="route"))), may_fail=True)
+    life.wait(30)
+    apply_protected(life, WEB, cache)
+    roll_back(life)
+    assert life.project == good
+
+
+def test_advised_moves_of_data_on_three_nodes_come_to_an_end(life):
+    init, queue = Service("init", writes=("relative",), reads=("v2",)), Service("queue", reads=("v2",), own="below")
+    apply_protected(life, DB, init, queue)
+    free, = set(NODES) - life.ledger.nodes_of("init") - life.ledger.nodes_of("queue")
+    for node in *life.ledger.nodes_of("init"), free:    # a service follows the data that has moved last
+        life.jaco("volume", "move", "gen/v1", node)
+    assert not life.apply(life.project.change("queue", writes=("v1", "relative")))
+    assert not life.has_moved_data
+
+
+def test_rollback_that_drops_the_anonymous_volume_of_a_one_shot_ends_its_alarm(life):
+    task, db = Service("init", role="task", reads=("v1",)), replace(DB, depends=(("init", "completed"),))
+    apply_protected(life, task, db)
+    apply_protected(life, replace(task, writes=("anonymous",)), db)
+    roll_back(life)
+
+
+@pytest.mark.parametrize("data", [{"writes": ("anonymous",)}, {"own": "image"}], ids=["anonymous", "image"])
+def test_release_that_drops_an_anonymous_volume_starts_first(life, data):
+    web = replace(WEB, port="route", is_slow=True)
+    apply(life, replace(web, **data))
+    began = life.cluster.now
+    apply(life, web)
+    assert not life.availability.find_failed_requests(web.domain, began, life.cluster.now, 0)

@@ -3,5 +3,5 @@
 from test_generated import SEEDS, play
 
 
-def test_more_histories_meet_only_known_faults():
+def test_more_histories_meet_no_fault():
     play(range(SEEDS.stop, 205))

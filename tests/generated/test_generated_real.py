@@ -17,4 +17,3 @@ def test_history_meets_no_fault(seed):
         pytest.skip("needs root and docker compose v2: tests/tools/with-engines trixie")
     life, violation = generated_history.play(generated_history.generate(seed), Real)
     assert not violation, "\n".join(life.transcript)
-    assert not life.known
