@@ -10,12 +10,14 @@
 
 #include "daemons/proxyd/worker/part.h"
 #include "daemons/proxyd/worker/worker.h"
+#include "libjaco/base/fault.h"
 #include "libjaco/base/hash.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/io/sock.h"
 
-#define SLOTS    1024
-#define RETRY_MS WHEEL_TICK_MS
+#define SLOTS     1024
+#define RETRY_MS  WHEEL_TICK_MS
+#define OUTAGE_MS INT64_C(600000)
 
 struct queue {
 	struct queue *next;
@@ -98,7 +100,7 @@ static void queue_update_health(struct queue *queue, bool has_healthy, bool has_
 	queue->had_healthy = has_healthy;
 }
 
-/* A sleeping service has not lost a replica: the hold time starts with its first request. */
+/* A sleeping service has not lost a replica: its outage starts with its first request. */
 static void queue_update_sleep(struct queues *queues, struct queue *queue, enum route_sleep sleep)
 {
 	const struct queue *known = queues->watched;
@@ -273,14 +275,16 @@ static struct queue_line *queue_line_get(struct worker *w, struct queue *queue)
 
 /* --- waiting --- */
 
-/* The remaining hold time.  It starts now unless the loss of the replicas is already recorded. */
+/* Each request gets the whole hold time, since a release may need longer than that to start.  In an
+ * outage that lasts, clients are better off with an answer at once. */
 static int64_t queue_time_left(struct queue *queue, uint32_t hold_ms, int64_t now_ms)
 {
+	int64_t limit_ms = JACO_MAX(CHAOS_NUMBER(hold_outage_ms, OUTAGE_MS), (int64_t)hold_ms);
 	int64_t lost_ms = 0;
 
 	if (hold_ms == 0 || atomic_compare_exchange_strong(&queue->lost_ms, &lost_ms, now_ms))
 		return hold_ms;
-	return lost_ms + hold_ms - now_ms;
+	return now_ms - lost_ms < limit_ms ? hold_ms : 0;
 }
 
 static bool queue_reserve(struct queue *queue)

@@ -63,7 +63,7 @@ int queues_fd(const struct queues *queues);
 /* --- on a worker's thread --- */
 
 /* Queue @waiter because no replica is usable.  Returns its longest wait in milliseconds, or 0 if it
- * may not wait: @hold_ms have passed since the service lost its last replica, or the queue is full.
+ * may not wait: the service lost its last replica ten minutes ago, or the queue is full.
  * A waiter whose attempt failed returns to the front. */
 int64_t queue_join(struct waiter *waiter, struct worker *worker, struct queue *queue,
 		   uint32_t hold_ms);

@@ -150,8 +150,8 @@ static const char *plan_suggest_order(const struct plan *plan, const struct jaco
 	return jaco_arena_printf(
 		plan->arena,
 		"visitors wait while %s starts. If two releases can share its files, such as "
-		"uploads but no database, add to jaco.yaml: "
-		"services: [{name: %s, rollout: {order: start-first}}]",
+		"uploads but no database, nobody has to wait, and a bad release stops nothing. "
+		"For that, add to jaco.yaml: services: [{name: %s, rollout: {order: start-first}}]",
 		service->name, service->name);
 }
 

@@ -82,12 +82,16 @@ def test_thousand_waiting_requests_are_released_a_hundred_at_a_time(lab):
     resource.setrlimit(resource.RLIMIT_NOFILE, limit)
 
 
-def test_hold_timeout_counts_from_the_loss_of_the_last_replica(lab):
+def test_hold_counts_from_each_request_until_the_outage_is_old(lab, monkeypatch):
+    def time_refusal():
+        begin = time.monotonic()
+        assert p.ask(GET)[0] == 503
+        return time.monotonic() - begin
+
+    monkeypatch.setenv("JACO_FAULT", "set5500:hold_outage_ms")
     p = lab.proxy(free_port(), route={"timeouts": {"hold": "3s"}})
-    begin = time.monotonic()
-    assert p.ask(GET)[0] == 503 and time.monotonic() - begin >= 2.9
-    begin = time.monotonic()
-    assert p.ask(GET)[0] == 503 and time.monotonic() - begin < 2.5
+    assert time_refusal() >= 2.9 and time_refusal() >= 2.9
+    assert time_refusal() < 2.5
 
 
 def test_connection_to_a_published_port_waits_for_a_replica(lab):
