@@ -62,7 +62,8 @@ void waiter_print_service(struct waiter *waiter, const struct wire_service *serv
 			  const struct jaco_report_progress *p, bool is_done,
 			  struct jaco_arena *arena);
 
-/* A missing certificate, a slow start or a kept file does not end the wait, but is worth a line. */
+/* A symptom of a new container, a missing certificate, a slow start or a kept file does not end the
+ * wait, but is worth a line. */
 void waiter_print_delays(struct waiter *waiter, const struct jaco_view *view,
 			 struct jaco_arena *arena);
 

@@ -18,10 +18,8 @@
 #include "libjaco/wire/records.h"
 
 #define RETRY_PATIENCE_MS 5000
+#define JOB_RETRY_MS      25000 /* a wait includes the first two retries of a job */
 #define EXITS_MAX         3     /* in a row */
-#define EXITS_MS          25000 /* the sixth exit in a row comes after 30 s */
-#define REFUSED_MS        2000  /* for the nodes to look again at what they have refused */
-#define BLOCKED_MS        50000 /* for a container that cannot be created */
 
 static const char *failure_key_before(const struct wire_replica_row *row, struct jaco_arena *arena)
 {
@@ -63,12 +61,14 @@ static bool failure_is_blocked(enum jaco_replica_state state, const char *code)
 }
 
 /* A rollout may be about to replace a container that its node refuses. */
-static bool failure_is_refused(const struct waiter *waiter, const struct wire_replica_row *row)
+static bool failure_is_refused(const struct waiter *waiter, const struct wire_service *service,
+			       const struct wire_replica_row *row)
 {
 	struct jaco_time now = jaco_loop_now(&waiter->cli->loop);
 
 	if (jaco_str_eq(row->code, jaco_code_name(JACO_NEEDS_UNMET)))
-		return jaco_time_diff_ms(now, waiter->began) >= REFUSED_MS;
+		return jaco_time_diff_ms(now, waiter->began) >=
+		       jaco_report_deadline_ms(service, JACO_DEADLINE_LACKS);
 	return jaco_str_eq(row->code, jaco_code_name(JACO_VALIDATION_FAILED)) &&
 	       jaco_time_diff_ms(now, waiter->rolled_at) >= RETRY_PATIENCE_MS;
 }
@@ -114,19 +114,19 @@ static bool failure_is_hopeless(struct waiter *waiter, const struct wire_service
 				const struct wire_replica_row *row, struct jaco_arena *arena)
 {
 	int64_t ms = jaco_time_diff_ms(jaco_loop_now(&waiter->cli->loop), waiter->stalled_at);
-	int64_t patience_ms = jaco_report_patience(service);
-	bool is_written = service->rollout && service->rollout->timeout_ms == patience_ms;
+	enum jaco_deadline_symptom exits =
+		waiter->has_unchecked ? JACO_DEADLINE_EXCUSED_EXITS : JACO_DEADLINE_FIRST_EXITS;
 
-	if (row->state == JACO_REPLICA_PENDING && failure_is_refused(waiter, row))
+	if (row->state == JACO_REPLICA_PENDING && failure_is_refused(waiter, service, row))
 		return true;
 	if (failure_is_blocked(row->state, row->code))
 		return waiter->applied && ms >= RETRY_PATIENCE_MS &&
-		       ms >= (is_written ? patience_ms : BLOCKED_MS);
+		       ms >= jaco_report_deadline_ms(service, JACO_DEADLINE_ABSENT);
 	return row->state == JACO_REPLICA_DEGRADED && row->failures >= EXITS_MAX &&
 	       jaco_str_eq(row->code, "container_exited") &&
 	       jaco_shown_is_news(&waiter->shown, jaco_arena_printf(arena, "%s exits", row->id),
 				  jaco_arena_printf(arena, "%u", row->failures)) &&
-	       ms >= (is_written || waiter->has_unchecked ? patience_ms : EXITS_MS);
+	       ms >= jaco_report_deadline_ms(service, exits);
 }
 
 static void failure_note_replica(struct waiter *waiter, const struct wire_replica_row *row)
@@ -162,7 +162,7 @@ static void failure_check_job(struct waiter *waiter, const struct jaco_view *vie
 		cron && cron->runs.n ? &cron->runs.v[cron->runs.n - 1] : NULL;
 
 	if (!run || run->state != JACO_RUN_FAILED ||
-	    (cron->retry && cron->retry < (uint64_t)jaco_time_wall_ms() + EXITS_MS) ||
+	    (cron->retry && cron->retry < (uint64_t)jaco_time_wall_ms() + JOB_RETRY_MS) ||
 	    cron->asked != jaco_records_service(deployment, job)->job->asked)
 		return;
 	waiter->has_failed = true;

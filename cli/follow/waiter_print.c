@@ -136,12 +136,34 @@ void waiter_print_service(struct waiter *waiter, const struct wire_service *serv
 	progress_set(&waiter->progress, name, is_done, text);
 }
 
+static void print_symptom(struct waiter *waiter, const struct wire_rollout *rollout,
+			  struct jaco_arena *arena)
+{
+	const char *text = jaco_deadline_describe(jaco_deadline_parse(rollout->symptom));
+	char limit[JACO_DURATION_TEXT_BYTES];
+
+	if (!text || rollout->state != JACO_ROLLOUT_IN_PROGRESS ||
+	    !waiter_is_for(waiter, rollout->service) ||
+	    !jaco_shown_is_news(
+		    &waiter->shown,
+		    jaco_arena_printf(arena, "symptom %s %s", rollout->service, rollout->symptom),
+		    "said"))
+		return;
+	jaco_duration_render(limit, (int64_t)JACO_MIN(rollout->deadline_ms, (uint64_t)UINT32_MAX));
+	out_say(waiter->cli, "%s/%s: %s (deadline: %s)", rollout->deployment, rollout->service,
+		text, limit);
+}
+
 void waiter_print_delays(struct waiter *waiter, const struct jaco_view *view,
 			 struct jaco_arena *arena)
 {
 	struct jaco_conditions list = {.view = view, .arena = arena};
+	const char *prefix =
+		jaco_keys_rollout(arena, jaco_arena_printf(arena, "%s/", waiter->deployment));
 	size_t n_delays;
 
+	JACO_VIEW_FOREACH_RECORD(view, prefix, wire_rollout, rollout)
+		print_symptom(waiter, rollout, arena);
 	jaco_conditions_certificate_add(&list, waiter->deployment);
 	jaco_conditions_slow_add(&list, waiter->deployment);
 	n_delays = list.n;

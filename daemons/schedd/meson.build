@@ -10,8 +10,8 @@ libschedd_plan = static_library('schedd-plan',
           'release/replace.c', 'release/restart.c', 'release/rollout.c',
           'release/routes.c', 'release/serving.c', 'release/sleep.c',
           'release/trial.c', 'release/evidence.c', 'release/verdict.c', 'replica.c', 'world/clock.c', 'world/world.c'),
-    implicit_include_directories: false, dependencies: dep_model)
-dep_schedd_plan = declare_dependency(link_with: libschedd_plan, dependencies: dep_model)
+    implicit_include_directories: false, dependencies: dep_rules)
+dep_schedd_plan = declare_dependency(link_with: libschedd_plan, dependencies: dep_rules)
 
 libschedd = static_library('schedd',
     files('commit.c', 'data/expected.c', 'data/standby.c',

@@ -29,6 +29,7 @@ struct plan_pass {
 	const char *home; /* node of the last stateful replica that left; "": none */
 	uint64_t next_index;
 	struct world_migration migration;
+	enum jaco_deadline_symptom symptom; /* of the new containers that it has judged */
 };
 
 struct plan_op *plan_op(struct plan *plan, enum plan_what what, const char *why);
@@ -128,6 +129,9 @@ bool progress_wait(struct plan_pass *pass, const char *held, const char *message
 
 /* Record that a step waits because other replicas are down, as @why explains; NULL clears it. */
 void progress_hold(struct plan_pass *pass, const char *why);
+
+/* Record the symptom that this pass has found, if the rollout @was_active when it began. */
+void progress_note_symptom(struct plan_pass *pass, bool was_active);
 
 /* hold.c: whether a replica may stop while others of its service are down. */
 
@@ -245,19 +249,20 @@ void cause_note(struct plan_pass *pass);
 
 /* serving.c: gathers the requests of a new replica, for evidence.h. */
 
-/* How long the container @seen may take to open its port: the timeout, or less if it runs, and a
- * route's new port seems to be wrong. */
-int64_t serving_limit_ms(const struct plan_pass *pass, const struct world_observed *seen);
+/* Which deadline the running container @seen of @replica has until it serves. */
+enum jaco_deadline_symptom serving_find_symptom(const struct plan_pass *pass,
+						const struct world_replica *replica,
+						const struct world_observed *seen);
 
-/* The shorter limit of a new release that keeps answering its check with 500; else 0.  Restarts,
- * moves, rollbacks and first containers have nothing better to return to, and keep the timeout. */
-int64_t serving_limit_erring_ms(const struct plan_pass *pass, const struct world_replica *replica,
-				const struct world_observed *seen);
+/* Does its check show a fault of a new release: status 500, or a port on a loopback address? */
+bool serving_is_at_fault(const struct plan_pass *pass, const struct world_replica *replica,
+			 const struct world_observed *seen);
 
 /* How the replicas that a rollout is about to replace have served. */
 struct world_baseline serving_baseline(const struct plan_pass *pass);
 
 /* Does the new generation of @replica serve as well as the old ones?  Doubts end in time. */
+struct verdict serving_judge(const struct plan_pass *pass, const struct world_replica *replica);
 enum verdict_finding serving_compare(const struct plan_pass *pass,
 				     const struct world_replica *replica);
 
@@ -287,8 +292,12 @@ const char *serving_describe(const struct plan_pass *pass, const struct world_re
 /* Is the new container of @replica running, as far as is known, but not healthy yet? */
 bool facts_is_starting(const struct plan_pass *pass, const struct world_replica *replica);
 
-enum verdict_finding facts_judge(const struct plan_pass *pass, const struct world_replica *replica,
+/* Also notes the symptom in @pass. */
+enum verdict_finding facts_judge(struct plan_pass *pass, const struct world_replica *replica,
 				 enum verdict_stage stage);
+
+/* The same for a healthy container on which the new port of a route is closed. */
+enum verdict_finding facts_judge_port(struct plan_pass *pass, const struct world_replica *replica);
 
 /* Has @replica, whose release is on trial, a fault that began with that? */
 bool facts_is_troubled(const struct plan_pass *pass, const struct world_replica *replica,

@@ -49,6 +49,7 @@ static bool rollout_eq(const struct world_rollout *a, const struct world_rollout
 	       a->n_done == b->n_done && a->n_failed == b->n_failed && a->n_total == b->n_total &&
 	       a->baseline.is_set == b->baseline.is_set && a->since_ms == b->since_ms &&
 	       a->trial.is_troubled == b->trial.is_troubled && jaco_str_eq(a->needs, b->needs) &&
+	       a->symptom == b->symptom && a->deadline_ms == b->deadline_ms &&
 	       strcmp(a->code, b->code) == 0 && strcmp(a->message, b->message) == 0;
 }
 
@@ -375,6 +376,10 @@ static void render_op(struct jaco_buf *out, const struct plan_op *op)
 			jaco_buf_printf(out, " failed=%u", op->rollout.n_failed);
 		if (op->rollout.is_overdue || op->rollout.is_migrated)
 			jaco_buf_add_str(out, op->rollout.is_overdue ? " overdue" : " migrated");
+		if (op->rollout.symptom)
+			jaco_buf_printf(out, " %s=%" PRId64 "s",
+					jaco_deadline_name(op->rollout.symptom),
+					op->rollout.deadline_ms / 1000);
 		if (op->rollout.code[0])
 			jaco_buf_printf(out, " %s: %s", op->rollout.code, op->rollout.message);
 		jaco_buf_add_char(out, '\n');

@@ -206,6 +206,16 @@ static struct wire_rollout_policy *to_rollout(const struct jaco_service *service
 	return out;
 }
 
+/* Only a written timeout is also the patience, whose default is shorter than any other. */
+int64_t jaco_records_timeout_ms(const struct wire_service *service, bool *out_is_written)
+{
+	const struct wire_rollout_policy *policy = service ? service->rollout : NULL;
+
+	*out_is_written =
+		!policy || !policy->patience_ms || policy->patience_ms == policy->timeout_ms;
+	return policy ? policy->timeout_ms : 60000;
+}
+
 static void set_volumes(struct wire_service *out, const struct jaco_service *service,
 			struct jaco_arena *arena)
 {

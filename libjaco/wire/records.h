@@ -109,3 +109,6 @@ const struct wire_service *jaco_records_find_owner(const struct wire_deployment 
 /* Check the settings of a storage for backups, which become shell variables.
  * Errors: VALIDATION_FAILED. */
 int jaco_records_check_storage(const struct wire_dict *env, struct jaco_err *err);
+
+/* rollout.timeout of @service, which may be NULL, and whether the user has written it. */
+int64_t jaco_records_timeout_ms(const struct wire_service *service, bool *out_is_written);

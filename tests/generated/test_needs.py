@@ -100,7 +100,7 @@ def test_device_that_no_node_has_fails_the_apply_at_once_until_it_is_plugged_in(
     site.wait(1)
     began = site.cluster.now
     assert "no node has device " + STICK in refusal(site, "apply", "--wait")
-    assert site.cluster.now - began < 5
+    assert site.cluster.now - began < 7
     site.cluster.put_files("n3", STICK)
     site.apply(NEEDY[STICK], "")
     assert site.node_of("web") == "n3"

@@ -17,9 +17,8 @@ static bool health_has_compose_test(const struct jaco_healthcheck *check)
 static int64_t health_gate_ms(const struct jaco_service *service, bool has_data)
 {
 	const struct jaco_rollout *rollout = &service->rollout;
-	bool is_written = rollout->timeout_ms == rollout->patience_ms;
 
-	return has_data && !is_written ? INT64_MAX : rollout->timeout_ms;
+	return has_data && !rollout->timeout_is_written ? INT64_MAX : rollout->timeout_ms;
 }
 
 void health_rule_keeps_data(const struct jaco_service *service, struct health_rule *rule)

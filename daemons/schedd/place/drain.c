@@ -97,7 +97,8 @@ static bool drain_may_be_starting(const struct plan_pass *pass, const struct wor
 
 	return seen && seen->has_no_check && seen->state == JACO_REPLICA_RUNNING &&
 	       !plan_is_due(pass->plan, pass->world,
-			    replica->now.placed_ms + pass->service->patience_ms);
+			    replica->now.placed_ms + jaco_deadline_ms(JACO_DEADLINE_WARM_UP,
+								      pass->service->timeout));
 }
 
 bool drain_doubts_successor(const struct plan_pass *pass, const struct world_replica *replica)

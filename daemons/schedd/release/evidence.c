@@ -52,6 +52,12 @@ static bool evidence_is_due(const struct evidence_facts *f, struct evidence *v, 
 	return f->now_ms >= due_ms;
 }
 
+static int64_t evidence_deadline_ms(const struct evidence_facts *f,
+				    enum jaco_deadline_symptom symptom)
+{
+	return f->since_ms + jaco_deadline_ms(symptom, f->timeout);
+}
+
 /* Is @own larger than @old beyond chance?  Pearson's test with Yates's correction. */
 static bool evidence_is_significant(struct share own, struct share old)
 {
@@ -180,40 +186,46 @@ static bool evidence_still_fails(const struct evidence_facts *f, struct evidence
 }
 
 /* The first fault is reported, unless a later one is proven. */
-static void evidence_find(struct evidence *v, enum evidence_fault fault, bool is_proven)
+static void evidence_find(struct evidence *v, enum evidence_fault fault,
+			  enum jaco_deadline_symptom symptom, bool is_proven)
 {
 	if (v->fault == EVIDENCE_NONE || (is_proven && !v->is_proven)) {
 		v->fault = fault;
+		v->symptom = symptom;
 		v->is_proven = is_proven;
 	}
 }
 
 /* The ingress avoids a replica that refuses or hangs, so waiting for that costs nothing.  Each 502
  * to 504 reaches a client, though, whom an old replica would have served. */
-static int64_t evidence_start_ms(const struct evidence_facts *f)
+static enum jaco_deadline_symptom evidence_choose_start(const struct evidence_facts *f)
 {
-	return !f->may_be_migrating && f->own.status && evidence_can_compare(f)
-		       ? JACO_MIN(f->warm_up_ms, f->timeout_ms)
-		       : f->timeout_ms;
+	return f->start == JACO_DEADLINE_START && !f->may_be_migrating && f->own.status &&
+			       evidence_can_compare(f)
+		       ? JACO_DEADLINE_WARM_UP
+		       : f->start;
 }
 
 static void evidence_check_failures(const struct evidence_facts *f, struct evidence *v)
 {
 	int64_t end_ms = f->since_ms + f->monitor_ms;
-	int64_t timeout_ms = f->since_ms + evidence_start_ms(f);
+	int64_t timeout_ms = evidence_deadline_ms(f, evidence_choose_start(f));
+	enum jaco_deadline_symptom symptom = JACO_DEADLINE_NONE;
 	bool is_proven = false;
 
 	if (!evidence_fails_more(f))
 		return;
 	if (evidence_is_to_blame(f, v)) {
-		is_proven = !evidence_may_be_starting(f) || evidence_still_fails(f, v, timeout_ms);
+		if (evidence_may_be_starting(f))
+			symptom = evidence_choose_start(f);
+		is_proven = !symptom || evidence_still_fails(f, v, timeout_ms);
 		end_ms = JACO_MAX(end_ms, timeout_ms);
 	} else if (f->own.sample.regressed >= FAILURES_MIN && f->old.sample.served &&
 		   !f->old.sample.failed) {
 		end_ms += DOUBT_MS; /* a quiet site needs longer for the proof */
 	}
 	if (is_proven || !evidence_is_due(f, v, end_ms + DOUBT_MS))
-		evidence_find(v, EVIDENCE_FAILURES, is_proven);
+		evidence_find(v, EVIDENCE_FAILURES, symptom, is_proven);
 }
 
 /* --- ports --- */
@@ -221,11 +233,11 @@ static void evidence_check_failures(const struct evidence_facts *f, struct evide
 /* A health check may pass before the program listens, so it has the rollout's timeout for that. */
 static void evidence_check_route_port(const struct evidence_facts *f, struct evidence *v)
 {
-	int64_t due_ms =
-		JACO_MAX(f->since_ms + f->timeout_ms, f->own.closed_ms + JACO_TRAFFIC_SPAN_MS);
+	int64_t due_ms = JACO_MAX(evidence_deadline_ms(f, f->start),
+				  f->own.closed_ms + JACO_TRAFFIC_SPAN_MS);
 
 	if (!f->baseline.has_closed_port && f->old.closed_port != f->own.closed_port)
-		evidence_find(v, EVIDENCE_CLOSED_PORT, evidence_is_due(f, v, due_ms));
+		evidence_find(v, EVIDENCE_CLOSED_PORT, f->start, evidence_is_due(f, v, due_ms));
 }
 
 /* Does an old replica accept what @port refuses?  UDP need not reply. */
@@ -244,8 +256,8 @@ static void evidence_check_published_ports(const struct evidence_facts *f, struc
 		if (!evidence_has_closed(f, f->own.ports[i]))
 			continue;
 		v->port = f->own.ports[i];
-		evidence_find(v, EVIDENCE_REFUSING_PORT,
-			      evidence_is_due(f, v, f->since_ms + f->timeout_ms + WINDOW_MS));
+		evidence_find(v, EVIDENCE_REFUSING_PORT, f->start,
+			      evidence_is_due(f, v, evidence_deadline_ms(f, f->start) + WINDOW_MS));
 		return;
 	}
 }
@@ -257,7 +269,7 @@ static void evidence_check_published_ports(const struct evidence_facts *f, struc
 static bool evidence_check_most(const struct evidence_facts *f, struct evidence *v,
 				enum evidence_fault fault, struct share own, struct share old)
 {
-	int64_t warm_ms = f->since_ms + f->warm_up_ms;
+	int64_t warm_ms = evidence_deadline_ms(f, JACO_DEADLINE_WARM_UP);
 	bool is_proven;
 
 	if (!jaco_traffic_is_most(own.part, own.all) || old.all < FAILURES_MIN ||
@@ -266,7 +278,7 @@ static bool evidence_check_most(const struct evidence_facts *f, struct evidence 
 	is_proven = evidence_is_due(f, v, warm_ms) && jaco_traffic_is_fault(own.part, own.all) &&
 		    evidence_is_significant(own, old);
 	if (is_proven || !evidence_is_due(f, v, warm_ms + DOUBT_MS))
-		evidence_find(v, fault, is_proven);
+		evidence_find(v, fault, JACO_DEADLINE_WARM_UP, is_proven);
 	return true;
 }
 

@@ -19,7 +19,9 @@ enum evidence_fault {
 struct evidence_facts {
 	int64_t now_ms;
 	int64_t since_ms; /* when the replica became healthy */
-	int64_t monitor_ms, timeout_ms, warm_up_ms;
+	int64_t monitor_ms;
+	struct jaco_deadline_timeout timeout;
+	enum jaco_deadline_symptom start; /* limits faults that a program has while it starts */
 	int64_t dependencies_ms; /* since when all that it needs is up; INT64_MAX: it is not */
 	bool may_be_migrating;   /* it has files, and data has changed or could not be inspected */
 	bool is_backend;    /* @own is about the services in front of it */
@@ -34,6 +36,7 @@ struct evidence_facts {
 
 struct evidence {
 	enum evidence_fault fault;
+	enum jaco_deadline_symptom symptom; /* whose deadline proves it; NONE: requests do */
 	bool is_proven;           /* else the fault is only suspected, and the rollout waits */
 	struct world_port port;   /* of EVIDENCE_REFUSING_PORT */
 	unsigned slow_ms, old_ms; /* of EVIDENCE_SLOW: most responses take longer, and took less */

@@ -130,10 +130,9 @@ static void facts_add_container(const struct plan_pass *pass, const struct world
 				const struct world_observed *seen, struct verdict_facts *facts)
 {
 	bool is_down = seen->state == JACO_REPLICA_DEGRADED || seen->state == JACO_REPLICA_FAILED;
-	int64_t erring_ms = serving_limit_erring_ms(pass, replica, seen);
 
 	facts->started_ms = JACO_MAX(facts->started_ms, seen->since_ms);
-	facts->timeout_ms = serving_limit_ms(pass, seen);
+	facts->symptom = serving_find_symptom(pass, replica, seen);
 	facts->has_relapsed = (facts->stage != VERDICT_START || replica->is_compared) &&
 			      (is_down || seen->state == JACO_REPLICA_STARTING) &&
 			      !jaco_str_eq(seen->code, JACO_REPLICA_LEFT_STOPPED) &&
@@ -144,8 +143,9 @@ static void facts_add_container(const struct plan_pass *pass, const struct world
 	if (seen->failures || seen->is_crashing || seen->requests.is_failing || facts->has_relapsed)
 		facts->cause = cause_find(pass, false);
 	/* The errors may be those of a database that is down, or has been. */
-	if (erring_ms && cause_find(pass, false).excuses_ms <= facts->started_ms)
-		facts->timeout_ms = JACO_MIN(facts->timeout_ms, erring_ms);
+	if (facts->symptom == JACO_DEADLINE_ERRING &&
+	    cause_find(pass, false).excuses_ms > facts->started_ms)
+		facts->symptom = JACO_DEADLINE_START;
 }
 
 static struct verdict_facts facts_gather(const struct plan_pass *pass,
@@ -158,33 +158,62 @@ static struct verdict_facts facts_gather(const struct plan_pass *pass,
 				      .state = facts_read_state(pass, replica, seen),
 				      .now_ms = pass->world->now_ms,
 				      .placed_ms = facts_find_start_ms(pass, replica),
-				      .patience_ms = service->patience_ms,
-				      .timeout_ms = service->timeout_ms,
-				      .is_patient = service->timeout_ms == service->patience_ms ||
-						    !pass->has_rollout ||
-						    !pass->rollout.from_revision};
+				      .timeout = service->timeout,
+				      .symptom = JACO_DEADLINE_START,
+				      .is_final =
+					      !pass->has_rollout || !pass->rollout.from_revision};
 
 	facts.started_ms = facts.placed_ms;
 	if (seen)
 		facts_add_container(pass, replica, seen, &facts);
 	if (stage != VERDICT_START || replica->phase == WORLD_STARTING)
-		facts.requests = serving_compare(pass, replica);
+		facts.requests = serving_judge(pass, replica);
 	return facts;
 }
 
-enum verdict_finding facts_judge(const struct plan_pass *pass, const struct world_replica *replica,
+/* Every container is absent and then starts, so these two are no news until they are late. */
+static enum verdict_finding facts_conclude(struct plan_pass *pass,
+					   const struct verdict_facts *facts)
+{
+	struct verdict verdict = verdict_judge(facts);
+	bool is_routine =
+		verdict.finding == VERDICT_OPEN &&
+		(verdict.symptom == JACO_DEADLINE_ABSENT || verdict.symptom == JACO_DEADLINE_START);
+
+	if (verdict.wake_ms)
+		plan_wake(pass->plan, verdict.wake_ms);
+	if (!is_routine && (!pass->symptom || verdict.finding == VERDICT_BAD))
+		pass->symptom = verdict.symptom;
+	return verdict.finding;
+}
+
+enum verdict_finding facts_judge(struct plan_pass *pass, const struct world_replica *replica,
 				 enum verdict_stage stage)
 {
 	struct verdict_facts facts;
-	struct verdict verdict;
 
 	if (replica->failure)
 		return VERDICT_BAD;
 	facts = facts_gather(pass, replica, stage);
-	verdict = verdict_judge(&facts);
-	if (verdict.wake_ms)
-		plan_wake(pass->plan, verdict.wake_ms);
-	return verdict.finding;
+	return facts_conclude(pass, &facts);
+}
+
+/* The container may be older than the route, and its own deadline long over. */
+enum verdict_finding facts_judge_port(struct plan_pass *pass, const struct world_replica *replica)
+{
+	const struct world_observed *seen = world_seen(pass->world, replica);
+	struct verdict_facts facts = {.state = VERDICT_STARTING,
+				      .now_ms = pass->world->now_ms,
+				      .started_ms = seen->since_ms,
+				      .timeout = pass->service->timeout,
+				      .symptom = serving_find_symptom(pass, replica, seen)};
+
+	if (facts.started_ms + jaco_deadline_ms(facts.symptom, facts.timeout) <
+	    pass->rollout.started_ms + jaco_deadline_ms(JACO_DEADLINE_KEPT_PORT, facts.timeout)) {
+		facts.started_ms = pass->rollout.started_ms;
+		facts.symptom = JACO_DEADLINE_KEPT_PORT;
+	}
+	return facts_conclude(pass, &facts);
 }
 
 bool facts_is_troubled(const struct plan_pass *pass, const struct world_replica *replica,
@@ -237,7 +266,7 @@ static void facts_add_old(const struct plan_pass *pass, const struct world_repli
 static bool facts_has_wrong_port(const struct plan_pass *pass, const struct world_replica *replica,
 				 const struct world_observed *seen)
 {
-	bool is_at_fault = seen->is_stray || serving_limit_erring_ms(pass, replica, seen);
+	bool is_at_fault = seen->is_stray || serving_is_at_fault(pass, replica, seen);
 
 	if (content_is_new(replica, seen))
 		return is_at_fault && !migration_is_unseen(pass, pass->service);

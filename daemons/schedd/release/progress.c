@@ -79,3 +79,16 @@ void progress_hold(struct plan_pass *pass, const char *why)
 	op->audit.service = pass->name;
 	op->audit.replica = op->audit.host = "-";
 }
+
+/* A rollout that has stopped keeps the symptom of its failure, which may have awaited a look. */
+void progress_note_symptom(struct plan_pass *pass, bool was_active)
+{
+	bool has_failed = pass_is_stopped(pass);
+
+	for (size_t i = 0; i < pass->n_work; i++)
+		has_failed |= pass->work[i].failure != NULL;
+	if (!was_active || (has_failed && !pass->symptom))
+		return;
+	pass->rollout.symptom = pass->symptom;
+	pass->rollout.deadline_ms = jaco_deadline_ms(pass->symptom, pass->service->timeout);
+}

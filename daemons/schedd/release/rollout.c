@@ -443,9 +443,11 @@ static void rollout_complete(struct plan_pass *pass)
 void rollout_pass(struct plan_pass *pass)
 {
 	struct progress progress;
+	bool was_active;
 
 	rollout_end_overdue(pass);
 	supersede(pass);
+	was_active = progress_is_active(pass);
 	migration_note(pass);
 	cause_note(pass);
 	for (size_t i = 0; i < pass->n_work; i++) {
@@ -472,6 +474,7 @@ void rollout_pass(struct plan_pass *pass)
 	else if (!is_any_to_come(pass))
 		end_trials(pass, "no other replica can be updated yet");
 	routes_pass(pass);
+	progress_note_symptom(pass, was_active);
 	trial_pass(pass);
 	ask_rollback(pass);
 }

@@ -13,8 +13,6 @@
 #include "libjaco/model/ids.h"
 
 #define UNTRIED_MS 10000 /* for the first result */
-#define KEPT_MS    15000 /* for a port of a container that has been healthy all along */
-#define ABSENT_MS  45000 /* for a service that has no container to try */
 
 enum routes_answer { ROUTES_OPEN, ROUTES_UNKNOWN, ROUTES_CLOSED };
 
@@ -162,7 +160,7 @@ bool routes_keep_removed(const struct plan_pass *pass)
 /* --- the rollout --- */
 
 /* Why the first container of @replica has not become healthy in time; NULL: it has, or may. */
-static const char *routes_find_bad_start(const struct plan_pass *pass,
+static const char *routes_find_bad_start(struct plan_pass *pass,
 					 const struct world_replica *replica)
 {
 	const struct world_observed *seen = world_seen(pass->world, replica);
@@ -175,11 +173,12 @@ static const char *routes_find_bad_start(const struct plan_pass *pass,
 }
 
 /* Why a route cannot come to @replica, which has no node or was down before; or NULL. */
-static const char *routes_find_absence(const struct plan_pass *pass,
-				       const struct world_replica *replica)
+static const char *routes_find_absence(struct plan_pass *pass, const struct world_replica *replica)
 {
+	int64_t absent_ms = jaco_deadline_ms(JACO_DEADLINE_ABSENT, pass->service->timeout);
+
 	if (!routes_has_predecessor(pass) ||
-	    !plan_is_due(pass->plan, pass->world, pass->rollout.started_ms + ABSENT_MS))
+	    !plan_is_due(pass->plan, pass->world, pass->rollout.started_ms + absent_ms))
 		return NULL;
 	for (size_t i = 0; i < pass->n_work; i++)
 		if (routes_find_healthy(pass, &pass->work[i]))
@@ -192,22 +191,13 @@ static const char *routes_find_absence(const struct plan_pass *pass,
 					   replica->message);
 }
 
-/* Why the settled @replica will not serve the routes; NULL: it does, or still may. */
-static const char *routes_find_failure(const struct plan_pass *pass,
-				       const struct world_replica *replica)
+/* Why the healthy container @seen of @replica will not serve the routes; NULL: it does, or may. */
+static const char *routes_find_closed_port(struct plan_pass *pass,
+					   const struct world_replica *replica,
+					   const struct world_observed *seen)
 {
-	const struct world_observed *seen = routes_find_healthy(pass, replica);
-	int64_t limit_ms;
-
-	if (!seen)
-		return replica->now.generation && replica->now.placed_ms >= pass->rollout.started_ms
-			       ? routes_find_bad_start(pass, replica)
-			       : routes_find_absence(pass, replica);
-	if (routes_ask(pass, seen) != ROUTES_CLOSED)
-		return NULL;
-	limit_ms = serving_limit_ms(pass, seen);
-	if (!plan_is_due(pass->plan, pass->world,
-			 JACO_MAX(seen->since_ms + limit_ms, pass->rollout.started_ms + KEPT_MS)))
+	if (routes_ask(pass, seen) != ROUTES_CLOSED ||
+	    facts_judge_port(pass, replica) != VERDICT_BAD)
 		return NULL;
 	return jaco_arena_printf(pass->plan->arena, "%s on %s: %s", replica->id, replica->now.host,
 				 serving_describe_closed(seen, pass->plan->arena));
@@ -220,13 +210,21 @@ static void routes_judge(struct plan_pass *pass)
 		const struct world_replica *replica = &pass->work[i];
 		bool is_settled =
 			replica->phase == WORLD_SETTLED && pass_is_current(pass, &replica->now);
+		const struct world_observed *seen;
 		enum verdict_action action;
 		const char *reason;
 
 		if (pass->is_dropped[i] || !(is_settled || replica->phase == WORLD_PENDING) ||
 		    replica->failed_revision == pass->service->revision)
 			continue;
-		reason = routes_find_failure(pass, replica);
+		seen = routes_find_healthy(pass, replica);
+		if (seen)
+			reason = routes_find_closed_port(pass, replica, seen);
+		else if (replica->now.generation &&
+			 replica->now.placed_ms >= pass->rollout.started_ms)
+			reason = routes_find_bad_start(pass, replica);
+		else
+			reason = routes_find_absence(pass, replica);
 		action = reason ? facts_decide(pass, NULL, pass->rollout.from_revision)
 				: VERDICT_LOOK;
 		if (action != VERDICT_LOOK)

@@ -13,9 +13,9 @@
 #include "daemons/schedd/pass.h"
 #include "daemons/schedd/place/data.h"
 #include "daemons/schedd/release/evidence.h"
+#include "libjaco/base/str.h"
 
 #define NOTED_MS           60000 /* a doubt that lasts longer is reported */
-#define WRONG_PORT_MS      45000
 #define CHECK_WAIT_MS      5000
 #define ANY_ERROR          INT64_MIN
 #define AWAITED_MIN        3  /* requests of the old replicas that promise one for a new replica */
@@ -81,33 +81,60 @@ static struct world_requests serving_sum_old(const struct plan_pass *pass, unsig
 	return sum;
 }
 
-/* Without a check, a container counts as healthy before its program has opened any port. */
-int64_t serving_limit_ms(const struct plan_pass *pass, const struct world_observed *seen)
+/* The loopback address on which @seen has the port that the ingress finds closed; or NULL. */
+static const char *serving_find_loopback(const struct world_observed *seen)
 {
-	const struct world_service *service = pass->service;
-	bool is_timeout_written = service->timeout_ms == service->patience_ms;
-	bool has_started = !seen->has_no_check || seen->listener;
+	char end[16];
+
+	(void)jaco_str_format(end, sizeof(end), ":%u", seen->requests.closed_port);
+	for (size_t i = 0; i < seen->n_listeners; i++)
+		if (jaco_str_ends(seen->listeners[i], end) &&
+		    (jaco_str_starts(seen->listeners[i], "127.") ||
+		     jaco_str_starts(seen->listeners[i], "[::1]")))
+			return seen->listeners[i];
+	return NULL;
+}
+
+/* Without a check, a container counts as healthy before its program has opened any port. */
+static bool serving_has_started(const struct world_observed *seen)
+{
+	return !seen->has_no_check || seen->n_listeners > 0;
+}
+
+/* Does it listen elsewhere than its predecessor did, or than a changed route expects? */
+static bool serving_has_wrong_port(const struct world_service *service,
+				   const struct world_observed *seen)
+{
 	bool is_wrong = seen->is_stray && !service->is_job &&
 			(seen->listens_elsewhere || seen->requests.closed_port);
 
 	for (size_t i = 0; i < service->n_routes; i++)
-		is_wrong |= seen->listens_elsewhere ||
+		is_wrong |= seen->listens_elsewhere || seen->is_loopback_only ||
 			    (seen->is_unhealthy && service->is_stateful) ||
-			    (has_started && seen->requests.closed_port == service->routes[i].port);
-	return is_wrong && !service->is_undo && !is_timeout_written
-		       ? JACO_MIN(service->timeout_ms, WRONG_PORT_MS)
-		       : service->timeout_ms;
+			    (serving_has_started(seen) &&
+			     seen->requests.closed_port == service->routes[i].port);
+	return is_wrong;
 }
 
-int64_t serving_limit_erring_ms(const struct plan_pass *pass, const struct world_replica *replica,
-				const struct world_observed *seen)
+/* Restarts, moves, rollbacks and first containers have nothing better to return to. */
+bool serving_is_at_fault(const struct plan_pass *pass, const struct world_replica *replica,
+			 const struct world_observed *seen)
 {
-	const struct world_service *service = pass->service;
+	return (seen->is_erring || (seen->is_loopback_only && !pass->service->is_job)) &&
+	       serving_is_new_release(pass, replica) &&
+	       !migration_is_rollback(pass->service, replica);
+}
 
-	if (!seen->is_erring || service->timeout_ms == service->patience_ms ||
-	    !serving_is_new_release(pass, replica) || migration_is_rollback(service, replica))
-		return 0;
-	return JACO_MIN(service->timeout_ms, WRONG_PORT_MS);
+enum jaco_deadline_symptom serving_find_symptom(const struct plan_pass *pass,
+						const struct world_replica *replica,
+						const struct world_observed *seen)
+{
+	if (!pass->service->is_undo &&
+	    (serving_has_wrong_port(pass->service, seen) || serving_find_loopback(seen)))
+		return JACO_DEADLINE_UNREACHABLE;
+	if (!serving_is_at_fault(pass, replica, seen))
+		return JACO_DEADLINE_START;
+	return seen->is_erring ? JACO_DEADLINE_ERRING : JACO_DEADLINE_UNREACHABLE;
 }
 
 static void serving_add_dependent(struct world_requests its, int64_t since_ms,
@@ -204,18 +231,6 @@ static void serving_gather_progress(const struct plan_pass *pass,
 	}
 }
 
-/* A program that has opened the port of its route on 127.0.0.1 is no longer starting.  One with
- * data may be: database images initialize it that way. */
-static int64_t serving_start_ms(const struct plan_pass *pass, const struct world_observed *seen)
-{
-	bool is_local = seen->requests.closed_port && seen->listener &&
-			strcmp(seen->listener, jaco_arena_printf(pass->plan->arena, "127.0.0.1:%u",
-								 seen->requests.closed_port)) == 0;
-
-	return is_local && !migration_has_files(pass->service, NULL) ? pass->service->patience_ms
-								     : serving_limit_ms(pass, seen);
-}
-
 static struct evidence_facts serving_gather(const struct plan_pass *pass,
 					    const struct world_replica *replica,
 					    const struct world_observed *seen)
@@ -223,8 +238,8 @@ static struct evidence_facts serving_gather(const struct plan_pass *pass,
 	struct evidence_facts facts = {.now_ms = pass->world->now_ms,
 				       .since_ms = serving_since(replica, seen),
 				       .monitor_ms = evidence_monitor_ms(pass->service, seen),
-				       .timeout_ms = serving_start_ms(pass, seen),
-				       .warm_up_ms = pass->service->patience_ms,
+				       .timeout = pass->service->timeout,
+				       .start = serving_find_symptom(pass, replica, seen),
 				       .own = seen->requests,
 				       .baseline = pass->rollout.baseline};
 
@@ -242,10 +257,10 @@ static struct evidence_facts serving_gather(const struct plan_pass *pass,
 		facts.is_of_proxy = facts.own.status == 502 || facts.own.status == 504;
 		if (facts.is_of_proxy && pass->service->is_one_shot) /* no remembered address */
 			facts.own = (struct world_requests){.ok = 0};
-		if (is_crossing || (facts.is_of_proxy && !seen->has_no_check))
-			facts.timeout_ms = facts.warm_up_ms;
-		else if (facts.is_of_proxy) /* it may not be listening yet */
-			facts.timeout_ms = JACO_MIN(facts.timeout_ms, 3 * facts.warm_up_ms);
+		if (is_crossing || (facts.is_of_proxy && serving_has_started(seen)))
+			facts.start = JACO_DEADLINE_WARM_UP;
+		else if (facts.is_of_proxy && facts.start == JACO_DEADLINE_START)
+			facts.start = JACO_DEADLINE_UNCHECKED;
 		facts.is_backend = true;
 		facts.own.span_ms =
 			JACO_MIN(facts.own.span_ms, facts.own.last_failed_ms - facts.since_ms);
@@ -280,14 +295,20 @@ static struct evidence serving_get_evidence(const struct plan_pass *pass,
 	return evidence;
 }
 
-enum verdict_finding serving_compare(const struct plan_pass *pass,
-				     const struct world_replica *replica)
+struct verdict serving_judge(const struct plan_pass *pass, const struct world_replica *replica)
 {
 	struct evidence evidence = serving_get_evidence(pass, replica);
 
-	return evidence.fault == EVIDENCE_NONE ? VERDICT_GOOD
-	       : evidence.is_proven            ? VERDICT_BAD
-					       : VERDICT_DOUBTED;
+	if (evidence.fault == EVIDENCE_NONE)
+		return (struct verdict){VERDICT_GOOD};
+	return (struct verdict){evidence.is_proven ? VERDICT_BAD : VERDICT_DOUBTED, 0,
+				evidence.symptom};
+}
+
+enum verdict_finding serving_compare(const struct plan_pass *pass,
+				     const struct world_replica *replica)
+{
+	return serving_judge(pass, replica).finding;
 }
 
 bool serving_needs_old(const struct plan_pass *pass, const struct world_replica *replica)
@@ -346,10 +367,13 @@ static const char *serving_describe_failures(const struct evidence_facts *facts,
 
 const char *serving_describe_closed(const struct world_observed *seen, struct jaco_arena *arena)
 {
-	return jaco_arena_printf(arena, "the ingress cannot connect to port %u%s%s",
-				 seen->requests.closed_port,
-				 seen->listener ? "; the program listens on " : "",
-				 seen->listener ? seen->listener : "");
+	const char *listener = serving_find_loopback(seen);
+
+	if (!listener && seen->n_listeners > 0)
+		listener = seen->listeners[0];
+	return jaco_arena_printf(
+		arena, "the ingress cannot connect to port %u%s%s", seen->requests.closed_port,
+		listener ? "; the program listens on " : "", listener ? listener : "");
 }
 
 const char *serving_describe(const struct plan_pass *pass, const struct world_replica *replica)

@@ -67,7 +67,7 @@ static const char *trial_describe(const struct plan_pass *pass, const struct wor
 }
 
 /* A replica that keeps crashing by the fault of its release; or NULL. */
-static const struct world_replica *trial_find_witness(const struct plan_pass *pass)
+static const struct world_replica *trial_find_witness(struct plan_pass *pass)
 {
 	for (size_t i = 0; i < pass->n_work; i++)
 		if (pass->work[i].phase == WORLD_SETTLED &&

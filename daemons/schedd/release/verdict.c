@@ -5,12 +5,15 @@
 #include "libjaco/base/auto.h"
 
 #define RETRY_MS 120000 /* more than the longest pause between two starts */
-#define LACK_MS 2000 /* for a node to look again at what it has lacked */
+#define RULE_4_MS 6000   /* the rest is for a look and for the old start */
 
-static struct verdict verdict_by(const struct verdict_facts *facts, int64_t due_ms)
+static struct verdict verdict_by(const struct verdict_facts *facts, int64_t from_ms,
+				 enum jaco_deadline_symptom symptom)
 {
-	return facts->now_ms >= due_ms ? (struct verdict){VERDICT_BAD}
-				       : (struct verdict){VERDICT_OPEN, due_ms};
+	int64_t due_ms = from_ms + jaco_deadline_ms(symptom, facts->timeout);
+
+	return facts->now_ms >= due_ms ? (struct verdict){VERDICT_BAD, 0, symptom}
+				       : (struct verdict){VERDICT_OPEN, due_ms, symptom};
 }
 
 /* Rule 2.  A container that runs again may have failed at any time since. */
@@ -20,17 +23,22 @@ static bool verdict_is_excused(const struct verdict_facts *facts)
 }
 
 /* Rule 4.  A program may exit a few times while what it needs is starting.  What is only guessed to
- * be needed gets no more than the patience. */
+ * be needed excuses it for a limited time. */
 static struct verdict verdict_judge_exits(const struct verdict_facts *facts)
 {
+	bool is_excused = verdict_is_excused(facts);
+
 	if (facts->cause.is_known)
 		return (struct verdict){VERDICT_OPEN};
-	if (verdict_is_excused(facts) &&
-	    facts->cause.excuses_ms != INT64_MAX) /* until its next try */
-		return verdict_by(facts, facts->cause.excuses_ms + RETRY_MS);
-	return verdict_by(facts, facts->placed_ms + (facts->is_patient || verdict_is_excused(facts)
-							     ? facts->patience_ms
-							     : VERDICT_EXIT_MS));
+	if (is_excused && facts->cause.excuses_ms != INT64_MAX) { /* until its next try */
+		int64_t due_ms = facts->cause.excuses_ms + RETRY_MS;
+
+		return facts->now_ms >= due_ms ? (struct verdict){VERDICT_BAD}
+					       : (struct verdict){VERDICT_OPEN, due_ms};
+	}
+	return verdict_by(facts, facts->placed_ms,
+			  is_excused || facts->is_final ? JACO_DEADLINE_EXCUSED_EXITS
+							: JACO_DEADLINE_EXITS);
 }
 
 static struct verdict verdict_judge_start(const struct verdict_facts *facts)
@@ -39,17 +47,17 @@ static struct verdict verdict_judge_start(const struct verdict_facts *facts)
 	case VERDICT_EXCUSED:
 		break;
 	case VERDICT_LACKING:
-		return verdict_by(facts, facts->placed_ms + LACK_MS);
+		return verdict_by(facts, facts->placed_ms, JACO_DEADLINE_LACKS);
 	case VERDICT_ABSENT:
-		return verdict_by(facts, facts->placed_ms + facts->patience_ms);
+		return verdict_by(facts, facts->placed_ms, JACO_DEADLINE_ABSENT);
 	case VERDICT_STARTING:
 		if (facts->cause.is_known)
 			break;
-		return verdict_by(facts, facts->started_ms + facts->timeout_ms);
+		return verdict_by(facts, facts->started_ms, facts->symptom);
 	case VERDICT_EXITING:
 		return verdict_judge_exits(facts);
 	case VERDICT_HEALTHY:
-		return (struct verdict){facts->requests};
+		return facts->requests;
 	case VERDICT_FAILED:
 		return (struct verdict){VERDICT_BAD};
 	}
@@ -69,20 +77,19 @@ static bool verdict_counts_relapse(const struct verdict_facts *facts)
 
 struct verdict verdict_judge(const struct verdict_facts *facts)
 {
-	struct verdict verdict = {facts->requests};
+	struct verdict verdict = facts->requests;
 
 	if (verdict_counts_relapse(facts))
-		verdict.finding = VERDICT_BAD;
+		verdict = (struct verdict){VERDICT_BAD};
 	else if (facts->stage == VERDICT_START)
 		verdict = verdict_judge_start(facts);
 	JACO_ASSERT(verdict.finding != VERDICT_BAD || !facts->cause.is_known ||
-		    facts->requests == VERDICT_BAD ||
+		    facts->requests.finding == VERDICT_BAD ||
 		    (facts->stage == VERDICT_START && facts->state != VERDICT_STARTING &&
 		     facts->state != VERDICT_EXITING)); /* rule 2 */
 	JACO_ASSERT(facts->stage != VERDICT_START || facts->state != VERDICT_EXITING ||
-		    facts->cause.excuses_ms || facts->is_patient ||
-		    verdict.finding == VERDICT_BAD ||
-		    verdict.wake_ms <= facts->placed_ms + VERDICT_EXIT_MS); /* rule 4 */
+		    facts->cause.excuses_ms || facts->is_final || verdict.finding == VERDICT_BAD ||
+		    verdict.wake_ms <= facts->placed_ms + RULE_4_MS); /* rule 4 */
 	return verdict;
 }
 

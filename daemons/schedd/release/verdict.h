@@ -15,7 +15,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#define VERDICT_EXIT_MS INT64_C(6000) /* of rule 4; the rest is for a look and for the old start */
+#include "libjaco/rules/deadline.h"
 
 enum verdict_stage {
 	VERDICT_START, /* it has to become healthy */
@@ -41,6 +41,12 @@ enum verdict_finding {
 	VERDICT_BAD,
 };
 
+struct verdict {
+	enum verdict_finding finding;
+	int64_t wake_ms;                    /* when time alone may change it; 0: never */
+	enum jaco_deadline_symptom symptom; /* whose deadline runs, or has passed */
+};
+
 /* About the services that the release may need. */
 struct verdict_cause {
 	int64_t up_ms;      /* since when all have been up; INT64_MAX: one is down */
@@ -53,19 +59,15 @@ struct verdict_facts {
 	enum verdict_state state;
 	int64_t now_ms;
 	int64_t placed_ms, started_ms; /* from when its time counts: to start, and to be healthy */
-	int64_t patience_ms, timeout_ms; /* for those two */
-	bool is_patient;   /* the user wrote the timeout, or there is nothing to return to */
+	struct jaco_deadline_timeout timeout;
+	enum jaco_deadline_symptom symptom; /* of VERDICT_STARTING */
+	bool is_final;                      /* there is no release to return to */
 	bool has_relapsed; /* it was healthy, and has ended or fails its check */
 	bool is_own_fault; /* and not because its engine or its machine restarted */
 	bool is_crashing;  /* again and again */
 	int64_t down_ms;   /* since when it waits for a restart; 0: it runs */
 	struct verdict_cause cause;
-	enum verdict_finding requests; /* evidence.h, which allows for the cause itself */
-};
-
-struct verdict {
-	enum verdict_finding finding;
-	int64_t wake_ms; /* when time alone may change it; 0: never */
+	struct verdict requests; /* evidence.h, which allows for the cause itself */
 };
 
 struct verdict verdict_judge(const struct verdict_facts *facts);

@@ -23,7 +23,7 @@ static void take_policy(struct world_service *out, const struct wire_service *se
 
 	out->is_stop_first = service->stateful || service->host_ports.n > 0;
 	out->parallel = 1;
-	out->timeout_ms = out->patience_ms = 60000;
+	out->timeout.ms = jaco_records_timeout_ms(service, &out->timeout.is_written);
 	out->drain_ms = 10000;
 	out->monitor_ms = 5000;
 	if (!policy)
@@ -31,8 +31,6 @@ static void take_policy(struct world_service *out, const struct wire_service *se
 	out->is_stop_first =
 		policy->order == JACO_ORDER_STOP_FIRST || (service->single && !service->shares);
 	out->parallel = JACO_MAX(policy->parallel, 1u);
-	out->timeout_ms = policy->timeout_ms;
-	out->patience_ms = policy->patience_ms ? policy->patience_ms : policy->timeout_ms;
 	out->drain_ms = policy->drain_ms;
 	out->drain_is_written = policy->drain_written;
 	out->monitor_ms = policy->monitor_ms;
@@ -308,6 +306,8 @@ struct world_rollout record_rollout(const struct wire_rollout *rollout, uint64_t
 			     rollout->old_closed},
 		.needs = rollout->needs,
 		.trial = {rollout->trial, record_ms(rollout->trial_began), rollout->troubled},
+		.symptom = jaco_deadline_parse(rollout->symptom),
+		.deadline_ms = record_ms(rollout->deadline_ms),
 		.mod = mod,
 	};
 }
@@ -358,6 +358,9 @@ static struct world_look record_look(const struct wire_data_look *look)
 struct world_observed record_observed(const struct wire_obs_replica *replica,
 				      const struct wire_obs_gen *gen)
 {
+	enum jaco_faults_id fault =
+		gen->fault ? jaco_faults_find(gen->fault->code) : JACO_FAULTS_NONE;
+
 	return (struct world_observed){
 		.id = replica->id,
 		.host = replica->host,
@@ -378,17 +381,16 @@ struct world_observed record_observed(const struct wire_obs_replica *replica,
 		.is_crashing = jaco_records_is_crashing(gen),
 		.is_gone = gen->gone,
 		.lacks_container = !gen->container_id,
-		.listens_elsewhere =
-			gen->fault && jaco_faults_find(gen->fault->code) == JACO_FAULTS_WRONG_PORT,
+		.listens_elsewhere = fault == JACO_FAULTS_WRONG_PORT,
+		.is_loopback_only = fault == JACO_FAULTS_LOOPBACK_ONLY,
 		.is_stray = gen->stray,
 		.is_unhealthy = gen->unhealthy,
 		.is_erring = gen->erring,
 		.has_no_check = gen->unchecked,
 		.look = record_look(gen->look),
 		.errors = gen->diagnosis ? gen->diagnosis->errors : NULL,
-		.listener = gen->diagnosis && gen->diagnosis->listeners.n
-				    ? gen->diagnosis->listeners.v[0]
-				    : NULL,
+		.listeners = gen->diagnosis ? gen->diagnosis->listeners.v : NULL,
+		.n_listeners = gen->diagnosis ? gen->diagnosis->listeners.n : 0,
 	};
 }
 
@@ -609,6 +611,8 @@ struct wire_rollout record_from_rollout(const struct world_rollout *rollout, int
 		.trial = rollout->trial.release,
 		.trial_began = (uint64_t)rollout->trial.began_ms,
 		.troubled = rollout->trial.is_troubled,
+		.symptom = jaco_deadline_name(rollout->symptom),
+		.deadline_ms = (uint64_t)rollout->deadline_ms,
 		.needs = rollout->needs,
 	};
 }

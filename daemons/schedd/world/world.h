@@ -14,6 +14,7 @@
 #include "libjaco/base/err.h"
 #include "libjaco/base/limits.h"
 #include "libjaco/model/enums.h"
+#include "libjaco/rules/deadline.h"
 
 /* Where a desired replica stands; stored in its record.  Transitions: replace.c. */
 enum world_phase {
@@ -140,8 +141,8 @@ struct world_service {
 	/* rollout */
 	bool is_stop_first;
 	unsigned parallel; /* > 0 */
-	int64_t timeout_ms, drain_ms, monitor_ms, delay_ms;
-	int64_t patience_ms;   /* in place of timeout_ms, for a container that does not run */
+	struct jaco_deadline_timeout timeout;
+	int64_t drain_ms, monitor_ms, delay_ms;
 	bool drain_is_written; /* connections to published ports have it, too */
 	enum jaco_on_failure on_failure;
 	bool is_on_failure_written, is_monitor_default;
@@ -290,7 +291,9 @@ struct world_observed {
 	bool is_erring;      /* its program keeps answering its first HTTP check with errors */
 	bool listens_elsewhere; /* than at the port of its check */
 	bool is_stray;          /* it listens elsewhere than its predecessor did */
-	const char *listener; /* an address that it listens on, if it fails; NULL: unknown */
+	bool is_loopback_only;  /* the port of its check is open only inside the container */
+	const char *const *listeners; /* its addresses, if it fails */
+	size_t n_listeners;
 	const char *errors;   /* its last error lines, if it fails; NULL: none */
 	struct world_requests requests;
 	struct world_look look;
@@ -370,6 +373,8 @@ struct world_rollout {
 	uint64_t epoch; /* of the data that its new containers get */
 	struct world_baseline baseline;
 	struct world_trial trial;
+	enum jaco_deadline_symptom symptom; /* of a new container, now or when it failed */
+	int64_t deadline_ms;                /* how long that may last */
 	uint64_t mod;
 };
 

@@ -339,7 +339,7 @@ struct jaco_rollout {
 	int64_t delay_ms;         /* 0 */
 	double max_failure_ratio; /* 0 */
 	enum jaco_on_failure on_failure;
-	bool on_failure_is_written, monitor_is_written;
+	bool on_failure_is_written, monitor_is_written, timeout_is_written;
 };
 
 /* A key that needs a token with allows_privileged. */

@@ -460,7 +460,7 @@ static int64_t requests_patience_ms(const struct faults *faults,
 				    const struct wire_replica_row *row)
 {
 	const struct wire_service *service = jaco_records_service(faults->deployment, one->service);
-	int64_t timeout_ms = jaco_report_patience(service);
+	int64_t timeout_ms = jaco_report_deadline_ms(service, JACO_DEADLINE_WARM_UP);
 
 	if (!one->unreachable) {
 		struct jaco_requests_replica seen =

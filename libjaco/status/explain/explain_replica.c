@@ -219,7 +219,8 @@ static bool chain_never_listens(const struct chain *chain, const struct wire_rep
 	       !(rollout && rollout->state == JACO_ROLLOUT_IN_PROGRESS) &&
 	       !(is_elsewhere && chain_may_be_restarting(chain, row)) &&
 	       jaco_time_wall_ms() - (int64_t)row->since >
-		       (is_elsewhere ? WRONG_PORT_MS : 2 * jaco_report_patience(service));
+		       (is_elsewhere ? WRONG_PORT_MS
+				     : 2 * jaco_report_deadline_ms(service, JACO_DEADLINE_WARM_UP));
 }
 
 /* A shutdown stops the containers that have stayed, and they start again after it. */

@@ -340,11 +340,13 @@ const char *jaco_report_state(const struct wire_replica_row *row, struct jaco_ar
 	return jaco_arena_printf(arena, "%s%s", word, is_starting ? ", not healthy yet" : "");
 }
 
-int64_t jaco_report_patience(const struct wire_service *service)
+int64_t jaco_report_deadline_ms(const struct wire_service *service,
+				enum jaco_deadline_symptom symptom)
 {
-	const struct wire_rollout_policy *policy = service ? service->rollout : NULL;
+	struct jaco_deadline_timeout timeout;
 
-	return !policy ? 60000 : policy->patience_ms ? policy->patience_ms : policy->timeout_ms;
+	timeout.ms = jaco_records_timeout_ms(service, &timeout.is_written);
+	return jaco_deadline_ms(symptom, timeout);
 }
 
 const char *jaco_report_rollback(const struct wire_deployment *deployment, struct jaco_arena *arena)

@@ -6,6 +6,7 @@
 #include "libjaco/base/arena.h"
 #include "libjaco/base/err.h"
 #include "libjaco/daemon/view.h"
+#include "libjaco/rules/deadline.h"
 #include "libjaco/status/conditions/conditions.h"
 #include "libjaco/wire/wire.h"
 
@@ -52,8 +53,9 @@ struct wire_status_report jaco_report_status(const struct jaco_view *view, const
 /* Format the state and its reason: "running, not healthy yet" or "pending: waits for db". */
 const char *jaco_report_state(const struct wire_replica_row *row, struct jaco_arena *arena);
 
-/* How long a replica of @service, which may be NULL, may not serve before that is reported. */
-int64_t jaco_report_patience(const struct wire_service *service);
+/* How long a container of @service, which may be NULL, may show @symptom. */
+int64_t jaco_report_deadline_ms(const struct wire_service *service,
+				enum jaco_deadline_symptom symptom);
 
 /* Has the replica completed, or is it running and healthy? */
 bool jaco_report_is_ready(const struct wire_replica_row *row);

@@ -81,8 +81,7 @@ static void do_service(char *name, char **save)
 						  .platform = "",
 						  .replicas = 1,
 						  .parallel = 1,
-						  .timeout_ms = 60000,
-						  .patience_ms = 60000,
+						  .timeout = {60000, true},
 						  .drain_ms = 10000,
 						  .monitor_ms = 5000};
 		service->previous_revision = 0;
@@ -217,7 +216,10 @@ static void do_listens(char **save)
 {
 	struct world_observed *o = get_observed(save);
 
-	o->listener = jaco_arena_strdup(&scene.store, strtok_r(NULL, " ", save));
+	const char *address = jaco_arena_strdup(&scene.store, strtok_r(NULL, " ", save));
+
+	o->listeners = jaco_arena_memdup(&scene.store, &address, sizeof(address));
+	o->n_listeners = 1;
 }
 
 static void do_gone(char **save)

@@ -127,9 +127,9 @@ static void rollout_option(struct world_service *service, const char *word, cons
 	else if (strcmp(word, "idle") == 0)
 		service->sleep_ms = words_duration(value);
 	else if (strcmp(word, "timeout") == 0)
-		service->timeout_ms = service->patience_ms = words_duration(value);
+		service->timeout = (struct jaco_deadline_timeout){words_duration(value), true};
 	else if (strcmp(word, "start") == 0) /* as by default: only for a running container */
-		service->timeout_ms = words_duration(value);
+		service->timeout = (struct jaco_deadline_timeout){words_duration(value), false};
 	else if (strcmp(word, "restores") == 0)
 		service->restores = words_number(value);
 	else if (strcmp(word, "drain") == 0)

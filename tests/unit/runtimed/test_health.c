@@ -269,7 +269,7 @@ JT_CASE(only_a_written_timeout_ends_the_start_of_a_service_with_data)
 	health_on_probe(&h, &rule, HEALTH_FAILED, "refused", 700000);
 	JT_EQ(h.verdict, HEALTH_UNKNOWN);
 	s.is_stateful = true;
-	s.rollout.patience_ms = s.rollout.timeout_ms;
+	s.rollout.timeout_is_written = true;
 	health_rule_of(&s, false, &rule);
 	health_on_probe(&h, &rule, HEALTH_FAILED, "refused", 700000);
 	JT_EQ(h.verdict, HEALTH_BAD);

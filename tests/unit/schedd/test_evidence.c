@@ -260,8 +260,8 @@ static void tick(struct run *r)
 {
 	struct evidence_facts facts = {.now_ms = r->now_ms,
 				       .since_ms = HEALTHY_MS,
-				       .timeout_ms = 60000,
-				       .warm_up_ms = 60000,
+				       .timeout = {60000, true},
+				       .start = JACO_DEADLINE_START,
 				       .baseline = r->baseline};
 	bool is_first_use = !r->has_used_new && r->new.more.ok + r->new.more.failed > 0;
 	bool is_first_flaw = !r->has_regressed && sample_has_regressed(&r->new.lane);
@@ -359,7 +359,8 @@ JT_CASE(stranger_who_has_the_new_replica_alone_proves_nothing)
 	struct evidence_facts facts = {
 		.now_ms = 100000,
 		.monitor_ms = MONITOR_MS,
-		.timeout_ms = 60000,
+		.timeout = {60000, true},
+		.start = JACO_DEADLINE_START,
 		.own = {.ok = 1,
 			.failed = 50,
 			.is_failing = true,
@@ -380,8 +381,8 @@ JT_CASE(unavailable_release_gets_one_minute_while_an_old_replica_serves)
 	struct evidence_facts facts = {
 		.now_ms = 70000,
 		.monitor_ms = MONITOR_MS,
-		.warm_up_ms = 60000,
-		.timeout_ms = 600000,
+		.timeout = {600000},
+		.start = JACO_DEADLINE_START,
 		.own = {.failed = 50,
 			.is_failing = true,
 			.status = 503,

@@ -15,6 +15,8 @@
 #define DOWN_AT(s) .down_ms = AT(s)
 #define EXITING    .state = VERDICT_EXITING, DOWN_AT(1)
 #define ON_TRIAL   .stage = VERDICT_TRIAL, .is_crashing = true
+#define WRITTEN     .timeout.is_written = true
+#define UNREACHABLE .state = VERDICT_STARTING, .symptom = JACO_DEADLINE_UNREACHABLE
 
 static const struct row {
 	const char *name;
@@ -24,7 +26,12 @@ static const struct row {
 	/* clang-format off */
 	{"first exits", {EXITING, AFTER(3)}, VERDICT_OPEN},
 	{"exits at once", {EXITING, AFTER(6)}, VERDICT_BAD},
-	{"exits, with a written timeout", {EXITING, AFTER(59), .is_patient = true}, VERDICT_OPEN},
+	{"exits, with a written timeout", {EXITING, AFTER(6), WRITTEN}, VERDICT_BAD},
+	{"exits, with nothing to return to", {EXITING, AFTER(59), .is_final = true}, VERDICT_OPEN},
+	{"a written timeout lengthens that", {EXITING, AFTER(599), .is_final = true, WRITTEN}, VERDICT_OPEN},
+	{"may open its port yet", {UNREACHABLE, AFTER(44)}, VERDICT_OPEN},
+	{"cannot be reached", {UNREACHABLE, AFTER(45)}, VERDICT_BAD},
+	{"the same, with a written timeout", {UNREACHABLE, AFTER(599), WRITTEN}, VERDICT_OPEN},
 	{"exits without its database", {EXITING, AFTER(900), NEED_DOWN}, VERDICT_OPEN},
 	{"exits, and some service is down", {EXITING, AFTER(59), GUESS_DOWN}, VERDICT_OPEN},
 	{"a guess excuses it only for a while", {EXITING, AFTER(60), GUESS_DOWN}, VERDICT_BAD},
@@ -37,7 +44,7 @@ static const struct row {
 	{"waits for its node", {.state = VERDICT_EXCUSED, AFTER(900)}, VERDICT_OPEN},
 	{"cannot be created", {.state = VERDICT_ABSENT, AFTER(60)}, VERDICT_BAD},
 	{"healthy", {.state = VERDICT_HEALTHY}, VERDICT_GOOD},
-	{"healthy, but fails requests", {.state = VERDICT_HEALTHY, .requests = VERDICT_BAD}, VERDICT_BAD},
+	{"healthy, but fails requests", {.state = VERDICT_HEALTHY, .requests = {VERDICT_BAD}}, VERDICT_BAD},
 	{"relapse", {VERDICT_WATCH, .has_relapsed = true}, VERDICT_BAD},
 	{"relapse without its database", {VERDICT_WATCH, .has_relapsed = true, NEED_DOWN}, VERDICT_GOOD},
 	{"its machine restarted", {VERDICT_REST, .has_relapsed = true}, VERDICT_GOOD},
@@ -54,8 +61,8 @@ JT_CASE(container_is_judged_by_its_own_faults)
 		struct verdict_facts facts = rows[i].facts;
 
 		facts.placed_ms = facts.started_ms = PLACED;
-		facts.patience_ms = 60000;
-		facts.timeout_ms = 600000;
+		facts.timeout.ms = 600000;
+		facts.symptom = facts.symptom ? facts.symptom : JACO_DEADLINE_START;
 		if (verdict_judge(&facts).finding != rows[i].finding)
 			fail_msg("%s", rows[i].name);
 	}

@@ -183,7 +183,8 @@ static void resolve_rollout(struct compose_service *service, const struct overla
 	}
 	if (overlay && overlay->parallel.is_set)
 		rollout->parallel = (uint32_t)overlay->parallel.value;
-	if (overlay && overlay->timeout_ms.is_set)
+	rollout->timeout_is_written = overlay && overlay->timeout_ms.is_set;
+	if (rollout->timeout_is_written)
 		rollout->timeout_ms = rollout->patience_ms = overlay->timeout_ms.value;
 	rollout->drain_is_written = overlay && overlay->drain_ms.is_set;
 	if (rollout->drain_is_written)
