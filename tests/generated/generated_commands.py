@@ -2,6 +2,7 @@
 """The steps of a history in which the user edits the project or runs a command.  Each takes a Life and dice."""
 from dataclasses import replace
 
+import generated_advice
 import generated_project
 from generated_life import LOSS_S, NODES, SETTLE_S, WAIT
 from generated_project import LATE_CRASHES, NAME, Project, Service
@@ -63,7 +64,7 @@ def check_bad_release(life, service):
 
 @step(5)
 def break_and_correct(life, dice):
-    """The correction is the old files, or a new release."""
+    """The correction is the old files, or a new release.  The advised rollback may come first."""
     good, service = life.project, dice.choice(life.project.active)
     fault = dice.choice(["crash", "crash", *["route"] * 2 * bool(service.domain),
                          *list(LATE_CRASHES) * (service.role == "server")])
@@ -74,7 +75,10 @@ def break_and_correct(life, dice):
             life.wait(LATE_CRASHES[fault] + service.start_s * 2)
     life.settle(SETTLE_S, life.check_outage_is_reported)
     check_bad_release(life, service)
-    life.apply(good.change(service.name, release=service.release + dice.randrange(2)))
+    corrected = good.change(service.name, release=service.release + dice.randrange(2))
+    if dice.random() < 0.5 and not life.cluster.judge:
+        generated_advice.take_back_release(life, dice, good)
+    life.apply(corrected)
 
 
 def restart_after_pause(life, dice):

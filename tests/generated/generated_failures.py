@@ -2,6 +2,7 @@
 """The steps of a history in which something happens to a node.  Each takes a Life and dice.
 
 A node that is away is silent, and the cluster has its default timers.  The other nodes keep their majority."""
+import generated_advice
 from generated_commands import choose_node, list_standbys
 from generated_life import LOSS_S, MANUAL_LOSS_S
 from generated_outage import Failure
@@ -188,7 +189,7 @@ def add_node(life, node):
 
 
 def reinstall(life, dice):
-    """Its data is gone, so the history ends."""
+    """Its data is gone, so the history ends.  Returns the node."""
     node = choose_node(life, dice)
     life.say("# %s loses power" % node)
     allow_takeover(life)
@@ -196,6 +197,16 @@ def reinstall(life, dice):
     add_node(life, node)
     life.settle(LOSS_S, life.check_outage_is_reported)
     life.is_over = True
+    return node
+
+
+def reinstall_and_recover(life, dice):
+    """The advice brings every service back, unless that needs something from the user."""
+    began = life.cluster.now
+    node = reinstall(life, dice)
+    if not life.project.has_local_needs and not life.cluster.judge:
+        allow_takeover(life, is_automatic=False)
+        generated_advice.recover_lost_data(life, node, began)
 
 
 def leave_two(life):
@@ -215,4 +226,4 @@ def join(life, dice):
 
 
 WEIGHTS = {reboot: 2, blip: 4, partition: 2, lose: 5, fail_twice: 3, fill_standby: 2, reboot_as_planned: 3,
-           boot_without_disk: 3, rename_host: 0.3, reinstall: 1}
+           boot_without_disk: 3, rename_host: 0.3, reinstall_and_recover: 1}

@@ -3,7 +3,9 @@
 import collections
 import contextlib
 import random
+from dataclasses import replace
 
+import generated_advice
 import generated_commands
 import generated_data
 import generated_failures
@@ -19,8 +21,10 @@ WEIGHTS = {**generated_commands.WEIGHTS, **generated_failures.WEIGHTS}
 # The chances of the steps that need data.  They are put between the others.
 DATA_STEPS = {generated_data.restore: 0.2, generated_data.share: 0.25, generated_failures.stall_standby: 0.1,
               generated_data.import_archive: 0.15}
-STEPS = {step.__name__: step for step in (*WEIGHTS, *DATA_STEPS, generated_commands.move_tags, generated_failures.join,
-                                          generated_commands.restart_after_pause, fail_meanwhile)}
+ADVISING = "move", "promote", "restore", "import_archive", "lose", "partition"
+STEPS = {step.__name__: step for step in (*WEIGHTS, *DATA_STEPS, generated_commands.move_tags,
+                                          generated_failures.join, generated_commands.restart_after_pause,
+                                          fail_meanwhile, generated_advice.follow_advice)}
 
 
 def generate(seed, data_steps=DATA_STEPS):
@@ -35,11 +39,16 @@ def generate(seed, data_steps=DATA_STEPS):
     for step, chance in data_steps.items():
         if dice.random() < chance and project.parts:
             steps.insert(dice.randint(names[0] == "join", len(steps)), Step(step.__name__, dice.randrange(1000)))
-    return History(project, steps)
+    for i in reversed(range(len(steps))):
+        if data_steps and steps[i].name in ADVISING and dice.random() < 0.4:
+            steps.insert(i + 1, Step("follow_advice", dice.randrange(1000)))
+    return History(replace(project, is_visited=bool(data_steps) and dice.random() < 0.2), steps)
 
 
 def play_steps(life, history):
     life.put_files()
+    if history.project.is_visited:
+        life.set_visitors(True)
     if history.steps and history.steps[0].name == "join":
         generated_failures.leave_two(life)
     life.is_over = not life.apply(history.project)

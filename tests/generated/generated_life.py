@@ -52,6 +52,7 @@ class Life:
         self.ended = {}             # the marks of the volumes that are no longer mounted
         self.saved = {}             # by part: the marks of its last backup
         self.guest = None           # the service of a second deployment
+        self.output = ""            # of the last command
         self.newest_version = 1     # of the tags in the registry
         self.failed_nodes = []      # once for each failure so far
         self.happened = []          # the names of the steps so far
@@ -81,16 +82,19 @@ class Life:
             if event["event"] != "routes":
                 self.ledger.take(event)
 
-    def jaco(self, *words, node=None):
-        """The exit status and the output."""
+    def jaco(self, *words, node=None, on_output=None):
+        """The exit status and the output.  @on_output gets that before the ledger learns what has happened."""
         status, output, errors = self.cluster.jaco(*words, node=node)
-        lines = (output + errors).splitlines()
+        self.output = output + errors
+        lines = self.output.splitlines()
         self.say("jaco " + shlex.join(words) + " # on %s" % node * bool(node)
                  + "".join("\n#   " + line for line in lines[-6:]) * (status != 0))
+        if on_output:
+            on_output(self.output)
         self.read_events()
         if status != 0 and not errors.strip():
             raise Violation("command", "jaco %s fails without a reason" % words[0])
-        return status, output + errors
+        return status, self.output
 
     def must(self, *words, node=None):
         status, output = self.jaco(*words, node=node)
@@ -186,6 +190,12 @@ class Life:
         if status != 0 and not may_fail:
             raise Violation("apply", "it fails: %s" % output.strip().splitlines()[-2:], output=output)
         return True
+
+    def set_visitors(self, are_present):
+        """Only the simulator has them."""
+        if not self.cluster.judge:
+            self.say("# visitors " + ("write to each route" if are_present else "stay away"))
+            self.cluster.set_visitors(are_present)
 
     def put_files(self):
         paths = {"absolute": ABSOLUTE, "bound": BOUND, "settings": REAL_SETTINGS if self.cluster.judge else SETTINGS}
@@ -283,6 +293,8 @@ class Life:
 
     def begin_step(self, name):
         self.happened.append(name)
+        if name != "follow_advice":
+            self.output = ""
         self.begin_part()
 
     def begin_part(self):

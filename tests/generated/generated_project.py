@@ -95,6 +95,7 @@ class Project:
     generation: int = 0     # of the names of v1 and v2, which change when they are renamed
     is_protected: bool = False
     has_backups: bool = False
+    is_visited: bool = False    # visitors write to it in every step
 
     @property
     def parts(self):
@@ -278,6 +279,7 @@ def toggle_protect(dice, project):
 def simpler(project):
     """Projects with one thing less."""
     yield replace(project, is_protected=False)
+    yield replace(project, is_visited=False)
     for service in project.services[::-1] if len(project.services) > 1 else ():
         yield without(project, service.name)
     for service in project.services:

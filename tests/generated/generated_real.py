@@ -58,7 +58,7 @@ class Reference:
 class Real:
     # These steps are left out.
     lacks = ("move_tags", "fill_standby", "stall_standby", "boot_without_disk", "rename_host", "restore", "share",
-             "import_archive")
+             "import_archive", "follow_advice")
 
     def __init__(self):
         with contextlib.ExitStack() as stack:

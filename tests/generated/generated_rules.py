@@ -13,6 +13,9 @@ from generated_project import SHARED
 ROUNDING_S = 0.0015     # as in the comparison of simulator/disk.c
 LAST = "last"   # among the marks: the last write of a container that has ended
 
+# New data has the marks @least, and none beyond @most.  Both map a mark to its time.
+Replacement = collections.namedtuple("Replacement", "least most is_rollback")
+
 
 class Violation(Exception):
     """@rule and @piece stay the same while a history is shrunk.  @output: that of a command that has failed."""
@@ -38,8 +41,11 @@ class Ledger:
         self.writers = collections.defaultdict(list)    # by piece: the starts of those that have written to it
         self.may_lose = {}                              # by piece: the seconds that a takeover may lose now
         self.losses = []                                # the pieces that have lost writes in a takeover
-        self.expected = {}                              # by piece: the marks that a restore in progress brings
+        self.expected = {}                              # by piece: the Replacement in progress
+        self.former = collections.defaultdict(list)     # by piece: when its data was replaced, and its marks then
         self.undone = collections.defaultdict(set)      # by piece: the marks that restores have taken back
+        self.given_up = collections.defaultdict(set)    # the same for rollbacks, which another one may take back
+        self.now = 0
         self.running = {}                               # by container: its start
         self.started, self.starts, self.completed = [], collections.Counter(), set()
 
@@ -62,13 +68,31 @@ class Ledger:
 
     def expect(self, piece, marks):
         """The data is being replaced.  Once a container has found just @marks, none may find the previous data."""
-        self.expected[piece] = marks
+        times = {mark: self.marks[piece].get(mark, 0) for mark in marks}
+        self.expected[piece] = Replacement(times, times, False)
+
+    def recall(self, piece, time):
+        """The marks that it had then."""
+        marks = next((marks for ended, marks in self.former[piece] if ended > time), self.marks[piece])
+        return {mark: written for mark, written in marks.items() if mark != LAST and written < time}
+
+    def expect_time(self, piece, time):
+        """A rollback has printed that the data returns to @time, in whole seconds."""
+        self.expected[piece] = Replacement(self.recall(piece, time), self.recall(piece, time + 1), True)
+
+    def expect_former(self, piece):
+        """The last replacement is taken back."""
+        times = {mark: time for mark, time in self.former[piece][-1][1].items() if mark != LAST}
+        self.undone[piece] -= set(times)
+        self.expected[piece] = Replacement(times, times, False)
 
     def rewind(self, piece, but=None):
-        if (marks := self.expected.pop(piece, None)) is not None:
-            self.undone[piece] = (self.undone[piece] | self.list_marks(piece)) - marks
-            times = self.forget(piece, but)
-            self.marks[piece] = {mark: times.get(mark, 0) for mark in marks}
+        if new := self.expected.pop(piece, None):
+            gone = self.given_up if new.is_rollback else self.undone
+            gone[piece] = (gone[piece] | self.list_marks(piece)) - set(new.most)
+            self.given_up[piece] -= set(new.most)
+            self.former[piece].append((self.now, self.forget(piece, but)))
+            self.marks[piece] = dict(new.least)
 
     def find_source(self, piece):
         """The volume of the last writer that has started."""
@@ -85,9 +109,11 @@ class Ledger:
     def check_piece(self, event, target):
         """After a takeover, the ledger has what the container found."""
         piece, found = piece_of(event, target), set(event["found"][target])
-        if event["event"] == "start" and found == self.expected.get(piece):
+        new = self.expected.get(piece)
+        if event["event"] == "start" and new and set(new.least) <= found <= set(new.most):
             self.rewind(piece, but=event["id"])
-        if found & self.undone[piece]:
+            self.marks[piece].update((mark, new.most[mark]) for mark in found)
+        if found & self.undone[piece] or found & self.given_up[piece]:
             raise Violation("data", "%s runs on %s with the copy of %s that was replaced" % (
                 event["env"]["SERVICE"], event["node"], piece), piece=piece)
         marks, newest = self.marks[piece], event.get("until", {}).get(target)
@@ -123,8 +149,12 @@ class Ledger:
                         service, event["node"], other["env"]["SERVICE"], other["node"], piece), piece=piece)
 
     def take(self, event):
-        env = event["env"]
+        env, self.now = event["env"], event["time"]
         if event["event"] == "refusal":
+            return
+        if event["event"] == "upload":
+            for piece in written(self.running[event["id"]]):
+                self.marks[piece][event["mark"]] = event["time"]
             return
         if event["event"] in ("exit", "pause"):
             start = self.running.pop(event["id"], None)

@@ -67,6 +67,9 @@ class Simulated:
     def write(self):
         self.ask("write")
 
+    def set_visitors(self, are_present):
+        self.ask("visitors", are_present)
+
     def offer_archive(self, marks):
         """The next `jaco volume import` reads an archive with these marks."""
         with tarfile.open(self.home + "/import.tar", "w") as archive:

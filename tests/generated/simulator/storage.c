@@ -135,6 +135,15 @@ int storage_run_script(struct sim_node *node, json_t *container)
 	return 0;
 }
 
+/* Without its data, which visitors make large. */
+static json_t *storage_describe(json_t *snapshot)
+{
+	json_t *row = json_copy(snapshot);
+
+	json_object_del(row, "marks");
+	return row;
+}
+
 int channel_run_backup(struct cli *cli, const struct wire_backup_open *open, struct jaco_buf *out,
 		       struct jaco_err *err)
 {
@@ -148,7 +157,7 @@ int channel_run_backup(struct cli *cli, const struct wire_backup_open *open, str
 
 		if (json_equal(json_object_get(one, "part"), part) &&
 		    !json_object_get(one, "marks") == open->restores)
-			json_array_append(list, one);
+			json_array_append_new(list, storage_describe(one));
 	}
 	n = json_dumpb(list, text, sizeof(text), 0);
 	if (out)
