@@ -68,8 +68,8 @@ activity_postgres() {
 # The server does not keep a session's last statement.  A host that has a name may be the container.
 activity_mysql() {
 	connect
-	address="substring(host, 1, length(host) - locate(':', reverse(host)))"
-	is_own="(find_in_set($address, '$JACO_CLIENTS') or $address regexp '^[^:]*[g-z]' and host not like 'localhost%')"
+	address="replace(substring(host, 1, length(host) - locate(':', reverse(host))), 'localhost', '127.0.0.1')"
+	is_own="(host like '%:%' and (find_in_set($address, '$JACO_CLIENTS') or $address regexp '[g-z]'))"
 	counters=$(sql -e "show global status where variable_name regexp
 		'^Com_(insert|update|delete|replace|load|truncate|alter|create|drop|rename|optimize)'")
 	sql -e "select concat('writes ', $(printf '%s\n' "$counters" | cut -f 2 | tr '\n' +) 0);
