@@ -167,6 +167,18 @@ static bool focus_plan_some(struct focus *focus, const struct jaco_view *view,
 
 /* --- what to plan next time --- */
 
+/* An ingress reports the first request to a container only for a minute; migration.c stores it. */
+static bool focus_awaits_visit(const struct world *world, const struct world_rollout *rollout)
+{
+	const struct world_counter *counter;
+
+	if (!rollout->trial.release || world->now_ms - rollout->trial.began_ms >= WORLD_TRIAL_MS)
+		return false;
+	counter = world_counter(world, rollout->deployment, rollout->service);
+	return counter && counter->migration.ran >= rollout->trial.release &&
+	       counter->migration.visited_ms < rollout->started_ms;
+}
+
 /* Every active deployment was planned, so @world shows which still are. */
 static void focus_note_active(struct focus *focus, const struct world *world)
 {
@@ -178,7 +190,8 @@ static void focus_note_active(struct focus *focus, const struct world *world)
 		    world->replicas[i].phase != WORLD_PENDING)
 			jaco_changes_add(active, world->replicas[i].deployment);
 	for (size_t i = 0; i < world->n_rollouts; i++)
-		if (world->rollouts[i].state != JACO_ROLLOUT_COMPLETED)
+		if (world->rollouts[i].state != JACO_ROLLOUT_COMPLETED ||
+		    focus_awaits_visit(world, &world->rollouts[i]))
 			jaco_changes_add(active, world->rollouts[i].deployment);
 	for (size_t i = 0; i < world->n_services; i++)
 		if (world->services[i].sleep_ms)

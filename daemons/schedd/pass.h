@@ -216,6 +216,9 @@ bool migration_awaits_look(struct plan_pass *pass, int64_t since_ms);
 /* What any service of the deployment has done since @revision, or may be doing. */
 struct migration_finding migration_find(const struct plan_pass *pass, uint64_t revision);
 
+/* The @reason of a rollback, and that it keeps a compatible change of a schema. */
+const char *migration_add_extension(const struct plan_pass *pass, const char *reason);
+
 /* Has a task that nothing waits for run since @revision, and may it have changed data? */
 bool migration_suspects_task(const struct plan_pass *pass, uint64_t revision);
 

@@ -57,6 +57,8 @@ static bool plan_is_same_migration(const struct world_migration *a, const struct
 {
 	return a->ran == b->ran && a->looked == b->looked && a->changed == b->changed &&
 	       jaco_str_eq(a->change, b->change) && a->schema == b->schema &&
+	       a->format == b->format && a->extended == b->extended &&
+	       jaco_str_eq(a->extension, b->extension) && a->visited_ms == b->visited_ms &&
 	       a->asked_ms == b->asked_ms;
 }
 

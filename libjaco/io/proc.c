@@ -5,6 +5,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -14,6 +15,7 @@
 #include <unistd.h>
 
 #include "libjaco/base/assert.h"
+#include "libjaco/base/path.h"
 #include "libjaco/base/str.h"
 #include "libjaco/io/sock.h"
 
@@ -148,6 +150,15 @@ void jaco_proc_fini(struct jaco_proc *proc)
 	jaco_io_stop(&proc->io);
 	jaco_fd_close(&proc->pidfd);
 	proc->pid = 0;
+}
+
+const char *jaco_proc_find_sibling(const char *name, struct jaco_arena *arena)
+{
+	char self[PATH_MAX] = "";
+
+	if (readlink("/proc/self/exe", self, sizeof(self) - 1) < 0)
+		self[0] = '\0';
+	return jaco_arena_printf(arena, "%.*s%s", (int)(jaco_path_name(self) - self), self, name);
 }
 
 /* --- without a loop --- */

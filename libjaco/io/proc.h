@@ -7,6 +7,7 @@
 #include <stddef.h>
 #include <sys/types.h>
 
+#include "libjaco/base/arena.h"
 #include "libjaco/base/buf.h"
 #include "libjaco/base/err.h"
 #include "libjaco/io/loop.h"
@@ -56,6 +57,9 @@ void jaco_proc_signal(struct jaco_proc *proc, int signo);
 
 /* SIGKILL, reap, forget; @fn is not called. */
 void jaco_proc_fini(struct jaco_proc *proc);
+
+/* The path of the program @name in the directory of this one. */
+const char *jaco_proc_find_sibling(const char *name, struct jaco_arena *arena);
 
 /* --- without a loop, for commands that wait --- */
 

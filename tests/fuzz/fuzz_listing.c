@@ -11,7 +11,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	struct listing listings[2] = {{.n = 0}, {.n = 0}};
-	char text[JACO_CHANGE_TEXT_MAX + 1];
+	struct listing_change change;
 
 	for (size_t at = 0, i = 0; at < size; i++) {
 		const uint8_t *end = memchr(data + at, '\n', size - at);
@@ -20,8 +20,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		listing_add(&listings[i % 2], (const char *)data + at, n);
 		at += n + 1;
 	}
-	listing_compare(&listings[0], &listings[1], text);
-	JACO_ASSERT(listing_hash(&listings[0]) != 0 && !strpbrk(text, "`\n\033"));
+	listing_compare(&listings[0], &listings[1], &change);
+	JACO_ASSERT(listing_hash(&listings[0]) != 0 && !strpbrk(change.text, "`\n\033"));
 	listing_fini(&listings[0]);
 	listing_fini(&listings[1]);
 	return 0;

@@ -115,6 +115,47 @@ def test_old_release_does_not_start_on_files_that_the_new_one_has_changed(gen):
     assert gen.rollouts()["web"] == "paused" and 1 not in gen.releases("web")
 
 
+@pytest.mark.parametrize("others", [{}, {"worker": given(server(volumes=["files:/data"]), ONLY_LOGS=1)}])
+def test_uploads_do_not_keep_a_release_that_fails_requests(gen, others):
+    gen.apply({**with_uploads(1), **others}, ROUTE)
+    gen.cluster.ask("visitors", True)
+    gen.cluster.ask("wait", 20)
+    began = gen.cluster.now
+    said = gen.apply({**with_uploads(2, MODE="errors", ONLY_LOGS=1), **others}, ROUTE, status=1)
+    assert "revision 2 was rolled back" in said and gen.releases("web") == [1]
+    assert gen.running("web")[0]["time"] - began < 60
+    assert any(event["env"]["RELEASE"] == "2" for event in gen.events("upload"))
+
+
+def test_uploads_do_not_hide_what_a_release_did_before_its_first_request(gen):
+    gen.apply(with_uploads(1), ROUTE)
+    gen.cluster.ask("visitors", True)
+    gen.apply(with_uploads(2, EXIT_AFTER_MS=20000, START_DELAY_MS=1000), ROUTE)
+    gen.cluster.settle(TRIAL_S, None)
+    assert get_revision(gen) == 2 and "the directory /data has changed" in gen.run("rollback", "gen")
+
+
+def test_first_request_is_remembered_through_a_quiet_trial(gen):
+    gen.apply(with_uploads(1), ROUTE)
+    gen.save(with_uploads(2, ONLY_LOGS=1), ROUTE)
+    gen.run("apply", "--wait")
+    for is_on, seconds in (False, 70), (True, 5), (False, 100):
+        gen.cluster.ask("visitors", is_on)
+        gen.cluster.ask("wait", seconds)
+    gen.apply({**with_uploads(2, ONLY_LOGS=1), "other": server()}, ROUTE)
+    gen.apply({**with_uploads(2, ONLY_LOGS=1), "other": server(2)}, ROUTE)     # its end makes the nodes look
+    assert gen.events("upload") and "has changed" not in gen.run("rollback", "gen", "--to", "1")
+
+
+def test_uploads_to_the_old_release_are_not_the_work_of_a_migration(gen):
+    def release(number, role):
+        return {"migrate": given(task(number, role, volumes=["files:/data"]), ONLY_LOGS=1),
+                "web": given(server(number, volumes=["files:/data"], depends_on=after("migrate")), ONLY_LOGS=1)}
+    gen.apply(release(1, "task"), ROUTE)
+    gen.cluster.ask("visitors", True)
+    assert "revision 2 was rolled back" in gen.apply(release(2, "crash"), ROUTE, status=1)
+
+
 def test_writes_of_a_worker_do_not_keep_the_site_down(gen):
     worker = {"worker": server(volumes=["files:/data"])}
     gen.apply({**with_uploads(1), **worker}, ROUTE)

@@ -264,6 +264,7 @@ void redact_counter(void *record, struct jaco_arena *arena)
 	struct wire_counter *counter = record;
 
 	hide_words(&counter->change);
+	hide_words(&counter->extension);
 }
 
 void redact_restart(void *record, struct jaco_arena *arena)

@@ -11,6 +11,7 @@
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/keys.h"
 #include "libjaco/io/fs.h"
+#include "libjaco/io/proc.h"
 #include "libjaco/model/manifest/compose/compose.h"
 #include "libjaco/model/recipe/recipe.h"
 
@@ -104,18 +105,16 @@ struct jaco_strings browse_make_command(const struct wire_backup_open *req,
 void browse_install_program(const struct jaco_service *job, const char *dir)
 {
 	jaco_auto(jaco_buf) struct jaco_buf program = JACO_BUF_INIT;
-	char self[PATH_MAX] = "", from[PATH_MAX], to[PATH_MAX];
+	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
+	char to[PATH_MAX];
 	struct jaco_err err = JACO_ERR_INIT;
 
 	if (job->backup->is_drill ? job->backup->kind == JACO_BACKUP_STATE
 				  : job->command.n == 0 || !jaco_str_eq(job->command.items[0], PUT))
 		return;
-	if (readlink("/proc/self/exe", self, sizeof(self) - 1) < 0)
-		self[0] = '\0';
-	(void)jaco_str_format(from, sizeof(from), "%.*s" PROGRAM,
-			      (int)(jaco_path_name(self) - self), self);
 	(void)jaco_str_format(to, sizeof(to), "%s/" PROGRAM, dir);
-	if (jaco_fs_read(from, PROGRAM_MAX, &program, &err) < 0 ||
+	if (jaco_fs_read(jaco_proc_find_sibling(PROGRAM, &arena), PROGRAM_MAX, &program, &err) <
+		    0 ||
 	    jaco_fs_replace_cache(to, program.data, program.n, 0644, &err) < 0)
 		JACO_LOG_FAILURE(JACO_LOG_INFO, "cannot give a backup job " PROGRAM, &err,
 				 KV_STR(service, job->name));

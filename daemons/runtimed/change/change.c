@@ -6,6 +6,7 @@
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/keys.h"
+#include "libjaco/io/proc.h"
 #include "libjaco/model/manifest/data/mounts.h"
 #include "libjaco/model/manifest/data/pieces.h"
 #include "libjaco/model/recipe/recipe.h"
@@ -15,6 +16,9 @@
 
 #define POLL_MS   10
 #define SCRIPT_MS 15000
+#define WATCH_MS    1000 /* between walks, until it has been ready for SETTLE_MS */
+#define SETTLE_MS   10000
+#define WATCH_SHARE 10      /* a slow walk is followed by a pause that is so many times as long */
 #define FILES_MS  3600000 /* after its start; later changes are no migration */
 /* A look at a new revision may come too late, and the last of these then stands in for it. */
 #define FIRST_MS   60000
@@ -26,18 +30,22 @@ struct change {
 	char id[JACO_REPLICA_ID_BYTES];
 	uint32_t generation;
 	struct wire_data_look look; /* the last that has ended */
-	char text[JACO_CHANGE_TEXT_MAX + 1];
+	struct listing_change schema;
 	bool has_look, is_looking;
 	struct wire_data_look begun; /* asked, revision and final of the latest one */
 	int64_t due_ms; /* monotonic: the end of @walk or of @call, or the next routine look */
 
 	/* files */
 	struct walk *walk; /* NULL for a database, and once the result is final */
+	char file[JACO_CHANGE_TEXT_MAX + 1]; /* the earliest change that any walk has found */
+	int64_t file_ms;                     /* wall: its time */
+	bool is_doubted;                     /* another container may have made it */
+	int64_t began_ms, next_ms, ready_ms; /* monotonic: of walks, and its first health */
 
 	/* a database */
 	bool is_database;
 	struct engine_call *call;
-	struct listing next, last, before; /* @before: what @text compares with */
+	struct listing next, last, before; /* @before: what @schema compares with */
 };
 
 static struct change *change_find(const struct slot *slot)
@@ -66,7 +74,10 @@ static void change_end_look(struct change *change, bool has_failed)
 {
 	change->look = change->begun;
 	change->look.failed = has_failed;
-	change->look.change = change->text[0] ? change->text : NULL;
+	if (change->schema.text[0] && change->schema.is_compatible)
+		change->look.extension = change->schema.text;
+	else if (change->schema.text[0])
+		change->look.change = change->schema.text;
 	change->has_look = true;
 	change->is_looking = false;
 }
@@ -119,32 +130,57 @@ static bool change_is_shared(const struct slot *slot, const struct wire_deployme
 	return false;
 }
 
-/* Does a healthy container of another service write to the files that @slot may have changed? */
-static bool change_has_other_writer(const struct slot *slot, const struct wire_deployment *record)
+/* Does another container that runs write to @mount of @slot? */
+static bool change_is_in_use(const struct slot *slot, const struct jaco_mount *mount)
 {
 	const struct slot *other;
 
-	for (size_t i = 0; i < slot->service->n_mounts; i++) {
-		const struct wire_piece *piece =
-			change_find_piece(record, &slot->service->mounts[i]);
+	TAILQ_FOREACH(other, &slot->rt->slots, entry)
+		if (other != slot && other->has_container && other->c.state == ENGINE_RUNNING &&
+		    slot_writes(other, slot->deployment, jaco_pieces_place(mount)) ==
+			    JACO_WRITER_YES)
+			return true;
+	return false;
+}
 
-		if (!piece || piece->writers.n < 2 || change_is_shared(slot, record, piece))
-			continue;
-		TAILQ_FOREACH(other, &slot->rt->slots, entry)
-			if (other->service && other->r.state == JACO_REPLICA_RUNNING &&
-			    jaco_str_eq(other->deployment, slot->deployment) &&
-			    !jaco_str_eq(other->service->name, slot->service->name) &&
-			    wire_strs_has(&piece->writers, other->service->name))
-				return true;
+/* May others create files in @mount while @slot runs?  A task runs before or after it. */
+static bool change_has_guests(const struct slot *slot, const struct wire_deployment *record,
+			      const struct jaco_mount *mount)
+{
+	const struct wire_piece *piece = change_find_piece(record, mount);
+
+	for (size_t i = 0; piece && i < piece->writers.n; i++) {
+		const struct wire_service *writer =
+			jaco_records_service(record, piece->writers.v[i]);
+
+		if (writer && !jaco_str_eq(writer->name, slot->service_name) &&
+		    (writer->job ? !jaco_str_starts(writer->name, JACO_BACKUP_JOB)
+				 : !writer->one_shot))
+			return true;
+	}
+	return piece && change_is_in_use(slot, mount);
+}
+
+/* Does another container write to the files that @slot may have changed? */
+static bool change_has_other_writer(const struct slot *slot, const struct wire_deployment *record)
+{
+	for (size_t i = 0; i < slot->service->n_mounts; i++) {
+		const struct jaco_mount *mount = &slot->service->mounts[i];
+		const struct wire_piece *piece = change_find_piece(record, mount);
+
+		if (piece && !change_is_shared(slot, record, piece) &&
+		    change_is_in_use(slot, mount))
+			return true;
 	}
 	return false;
 }
 
-static struct jaco_pairs change_list_places(const struct slot *slot,
-					    const struct engine_anonymous *anonymous,
-					    const struct wire_deployment *record,
-					    struct jaco_arena *arena)
+static struct walk_request change_describe_walk(const struct slot *slot,
+						const struct engine_anonymous *anonymous,
+						const struct wire_deployment *record,
+						struct jaco_arena *arena)
 {
+	struct walk_request request = {.program = jaco_proc_find_sibling("jaco-files", arena)};
 	struct jaco_pairs places = {.n = 0};
 
 	for (size_t i = 0; i < slot->service->n_mounts; i++) {
@@ -157,6 +193,9 @@ static struct jaco_pairs change_list_places(const struct slot *slot,
 			continue;
 		*JACO_ARENA_APPEND(arena, places.items, places.n) = (struct jaco_pair){
 			mount->target, change_find_path(slot, anonymous->directory, mount, arena)};
+		if (change_has_guests(slot, record, mount))
+			*JACO_ARENA_APPEND(arena, request.shared.items, request.shared.n) =
+				mount->target;
 	}
 	for (size_t i = 0; i < anonymous->n; i++)
 		if (!anonymous->v[i].is_scratch)
@@ -165,7 +204,8 @@ static struct jaco_pairs change_list_places(const struct slot *slot,
 				jaco_arena_printf(
 					arena, "%s" JACO_REPLICA_VOLUME_PREFIX "%s.%s/_data",
 					anonymous->directory, slot->id, anonymous->v[i].suffix)};
-	return places;
+	request.places = places;
+	return request;
 }
 
 /* A later start cannot tell what the first one did. */
@@ -184,30 +224,56 @@ void change_before_start(struct slot *slot, const struct engine_container *conta
 	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
 	const struct wire_deployment *record =
 		jaco_keys_find_deployment(slot->rt->view, slot->deployment);
-	struct jaco_pairs places;
+	struct walk_request request;
 	struct change *change;
 
 	if (!change_is_first_start(slot) || !(slot->service->is_stateful || container->keeps_data))
 		return;
-	places = change_list_places(slot, &container->anonymous, record, &arena);
+	request = change_describe_walk(slot, &container->anonymous, record, &arena);
 	change = change_new(slot, slot->revision);
 	change->begun.asked = jaco_migrated_asked(slot->rt->view, record);
 	change->due_ms = runtimed_now(slot->rt) + FILES_MS;
-	change->walk = walk_new(slot->rt, &places);
+	change->next_ms = runtimed_now(slot->rt) + WATCH_MS;
+	change->walk = walk_new(slot->rt, &request);
 }
 
-/* Files do not tell who wrote them.  The doubt counts once the container was healthy. */
+/* Files do not tell who wrote them.  Beside another writer, only a task's change is certain. */
 static void change_collect_walk(struct change *change, const struct slot *slot,
-				const struct wire_deployment *record)
+				const struct wire_deployment *record, int64_t now_ms)
 {
 	struct walk_result result = walk_get_result(change->walk);
 
-	if (result.change[0] && !slot->service->is_one_shot &&
-	    change_has_other_writer(slot, record))
-		result = (struct walk_result){.is_known = false};
-	(void)jaco_str_copy(change->text, sizeof(change->text), result.change);
-	change->begun.final |= result.change[0] != '\0';
-	change_end_look(change, !result.is_known && !result.change[0]);
+	if (result.change[0] && (!change->file[0] || result.time_ms < change->file_ms)) {
+		(void)jaco_str_copy(change->file, sizeof(change->file), result.change);
+		change->file_ms = result.time_ms;
+		change->is_doubted =
+			!slot->service->is_one_shot && change_has_other_writer(slot, record);
+	}
+	change->schema = result.schema;
+	change->next_ms = now_ms + JACO_MAX(WATCH_MS, WATCH_SHARE * (now_ms - change->began_ms));
+	change_end_look(change, !result.is_known);
+	if (change->look.change) {
+		change->look.final = true;
+		change->look.failed = false;
+	} else if (change->file[0] && !change->is_doubted) {
+		change->look.change = change->file;
+		change->look.time = (uint64_t)change->file_ms;
+	} else if (change->file[0] && result.is_known) {
+		change->look.failed = true;
+		change->look.time = (uint64_t)change->file_ms;
+	}
+}
+
+/* A later write to the same file hides the time of a migration.  So a container is walked while it
+ * starts, and at once when it is ready, before the first requests.  Returns the next such time. */
+static int64_t change_plan_walk(struct change *change, const struct slot *slot, int64_t now_ms)
+{
+	if (!change->ready_ms && slot->r.state == JACO_REPLICA_RUNNING && !change->is_looking)
+		change->ready_ms = change->next_ms = now_ms;
+	if (slot->service->is_one_shot || change->file[0] || slot->c.state != ENGINE_RUNNING ||
+	    (change->ready_ms && change->next_ms > change->ready_ms + SETTLE_MS))
+		return INT64_MAX;
+	return change->next_ms;
 }
 
 /* Others may write to the same files once it has completed, so it is looked at right then. */
@@ -216,18 +282,24 @@ static int64_t change_check_files(struct change *change, const struct slot *slot
 				  int64_t now_ms)
 {
 	bool is_completed = slot->r.state == JACO_REPLICA_COMPLETED;
+	int64_t next_ms;
 
 	if (change->is_looking && !walk_is_busy(change->walk))
-		change_collect_walk(change, slot, record);
+		change_collect_walk(change, slot, record, now_ms);
 	if (change->look.final || (now_ms >= change->due_ms && !change->is_looking)) {
 		walk_free(change->walk);
 		change->walk = NULL;
 	}
-	if (!change->walk || (!change->is_looking && !is_completed && asked == change->begun.asked))
+	if (!change->walk)
 		return INT64_MAX;
+	next_ms = change_plan_walk(change, slot, now_ms);
+	if (!change->is_looking && !is_completed && asked == change->begun.asked &&
+	    now_ms < next_ms)
+		return next_ms;
 	if (!walk_is_busy(change->walk) && !change->is_looking) {
 		change->begun.asked = asked;
 		change->begun.final = is_completed;
+		change->began_ms = now_ms;
 		change->is_looking = true;
 		walk_compare(change->walk);
 	}
@@ -257,9 +329,9 @@ static void change_take_listing(struct change *change)
 	}
 	change->last = change->next;
 	change->next = (struct listing){.n = 0};
-	change->text[0] = '\0';
+	change->schema.text[0] = '\0';
 	if (!is_first && listing_hash(&change->before) != listing_hash(&change->last))
-		listing_compare(&change->before, &change->last, change->text);
+		listing_compare(&change->before, &change->last, &change->schema);
 }
 
 static void change_on_listed(void *ctx, const struct jaco_err *err)
@@ -277,6 +349,7 @@ static void change_on_listed(void *ctx, const struct jaco_err *err)
 	listing_fini(&change->next);
 	change_end_look(change, err != NULL);
 	change->look.schema = err ? 0 : listing_hash(&change->last);
+	change->look.format = LISTING_FORMAT;
 	if (slot)
 		slot_poke(slot);
 }

@@ -3,8 +3,9 @@
  * change.h - looks whether a release has changed data, and reports that as obs_gen.look.
  *
  * A database lists its schema at each new revision, and now and then.  The files of another new
- * container are compared with the time of its start.  Both are repeated when schedd asks, which
- * draws the conclusions (release/migration.c).  A look stops nothing, and delays no start. */
+ * container are compared with the time of its start, until it is ready.  Both are repeated when
+ * schedd asks, which draws the conclusions (release/migration.c).  A look stops nothing, and delays
+ * no start. */
 #pragma once
 
 #include "daemons/runtimed/slot/slot.h"

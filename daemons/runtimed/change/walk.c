@@ -5,7 +5,7 @@
  * The times of a file show that it was written.  A deletion shows only in its directory's time,
  * but so does a PID file that came and went.  So a first walk records a hash of the names in each
  * directory, while the engine starts the container.  It does not delay that start: a directory that
- * it reaches too late has no record, and any change of it counts. */
+ * it reaches too late has no record, and any change counts that no new file explains. */
 #include "daemons/runtimed/change/walk.h"
 
 #include <dirent.h>
@@ -16,6 +16,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "daemons/runtimed/change/embedded.h"
 #include "daemons/runtimed/volume/peek.h"
 #include "libjaco/base/arena.h"
 #include "libjaco/base/hash.h"
@@ -26,16 +27,26 @@
 #define RECORDED_MAX 20000 /* names that the first walk reads, unless one directory has more */
 #define WALK_MS      4000
 #define DEPTH_MAX    48
+#define CREATE_MS    1000 /* from the birth of a file until it has its final name */
 #define STATX_WANTED (STATX_TYPE | STATX_INO | STATX_SIZE | STATX_MTIME | STATX_CTIME | STATX_BTIME)
 
 struct walk_directory {
 	uint64_t inode, names;
 };
 
+/* The entries of a directory. */
+struct walk_names {
+	uint64_t hash;   /* of those that are not new */
+	int64_t born_ms; /* of the newest of the others */
+};
+
 struct walk {
 	atomic_int n_owners; /* the caller, and the thread while it works */
 	struct jaco_arena arena;
 	struct jaco_pairs places;
+	bool *is_shared; /* for each place */
+	bool counts_new; /* in the current one */
+	struct embedded embedded;
 	int64_t since_ms, until_ms; /* wall: the start, and the deadline of this walk */
 	bool is_first;
 	size_t n_read;
@@ -45,11 +56,14 @@ struct walk {
 	struct walk_result result;
 };
 
+static int64_t walk_get_ms(struct statx_timestamp time)
+{
+	return JACO_MAX(JACO_MIN(time.tv_sec, INT64_MAX / 2000), 0) * 1000 + time.tv_nsec / 1000000;
+}
+
 static bool walk_is_after(const struct walk *walk, struct statx_timestamp time)
 {
-	return JACO_MAX(JACO_MIN(time.tv_sec, INT64_MAX / 2000), 0) * 1000 +
-		       time.tv_nsec / 1000000 >=
-	       walk->since_ms;
+	return walk_get_ms(time) >= walk->since_ms;
 }
 
 static bool walk_is_new(const struct walk *walk, const struct statx *st)
@@ -79,26 +93,31 @@ static bool walk_is_scratch(const char *name, bool is_directory)
 	return is_scratch || jaco_str_eq(name, "pid");
 }
 
-/* SQLite creates these to read. */
-static bool walk_is_empty_journal(const char *name, const struct statx *st)
+/* They come and go with SQLite's connections, which also create empty ones to read. */
+static bool walk_is_journal(const char *name)
 {
-	return st->stx_size == 0 &&
-	       (jaco_str_ends(name, "-wal") || jaco_str_ends(name, "-journal"));
+	return jaco_str_ends(name, "-wal") || jaco_str_ends(name, "-journal");
 }
 
 static bool walk_is_over(struct walk *walk)
 {
-	if (jaco_time_wall_ms() > walk->until_ms || atomic_load(&walk->n_owners) < 2) {
-		walk->result.is_known = false;
-		return true;
-	}
-	return walk->result.change[0] != '\0';
+	bool is_over = jaco_time_wall_ms() > walk->until_ms || atomic_load(&walk->n_owners) < 2;
+
+	walk->result.is_known &= !is_over;
+	return is_over;
 }
 
-static void walk_report(struct walk *walk, const char *kind)
+/* Keep the earliest change.  At the same time, a file says more than its directory. */
+static void walk_report(struct walk *walk, const char *kind, const struct statx *st)
 {
+	int64_t time_ms = walk_is_new(walk, st) ? walk_get_ms(st->stx_btime)
+						: JACO_MIN(walk_get_ms(st->stx_mtime),
+							   walk_get_ms(st->stx_ctime));
 	char *text = walk->result.change;
 
+	if (*text && walk->result.time_ms <= time_ms)
+		return;
+	walk->result.time_ms = time_ms;
 	(void)jaco_str_format(text, sizeof(walk->result.change), "%s %s", kind, walk->path);
 	for (char *at = text; *at; at++)
 		if ((unsigned char)*at < ' ' || *at == '`')
@@ -107,20 +126,26 @@ static void walk_report(struct walk *walk, const char *kind)
 }
 
 /* @st: the directory after all its names were read. */
-static void walk_judge_names(struct walk *walk, const struct statx *st, uint64_t names)
+static void walk_judge_names(struct walk *walk, const struct statx *st,
+			     const struct walk_names *names)
 {
 	bool is_touched = walk_is_written(walk, st);
+	const struct walk_directory *record = NULL;
 
 	if (walk->is_first && !is_touched)
 		*JACO_ARENA_APPEND(&walk->arena, walk->directories, walk->n_directories) =
-			(struct walk_directory){st->stx_ino, names};
+			(struct walk_directory){st->stx_ino, names->hash};
 	if (walk->is_first || !is_touched || walk_is_new(walk, st))
 		return;
-	for (size_t i = 0; i < walk->n_directories; i++)
-		if (walk->directories[i].inode == st->stx_ino &&
-		    walk->directories[i].names == names)
+	for (size_t i = 0; i < walk->n_directories; i++) {
+		if (walk->directories[i].inode != st->stx_ino)
+			continue;
+		record = &walk->directories[i];
+		if (record->names == names->hash)
 			return;
-	walk_report(walk, "the directory");
+	}
+	if (record || names->born_ms + CREATE_MS < walk_get_ms(st->stx_mtime))
+		walk_report(walk, "the directory", st);
 }
 
 static size_t walk_enter(struct walk *walk, const char *name)
@@ -131,24 +156,31 @@ static size_t walk_enter(struct walk *walk, const char *name)
 	return n;
 }
 
-/* Returns what the entry @name adds to the hash of its directory. */
-static uint64_t walk_check_entry(struct walk *walk, int parent, const char *name)
+static void walk_check_entry(struct walk *walk, int parent, const char *name,
+			     struct walk_names *names)
 {
+	bool is_new, is_covered;
 	struct statx st;
+	size_t n;
 
 	if (statx(parent, name, AT_SYMLINK_NOFOLLOW | AT_NO_AUTOMOUNT, STATX_WANTED, &st) < 0) {
 		walk->result.is_known &= errno == ENOENT;
-		return 0;
+		return;
 	}
+	is_new = walk_is_new(walk, &st);
+	if (is_new)
+		names->born_ms = JACO_MAX(names->born_ms, walk_get_ms(st.stx_btime));
 	if (!(S_ISDIR(st.stx_mode) || S_ISREG(st.stx_mode) || S_ISLNK(st.stx_mode)) ||
-	    walk_is_scratch(name, S_ISDIR(st.stx_mode)) || walk_is_empty_journal(name, &st) ||
-	    (S_ISDIR(st.stx_mode) && walk_is_new(walk, &st)))
-		return 0;
-	if (!walk->is_first && !S_ISDIR(st.stx_mode) && walk_is_written(walk, &st)) {
-		(void)walk_enter(walk, name);
-		walk_report(walk, "the file");
-	}
-	return jaco_hash_text(JACO_HASH_START, name);
+	    walk_is_scratch(name, S_ISDIR(st.stx_mode)))
+		return;
+	n = walk_enter(walk, name);
+	is_covered = embedded_covers(&walk->embedded, walk->path);
+	if ((!is_new || is_covered) && !walk_is_journal(name))
+		names->hash += jaco_hash_text(JACO_HASH_START, name);
+	if (!walk->is_first && !S_ISDIR(st.stx_mode) && !is_covered && walk_is_written(walk, &st) &&
+	    (walk_is_journal(name) ? st.stx_size > 0 : !is_new || walk->counts_new))
+		walk_report(walk, "the file", &st);
+	walk->path[n] = '\0';
 }
 
 /* NULL at the end, and when the walk is over. */
@@ -167,15 +199,15 @@ static const struct dirent *walk_next_entry(struct walk *walk, DIR *dir)
 static void walk_read_names(struct walk *walk, DIR *dir)
 {
 	const struct dirent *entry;
-	uint64_t names = 0;
+	struct walk_names names = {.hash = 0};
 	struct statx st;
 
 	for (; (entry = walk_next_entry(walk, dir)); walk->n_read++)
-		names += walk_check_entry(walk, dirfd(dir), entry->d_name);
+		walk_check_entry(walk, dirfd(dir), entry->d_name, &names);
 	if (statx(dirfd(dir), "", AT_EMPTY_PATH, STATX_WANTED, &st) < 0)
 		walk->result.is_known = false;
 	else if (!walk_is_over(walk))
-		walk_judge_names(walk, &st, names);
+		walk_judge_names(walk, &st, &names);
 }
 
 /* Only the path of the mount itself, at depth 0, may be a link. */
@@ -221,7 +253,7 @@ static void walk_check_place(struct walk *walk, const struct jaco_pair *place)
 		walk_descend(walk, AT_FDCWD, place->value, 0);
 	else if (S_ISREG(st.stx_mode) && !walk->is_first && walk_is_written(walk, &st) &&
 		 !walk_is_scratch(place->key, false))
-		walk_report(walk, "the file");
+		walk_report(walk, "the file", &st);
 }
 
 static void *walk_run(void *ctx)
@@ -229,8 +261,16 @@ static void *walk_run(void *ctx)
 	struct walk *walk = ctx;
 
 	walk->result = (struct walk_result){.is_known = true};
-	for (size_t i = 0; i < walk->places.n && !walk_is_over(walk); i++)
+	for (size_t i = 0; walk->is_first && i < walk->places.n; i++)
+		if (!peek_is_shared(walk->places.items[i].value))
+			embedded_record(&walk->embedded, &walk->places.items[i], walk->since_ms,
+					&walk->arena);
+	if (!walk->is_first)
+		walk->result.is_known = embedded_compare(&walk->embedded, &walk->result.schema);
+	for (size_t i = 0; i < walk->places.n && !walk_is_over(walk); i++) {
+		walk->counts_new = !walk->is_shared[i];
 		walk_check_place(walk, &walk->places.items[i]);
+	}
 	walk_free(walk);
 	return NULL;
 }
@@ -245,15 +285,21 @@ static void walk_begin(struct walk *walk, bool is_first)
 		atomic_store(&walk->n_owners, 1);
 }
 
-struct walk *walk_new(struct runtimed *rt, const struct jaco_pairs *places)
+struct walk *walk_new(struct runtimed *rt, const struct walk_request *request)
 {
+	const struct jaco_pairs *places = &request->places;
 	struct walk *walk = jaco_alloc(sizeof(*walk));
 
 	walk->since_ms = jaco_time_wall_ms();
-	for (size_t i = 0; i < places->n; i++)
+	walk->embedded.program = jaco_arena_strdup(&walk->arena, request->program);
+	walk->is_shared = jaco_arena_alloc_n(&walk->arena, places->n + 1, sizeof(*walk->is_shared));
+	for (size_t i = 0; i < places->n; i++) {
 		*JACO_ARENA_APPEND(&walk->arena, walk->places.items, walk->places.n) =
 			(struct jaco_pair){jaco_arena_strdup(&walk->arena, places->items[i].key),
 					   jaco_arena_strdup(&walk->arena, places->items[i].value)};
+		walk->is_shared[i] = jaco_str_is_in(places->items[i].key, request->shared.items,
+						    request->shared.n);
+	}
 	walk_begin(walk, true);
 	return walk;
 }
@@ -277,6 +323,7 @@ void walk_free(struct walk *walk)
 {
 	if (!walk || atomic_fetch_sub(&walk->n_owners, 1) > 1)
 		return;
+	embedded_fini(&walk->embedded);
 	jaco_arena_fini(&walk->arena);
 	jaco_free(walk);
 }

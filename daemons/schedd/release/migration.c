@@ -5,7 +5,10 @@
  *
  * A release could have done so once one of its migrations has completed, or a new image has served
  * from a volume.  The nodes then look (runtimed's change/change.h): at the schema of each database,
- * and at the files of those containers.  What they cannot inspect in time counts as migrated. */
+ * and at the files of those containers.  What they cannot inspect in time counts as migrated.
+ *
+ * Two kinds of change are no migration: that of a file after the first request of a client, and a
+ * compatible change of a schema, if the images were built. */
 #include <string.h>
 
 #include "daemons/schedd/pass.h"
@@ -15,6 +18,11 @@
 
 #define SCHEMAS_MS 400  /* by which they delay a release at most */
 #define LOOK_MS    6000 /* for an answer; a walk over files gives up sooner */
+#define SLACK_MS   25   /* the times of files come from a coarse clock */
+/* For an ingress to report a first request: while a container is new or judged, and later. */
+#define REPORT_MS      3000
+#define CALM_REPORT_MS 20000
+#define NEW_MS         55000
 
 /* In the order of their weight. */
 enum sight { SIGHT_NONE, SIGHT_CLEAR, SIGHT_BLIND, SIGHT_PENDING };
@@ -58,6 +66,72 @@ static struct world_migration migration_get_stored(const struct world *world,
 		world_counter(world, service->deployment, service->name);
 
 	return counter ? counter->migration : (struct world_migration){.ran = 0};
+}
+
+/* --- the writes of clients --- */
+
+enum author { AUTHOR_RELEASE, AUTHOR_CLIENT, AUTHOR_PENDING };
+
+/* Since when clients may make the container of @replica write; 0: they cannot. */
+static int64_t migration_get_visited(const struct world *world, const struct world_service *service,
+				     const struct world_replica *replica)
+{
+	const struct world_observed *seen = world_seen(world, replica);
+	int64_t stored_ms = migration_get_stored(world, service).visited_ms;
+	int64_t reported_ms = seen ? seen->visited_ms : 0;
+
+	if (stored_ms < replica->now.placed_ms || jaco_skew_is_future(stored_ms, world->now_ms))
+		return reported_ms;
+	return reported_ms ? JACO_MIN(reported_ms, stored_ms) : stored_ms;
+}
+
+/* Who has made the earliest change to the files of @replica, which has a look?  After the trial,
+ * nobody records a first request, and no migration begins. */
+static enum author migration_find_author(const struct plan_pass *pass,
+					 const struct world_service *service,
+					 const struct world_replica *replica)
+{
+	const struct world *world = pass->world;
+	const struct world_rollout *rollout =
+		world_rollout(world, service->deployment, service->name);
+	int64_t time_ms = world_seen(world, replica)->look.time_ms;
+	int64_t visited_ms = migration_get_visited(world, service, replica);
+	bool is_over = rollout && rollout->state == JACO_ROLLOUT_COMPLETED;
+	bool is_calm = is_over && time_ms - replica->now.placed_ms > NEW_MS;
+
+	if (!time_ms || service->is_one_shot || jaco_skew_is_future(time_ms, world->now_ms))
+		return AUTHOR_RELEASE;
+	if ((visited_ms && time_ms + SLACK_MS >= visited_ms) ||
+	    (is_calm && rollout->trial.began_ms &&
+	     time_ms > rollout->trial.began_ms + WORLD_TRIAL_MS))
+		return AUTHOR_CLIENT;
+	return plan_is_due(pass->plan, world, time_ms + (is_calm ? CALM_REPORT_MS : REPORT_MS))
+		       ? AUTHOR_RELEASE
+		       : AUTHOR_PENDING;
+}
+
+/* Each container has its own first request, so only the last of them holds for all. */
+static void migration_add_visits(const struct world *world, const struct world_service *service,
+				 struct world_migration *migration)
+{
+	size_t n;
+	const struct world_replica *replicas =
+		world_replicas(world, service->deployment, service->name, &n);
+	int64_t last_ms = 0;
+
+	if (migration->ran < service->release || service->is_one_shot || service->has_schema)
+		return;
+	for (size_t i = 0; i < n; i++) {
+		int64_t visited_ms = migration_get_visited(world, service, &replicas[i]);
+
+		if (strcmp(replicas[i].now.spec_hash, service->spec_hash) != 0)
+			continue;
+		if (!visited_ms)
+			return;
+		last_ms = JACO_MAX(last_ms, visited_ms);
+	}
+	if (last_ms)
+		migration->visited_ms = last_ms;
 }
 
 /* --- the looks of the nodes --- */
@@ -152,10 +226,35 @@ static bool migration_is_latecomer(const struct world *world, const struct world
 	       migration_get_stored(world, service).ran >= service->release;
 }
 
+/* A look that has failed and has only a time has found a change beside another writer. */
+static enum sight migration_see_container(const struct plan_pass *pass,
+					  const struct world_service *service,
+					  const struct world_replica *replica, int64_t asked_ms)
+{
+	const struct world_observed *seen = world_seen(pass->world, replica);
+	enum sight sight;
+
+	if (!seen || migration_is_latecomer(pass->world, service, replica))
+		return SIGHT_BLIND;
+	sight = migration_see_look(&seen->look, asked_ms);
+	if (sight == SIGHT_PENDING || !seen->look.time_ms)
+		return sight;
+	switch (migration_find_author(pass, service, replica)) {
+	case AUTHOR_PENDING:
+		return SIGHT_PENDING;
+	case AUTHOR_CLIENT:
+		return seen->look.change ? sight : SIGHT_CLEAR;
+	case AUTHOR_RELEASE:
+		break;
+	}
+	return seen->look.change ? SIGHT_CLEAR : SIGHT_BLIND;
+}
+
 /* The containers of the current spec that have run. */
-static enum sight migration_see_files(const struct world *world,
+static enum sight migration_see_files(const struct plan_pass *pass,
 				      const struct world_service *service, int64_t asked_ms)
 {
+	const struct world *world = pass->world;
 	size_t n;
 	const struct world_replica *replicas =
 		world_replicas(world, service->deployment, service->name, &n);
@@ -163,9 +262,7 @@ static enum sight migration_see_files(const struct world *world,
 
 	for (size_t i = 0; i < n && !service->has_schema; i++) {
 		const struct world_observed *seen = world_seen(world, &replicas[i]);
-		enum sight one = seen && !migration_is_latecomer(world, service, &replicas[i])
-					 ? migration_see_look(&seen->look, asked_ms)
-					 : SIGHT_BLIND;
+		enum sight one;
 
 		if (!migration_has_files(service, seen) ||
 		    strcmp(replicas[i].now.spec_hash, service->spec_hash) != 0 ||
@@ -173,6 +270,7 @@ static enum sight migration_see_files(const struct world *world,
 		    migration_is_in_state(seen, JACO_REPLICA_PULLING) ||
 		    (!seen && replicas[i].phase != WORLD_SETTLED))
 			continue;
+		one = migration_see_container(pass, service, &replicas[i], asked_ms);
 		sight = JACO_MAX(sight, one);
 	}
 	return sight;
@@ -182,7 +280,7 @@ static enum sight migration_see_files(const struct world *world,
 static enum sight migration_see(const struct plan_pass *pass, const struct world_service *service,
 				uint64_t revision, int64_t asked_ms)
 {
-	enum sight files = migration_see_files(pass->world, service, asked_ms), schemas;
+	enum sight files = migration_see_files(pass, service, asked_ms), schemas;
 
 	if (service->is_job && !service->is_inspectable)
 		return SIGHT_BLIND;
@@ -207,6 +305,19 @@ static void migration_set_changed(struct world_migration *migration, uint64_t re
 	migration->change = change;
 }
 
+/* A pulled image may refuse any newer schema.  A later revision does not judge it again. */
+static void migration_set_extended(const struct world_service *service,
+				   struct world_migration *migration, uint64_t revision,
+				   const char *extension)
+{
+	if (!service->is_built && revision > migration->extended) {
+		migration_set_changed(migration, revision, extension);
+	} else if (revision >= migration->extended) {
+		migration->extended = revision;
+		migration->extension = extension;
+	}
+}
+
 static void migration_set_ran(const struct plan_pass *pass, struct world_migration *migration,
 			      uint64_t revision)
 {
@@ -224,6 +335,7 @@ static void migration_add_replica(const struct plan_pass *pass, const struct wor
 {
 	const struct world_observed *seen = world_seen(pass->world, replica);
 	bool is_upgrade = migration_is_upgrade(pass->world, service, replica);
+	uint64_t revision;
 
 	if (is_upgrade && migration_is_in_state(seen, JACO_REPLICA_RUNNING))
 		migration_set_ran(pass, migration, service->revision);
@@ -231,10 +343,14 @@ static void migration_add_replica(const struct plan_pass *pass, const struct wor
 		migration_set_ran(pass, migration, 1);
 	else if (service->is_job && migration_is_in_state(seen, JACO_REPLICA_COMPLETED))
 		migration_set_ran(pass, migration, replica->now.revision);
-	if (seen && seen->look.change && !service->has_schema &&
-	    (service->is_job || is_upgrade || migration->ran >= seen->look.revision))
-		migration_set_changed(migration, JACO_MIN(seen->look.revision, service->revision),
-				      seen->look.change);
+	if (!seen || service->has_schema ||
+	    !(service->is_job || is_upgrade || migration->ran >= seen->look.revision))
+		return;
+	revision = JACO_MIN(seen->look.revision, service->revision);
+	if (seen->look.change && migration_find_author(pass, service, replica) == AUTHOR_RELEASE)
+		migration_set_changed(migration, revision, seen->look.change);
+	if (seen->look.extension)
+		migration_set_extended(service, migration, revision, seen->look.extension);
 }
 
 /* Can no container of the current revision have run yet? */
@@ -268,11 +384,14 @@ static void migration_add_schema(const struct plan_pass *pass, const struct worl
 	if (!seen || !seen->look.schema || seen->look.schema == migration->schema)
 		return;
 	revision -= migration_is_before_release(pass);
-	if (migration->schema)
+	if (!migration->schema || migration->format != seen->look.format)
+		migration->schema_since = revision;
+	else if (seen->look.extension)
+		migration_set_extended(service, migration, revision, seen->look.extension);
+	else
 		migration_set_changed(migration, revision,
 				      seen->look.change ? seen->look.change : "the schema");
-	else
-		migration->schema_since = revision;
+	migration->format = seen->look.format;
 	migration->schema = seen->look.schema;
 }
 
@@ -290,6 +409,7 @@ static struct world_migration migration_update(const struct plan_pass *pass,
 	for (size_t i = 0; i < n && !service->job; i++)
 		migration_add_replica(pass, service, &replicas[i], &migration);
 	migration_add_schema(pass, service, &migration);
+	migration_add_visits(pass->world, service, &migration);
 	if (migration.ran > migration.looked && migration.ran >= service->release &&
 	    migration.asked_ms &&
 	    migration_see(pass, service, migration.ran, migration.asked_ms) == SIGHT_CLEAR)
@@ -364,7 +484,7 @@ static bool migration_is_pending(const struct plan_pass *pass, int64_t asked_ms)
 {
 	ORDER_FOREACH(pass, service)
 	if (migration_see_schema(pass->world, service, 0, asked_ms) == SIGHT_PENDING ||
-	    (migration_see_files(pass->world, service, asked_ms) == SIGHT_PENDING &&
+	    (migration_see_files(pass, service, asked_ms) == SIGHT_PENDING &&
 	     migration_is_suspect(pass, service)))
 		return true;
 	return false;
@@ -443,6 +563,24 @@ struct migration_finding migration_find(const struct plan_pass *pass, uint64_t r
 	return finding;
 }
 
+const char *migration_add_extension(const struct plan_pass *pass, const char *reason)
+{
+	ORDER_FOREACH(pass, service)
+	{
+		struct world_migration migration = migration_get(pass, service);
+
+		if (migration.extended > pass->rollout.from_revision && migration.extension &&
+		    migration.changed < migration.extended)
+			return plan_text(
+				pass->plan,
+				jaco_arena_printf(
+					pass->plan->arena,
+					"the migration stays, since it only adds to %s of %s; %s",
+					migration.extension, service->name, reason));
+	}
+	return reason;
+}
+
 static bool migration_has_changed_files(const struct world *world,
 					const struct world_service *service)
 {
@@ -453,7 +591,7 @@ static bool migration_has_changed_files(const struct world *world,
 	for (size_t i = 0; i < n; i++) {
 		const struct world_observed *seen = world_seen(world, &replicas[i]);
 
-		if (seen && seen->look.change)
+		if (seen && (seen->look.change || (seen->look.extension && !service->is_built)))
 			return true;
 	}
 	return false;
@@ -476,9 +614,8 @@ bool migration_suspects_task(const struct plan_pass *pass, uint64_t revision)
 		    !((rollout && rollout->revision > revision) ||
 		      first->now.placed_ms >= pass->rollout.started_ms))
 			continue;
-		if (!task->is_inspectable ||
-		    migration_has_changed_files(pass->world, task) ||
-		    migration_see_files(pass->world, task, asked_ms) > SIGHT_CLEAR ||
+		if (!task->is_inspectable || migration_has_changed_files(pass->world, task) ||
+		    migration_see_files(pass, task, asked_ms) > SIGHT_CLEAR ||
 		    migration_see_schemas(pass, revision + 1, asked_ms) > SIGHT_CLEAR)
 			return true;
 	}
@@ -525,7 +662,8 @@ bool migration_is_crossing(const struct plan_pass *pass)
 	if (!pass->service->restores)
 		return false;
 	ORDER_FOREACH(pass, service)
-	if (migration_get_last(pass, service) > pass->service->restores)
+	if (migration_get_last(pass, service) > pass->service->restores ||
+	    migration_get(pass, service).extended > pass->service->restores)
 		return true;
 	return false;
 }

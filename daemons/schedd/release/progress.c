@@ -27,6 +27,7 @@ static void progress_stop(struct plan_pass *pass, const char *reason, bool is_mi
 		return;
 	}
 	rollout->state = JACO_ROLLOUT_ROLLED_BACK;
+	rollout->message = migration_add_extension(pass, reason);
 }
 
 /* The failure limit is a share of the replicas, so each replica counts only once. */

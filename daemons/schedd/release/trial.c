@@ -144,5 +144,6 @@ void trial_pass(struct plan_pass *pass)
 	rollout->state = JACO_ROLLOUT_ROLLED_BACK;
 	rollout->host = witness->now.host;
 	rollout->code = "health_gate_failed";
-	rollout->message = plan_text(pass->plan, trial_describe(pass, witness));
+	rollout->message =
+		migration_add_extension(pass, plan_text(pass->plan, trial_describe(pass, witness)));
 }

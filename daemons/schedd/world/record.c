@@ -126,6 +126,7 @@ struct world_service record_service(const struct wire_deployment *deployment,
 		.is_stopped = deployment->stopped,
 		.release = deployment->release ? deployment->release : deployment->revision,
 		.converts = deployment->converts,
+		.is_built = deployment->way_back && !deployment->way_back->pulled,
 		.has_schema = service->has_schema,
 		.is_inspectable = service->inspectable,
 		.previous_revision = deployment->with_data  ? 0
@@ -322,6 +323,10 @@ struct world_counter record_counter(const struct wire_counter *counter, uint64_t
 						    .change = counter->change,
 						    .schema = counter->schema,
 						    .schema_since = counter->schema_since,
+						    .format = counter->format,
+						    .extended = counter->extended,
+						    .extension = counter->extension,
+						    .visited_ms = record_ms(counter->visited),
 						    .asked_ms = record_ms(counter->asked)},
 				      .mod = mod};
 }
@@ -332,13 +337,19 @@ struct wire_counter record_from_counter(const struct world_counter *counter)
 
 	return (struct wire_counter){.next = counter->next,
 				     .home = counter->home[0] ? counter->home : NULL,
-				     .deployment = migration->change ? counter->deployment : NULL,
+				     .deployment = migration->change || migration->extension
+							   ? counter->deployment
+							   : NULL,
 				     .migrated = migration->ran,
 				     .looked = migration->looked,
 				     .changed = migration->changed,
 				     .change = migration->change,
 				     .schema = migration->schema,
 				     .schema_since = migration->schema_since,
+				     .format = migration->format,
+				     .extended = migration->extended,
+				     .extension = migration->extension,
+				     .visited = (uint64_t)migration->visited_ms,
 				     .asked = (uint64_t)migration->asked_ms};
 }
 
@@ -352,7 +363,10 @@ static struct world_look record_look(const struct wire_data_look *look)
 				   .asked_ms = record_ms(look->asked),
 				   .revision = look->revision,
 				   .schema = look->schema,
-				   .change = look->change};
+				   .format = look->format,
+				   .change = look->change,
+				   .extension = look->extension,
+				   .time_ms = record_ms(look->time)};
 }
 
 struct world_observed record_observed(const struct wire_obs_replica *replica,

@@ -1,10 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "daemons/schedd/world/requests.h"
 
+#include <stdlib.h>
+
 #include "daemons/schedd/world/record.h"
 #include "libjaco/base/str.h"
 
 #define SKEW_MAX_MS (INT64_MAX / 8) /* prevents overflows */
+#define EXACT_MS     1000            /* synchronized clocks agree better than a skew is measured */
+#define UNCHECKED_MS 10000           /* for the start of a program that is healthy at once */
 
 static const struct wire_obs_requests *requests_of_node(const struct world_node *node,
 							const struct jaco_view *view)
@@ -146,6 +150,63 @@ static void requests_mark_due_checks(struct world *world, const struct jaco_view
 	}
 }
 
+/* For times that are compared to the millisecond. */
+static int64_t requests_exact_ms(int64_t time_ms, const struct world_node *node,
+				 const struct jaco_view *view)
+{
+	int64_t skew_ms = node ? requests_skew_ms(node, view) : 0;
+
+	return time_ms && llabs(skew_ms) > EXACT_MS ? time_ms - skew_ms : time_ms;
+}
+
+static void requests_note_visit(struct world_observed *seen, int64_t first_ms)
+{
+	if (first_ms && (!seen->visited_ms || first_ms < seen->visited_ms))
+		seen->visited_ms = first_ms;
+}
+
+/* The first request to another service of the deployment of @replica; 0: none. */
+static int64_t requests_find_first_of_others(const struct world *world,
+					     const struct world_replica *replica)
+{
+	int64_t first_ms = 0;
+
+	for (size_t i = 0; i < world->n_replicas; i++) {
+		const struct world_replica *other = &world->replicas[i];
+		const struct world_observed *seen =
+			jaco_str_eq(other->deployment, replica->deployment) &&
+					!jaco_str_eq(other->service, replica->service)
+				? world_seen(world, other)
+				: NULL;
+
+		if (seen && seen->visited_ms && (!first_ms || seen->visited_ms < first_ms))
+			first_ms = seen->visited_ms;
+	}
+	return first_ms;
+}
+
+/* A worker or backend gets its work from the services in front of it, once it is ready. */
+static void requests_fill_backend_visits(struct world *world, const struct jaco_view *view)
+{
+	for (size_t i = 0; i < world->n_replicas; i++) {
+		const struct world_replica *replica = &world->replicas[i];
+		const struct world_observed *seen = world_seen(world, replica);
+		int64_t first_ms, ready_ms;
+
+		if (!seen || !seen->look.is_present || seen->look.format || seen->look.is_final ||
+		    seen->visited_ms || seen->state != JACO_REPLICA_RUNNING ||
+		    world->now_ms - seen->since_ms > 2 * WORLD_TRIAL_MS ||
+		    requests_has_route(view, replica))
+			continue;
+		first_ms = requests_find_first_of_others(world, replica);
+		ready_ms = requests_exact_ms(seen->since_ms, world_node(world, seen->host), view) +
+			   (seen->has_no_check ? UNCHECKED_MS : 0);
+		if (first_ms)
+			world->observed[seen - world->observed].visited_ms =
+				JACO_MAX(first_ms, ready_ms);
+	}
+}
+
 void requests_fill(struct world *world, const struct jaco_view *view, struct jaco_arena *arena)
 {
 	const bool *is_checked = requests_fill_checks(world, view, arena);
@@ -159,10 +220,20 @@ void requests_fill(struct world *world, const struct jaco_view *view, struct jac
 			const struct world_observed *seen =
 				world_observed(world, row->replica, row->generation);
 
-			if (seen)
-				requests_add(&world->observed[seen - world->observed].requests, row,
-					     is_checked[seen - world->observed], skew_ms);
+			if (!seen)
+				continue;
+			requests_add(&world->observed[seen - world->observed].requests, row,
+				     is_checked[seen - world->observed], skew_ms);
+			requests_note_visit(
+				&world->observed[seen - world->observed],
+				requests_exact_ms(record_ms(row->first), &world->nodes[i], view));
 		}
 	}
+	for (struct world_observed *seen = world->observed;
+	     seen < world->observed + world->n_observed; seen++)
+		if (seen->look.time_ms)
+			seen->look.time_ms = requests_exact_ms(seen->look.time_ms,
+							       world_node(world, seen->host), view);
+	requests_fill_backend_visits(world, view);
 	requests_mark_due_checks(world, view, is_checked);
 }

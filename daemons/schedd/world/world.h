@@ -149,6 +149,7 @@ struct world_service {
 	unsigned max_failure_permille;
 	uint64_t release;           /* the revision, not counting switches of data */
 	bool converts;              /* see deployment.converts */
+	bool is_built;              /* all new images since previous_revision were built */
 	bool has_schema, is_inspectable; /* as in its record */
 	uint64_t previous_revision;      /* to which a failure returns; 0 none */
 	bool is_undo;               /* the revision takes a failed one back */
@@ -265,7 +266,9 @@ struct world_look {
 	bool is_present, has_failed, is_final;
 	int64_t asked_ms;
 	uint64_t revision, schema;
-	const char *change; /* or NULL */
+	uint32_t format;
+	const char *change, *extension; /* or NULL */
+	int64_t time_ms;                /* on the leader's clock; 0: it has none */
 };
 
 struct world_observed {
@@ -297,6 +300,7 @@ struct world_observed {
 	const char *errors;   /* its last error lines, if it fails; NULL: none */
 	struct world_requests requests;
 	struct world_look look;
+	int64_t visited_ms; /* since when clients may make it write; 0: no ingress reports any */
 	/* While it fails in a release: the services of any deployment that it asks for or names. */
 	const struct world_service **needs;
 	size_t n_needs;
@@ -383,6 +387,10 @@ struct world_migration {
 	uint64_t ran, looked, changed; /* revisions, see rules/migration.h */
 	const char *change;            /* in that last one; NULL: not known */
 	uint64_t schema, schema_since; /* the last that was seen, and the revision of the first */
+	uint32_t format;               /* of @schema */
+	uint64_t extended;             /* the last revision with a compatible change of a schema */
+	const char *extension;         /* that change */
+	int64_t visited_ms; /* the latest visited_ms of its containers, once all have one */
 	int64_t asked_ms;              /* for a look at the deployment's data */
 };
 

@@ -8,6 +8,7 @@
 #include "libjaco/base/str.h"
 #include "libjaco/model/imageref.h"
 #include "libjaco/model/manifest/yaml/read.h"
+#include "libjaco/model/recipe/schema.h"
 
 /* Is MYSQL_@name or MARIADB_@name set, or one of them with _FILE? */
 static bool recipe_has_mysql_setting(const struct jaco_service *service, const char *name)
@@ -328,10 +329,13 @@ const char *jaco_recipe_schema(const struct jaco_service *service, struct jaco_a
 {
 	const struct jaco_recipe *recipe = jaco_recipe_find(service);
 
-	return jaco_arena_printf(arena, "action=list_%s own_login=%s\n%s%s%srun",
-				 recipe->script == recipe_mysql_sh ? "mysql" : "postgres",
-				 jaco_recipe_uses_own_login(recipe, service) ? "1" : "",
-				 recipe_common_sh, recipe->script, recipe_schema_sh);
+	return jaco_arena_printf(
+		arena,
+		"applied='" JACO_SCHEMA_APPLIED "' not_applied='" JACO_SCHEMA_NOT_APPLIED
+		"' applied_rows=%d action=list_%s own_login=%s\n%s%s%srun",
+		JACO_SCHEMA_APPLIED_ROWS, recipe->script == recipe_mysql_sh ? "mysql" : "postgres",
+		jaco_recipe_uses_own_login(recipe, service) ? "1" : "", recipe_common_sh,
+		recipe->script, recipe_schema_sh);
 }
 
 const char *jaco_recipe_query(const struct jaco_service *service, bool is_login,

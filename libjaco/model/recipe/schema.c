@@ -39,9 +39,17 @@ static bool schema_is_hidden(const struct jaco_service *service)
 /* The text that begins with the host of a database, if @variable names one; else NULL. */
 static const char *schema_find_host(const struct jaco_pair *variable)
 {
-	static const char *const keys[] = {"DB_HOST",    "DB_HOSTNAME",   "DB_SERVER",
-					   "PGHOST",     "DATABASE_HOST", "SQL_HOST",
-					   "MONGO_HOST", "POSTGRES_HOST"};
+	static const char *const keys[] = {"DB_HOST",
+					   "DB_HOSTNAME",
+					   "DB_SERVER",
+					   "PGHOST",
+					   "DATABASE_HOST",
+					   "SQL_HOST",
+					   "MONGO_HOST",
+					   "POSTGRES_HOST",
+					   "DBHOST",
+					   "database__HOST",
+					   "database__connection__host"};
 	static const char *const schemes[] = {"postg", "pgsql", "mysql",     "mariadb",
 					      "mongo", "mssql", "sqlserver", "jdbc:"};
 	const char *rest = strstr(variable->value, "://");

@@ -7,6 +7,14 @@
 
 #include "libjaco/model/manifest/manifest.h"
 
+/* A table lists the applied migrations if its name, in lower case, matches only the first of these
+ * regular expressions, and it has fewer rows than the limit. */
+#define JACO_SCHEMA_APPLIED                                                                        \
+	"migrat|(^|_)schema$|schema_?(version|history|info|change|log)|^(alembic_version|"         \
+	"databasechangelog|goose_db_version|sequelizemeta|phinxlog|version|updatelog)$"
+#define JACO_SCHEMA_NOT_APPLIED  "(im|(^|_)e)migrat|lock$"
+#define JACO_SCHEMA_APPLIED_ROWS 10000
+
 /* Is @service a PostgreSQL, MariaDB or MySQL server with one copy of its data? */
 bool jaco_schema_is_readable(const struct jaco_service *service);
 

@@ -112,13 +112,13 @@ class Server:
         return self
 
     def list_changes(self, run, scripts):
-        """For each script, the names of the objects in which the schema differs afterwards."""
+        """For each script, the lines of the schema that it adds and removes, without their checksums."""
         schemas = [set(self.run("schema").decode().splitlines())]
         for script in scripts:
             run(script)
             schemas.append(set(self.run("schema").decode().splitlines()))
-        return {script: {line.split(None, 1)[1] for line in before ^ after}
-                for script, before, after in zip(scripts, schemas, schemas[1:])}
+        return {script: {"%s%s %s" % ("+" if line in after else "-", *line.split(None, 2)[::2])
+                         for line in before ^ after} for script, before, after in zip(scripts, schemas, schemas[1:])}
 
     def query(self, action, **variables):
         """The answer to database.check, by field."""
@@ -139,10 +139,10 @@ class Server:
         self.docker("exec", "--detach", self.name, "/bin/sh", "-c", """(echo "begin; %s;"
             until [ -e /tmp/commit ]; do sleep 0.1; done; echo 'commit;'
             until [ -e /tmp/leave ]; do sleep 0.1; done) | %s""" % (write, client))
-        wait_for(lambda: "open" in self.query("activity", clients="::1,127.0.0.1"), "the transaction")
+        wait_for("the transaction", lambda: "open" in self.query("activity", clients="::1,127.0.0.1"))
         assert list(self.query("activity", clients="127.0.0.11")) == ["writes"]
         self.sh("touch /tmp/commit")
-        wait_for(lambda: set(self.query("activity", clients="127.0.0.1")) == {"writes", "recent"}, "the commit")
+        wait_for("the commit", lambda: set(self.query("activity", clients="127.0.0.1")) == {"writes", "recent"})
         self.sh("touch /tmp/leave")
         assert self.query("activity", clients="")["writes"] != idle["writes"]
 
@@ -171,11 +171,30 @@ def extract(kind, name, dump):
 
 # What each statement migrates, in any database with a table of orders.
 MIGRATES = {
-    "create table schema_migrations(version int)": {"table schema_migrations"},
+    "create table migration_log(version int)": {"+a table migration_log", "+m table migration_log"},
     "insert into orders(id) values (5000); create temporary table scratch(n int)": set(),
-    "insert into schema_migrations values (1)": {"table schema_migrations"},
-    "alter table orders add column extra int": {"table orders"},
-    "create index by_extra on orders(extra)": {"table orders"},
+    "insert into migration_log values (1)": {"-m table migration_log", "+m table migration_log"},
+    "alter table orders add extra int, add paid int not null default 0; create index by_extra on orders(extra)":
+        {"+a table orders"},
+    "alter table orders alter paid set default 1": {"-a table orders", "+a table orders"},
+    "create unique index once on orders(extra)": {"+s table orders"},
+    "create table immigrations(n int not null); create view big as select extra from orders where extra > 1":
+        {"+s table immigrations", "+a table big", "+s table big"},
+    "create or replace view big as select extra from orders where extra > 2": {"-s table big", "+s table big"},
+}
+PG_MIGRATES = {
+    **MIGRATES,
+    "create policy mine on orders using (extra = 1); create table logs(n int primary key) partition by list (n); "
+    "create table notes(n int references logs, t varchar(9) check (t in ('a', 'b') and n between 1 and 9 and n <> 5))":
+        {"+s table orders", "+s table logs", "+a table notes", "+s table notes"},
+    "create table logs_1 partition of logs for values in (1)": set(),
+}
+MY_MIGRATES = {
+    **MIGRATES,
+    "alter table orders convert to character set latin1; create table wp_options(option_name text, option_value text);"
+    "insert into wp_options values ('db_version', 1)":
+        {"-a table orders", "+a table orders", "+a table wp_options", "+m table wp_options"},
+    "update wp_options set option_value = 2": {"-m table wp_options", "+m table wp_options"},
 }
 
 # --- PostgreSQL ---
@@ -324,7 +343,7 @@ PG_SETTINGS = """
 def restored(host):
     """A server after its migrations, and a second one that has loaded its dump.  The tests run in order."""
     old = postgres(host).wait()
-    changes = old.list_changes(lambda script: psql(old, script), MIGRATES)
+    changes = old.list_changes(lambda script: psql(old, script), PG_MIGRATES)
     psql(old, PG_SETTINGS)
     psql(old, 'create role rss; grant create on database "Shop" to rss; set role rss; create extension hstore')
     psql(old, "create function public.format(text, name, name) returns text language sql as $$select ''$$")
@@ -338,12 +357,12 @@ def restored(host):
 
 
 def test_postgres_lists_what_a_migration_changes_and_a_restore_does_not(restored):
-    assert restored.changes == MIGRATES
+    assert restored.changes == PG_MIGRATES
     assert sorted(restored.new.run("schema").splitlines()) == sorted(restored.old.run("schema").splitlines())
 
 
 def test_postgres_tries_a_login_and_reports_activity(restored):
-    restored.old.check_logins("app", "app")
+    restored.old.check_logins("Shop", "old")
     restored.old.check_activity("PGPASSWORD=old psql -h 127.0.0.1 -U Shop Shop", "insert into orders(id) values (6000)")
 
 
@@ -490,7 +509,8 @@ def test_mysql_keeps_all_databases_and_accounts(host, image, variable):
     assert "is not a dump of MariaDB" in new.refuses("load")
     assert "is incomplete" in new.refuses("load", dump[:dump.index(b"\n--\n") + 1])
     assert "Column count" in new.refuses("load", dump.replace(b"(2,'two',", b"(2,"))
-    assert old.list_changes(lambda script: mysql(old, "use shop; " + script, "old"), MIGRATES) == MIGRATES
+    mysql(old, "delete from shop.orders", "old")     # latin1 has no elephant
+    assert old.list_changes(lambda script: mysql(old, "use shop; " + script, "old"), MY_MIGRATES) == MY_MIGRATES
     old.check_logins("web", "old")
     old.check_activity("MYSQL_PWD=old $(command -v mariadb || echo mysql) -h127.0.0.1 -uweb shop",
                        "insert into orders(id) values (6000)")

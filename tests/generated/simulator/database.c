@@ -13,8 +13,9 @@
 
 static json_t *accounts; /* by deployment/service: the variables of its first start */
 
-/* All databases have one schema, and each start of a program with NEW_TABLE adds to it. */
-static unsigned n_tables;
+/* All databases have one schema.  Each start of a program with NEW_TABLE adds a table to it, and
+ * with NEW_CONSTRAINT a constraint to its first table. */
+static unsigned n_tables, n_constraints;
 
 static const char *database_label(const json_t *container, const char *name)
 {
@@ -38,6 +39,7 @@ void database_note_start(const json_t *container)
 {
 	(void)database_get_accounts(container);
 	n_tables += sim_parse(json_object_get(container, "env"), "NEW_TABLE") != 0;
+	n_constraints += sim_parse(json_object_get(container, "env"), "NEW_CONSTRAINT") != 0;
 }
 
 int database_set_password(const char *name, const char *variable, const char *password)
@@ -101,7 +103,11 @@ static void database_list_schema(struct request *request)
 	char line[32];
 
 	for (unsigned i = 0; i <= n_tables; i++) {
-		(void)jaco_str_format(line, sizeof(line), "1 table t%u", i);
+		(void)jaco_str_format(line, sizeof(line), "a 1 table t%u", i);
+		database_print(request, line);
+	}
+	for (unsigned i = 0; i < n_constraints; i++) {
+		(void)jaco_str_format(line, sizeof(line), "s %u table t0", i);
 		database_print(request, line);
 	}
 }

@@ -53,12 +53,13 @@ void disk_share(struct sim_node *node, const char *name)
 	sim_set(disk_ensure(node, name, NULL), "is_shared", 1);
 }
 
-void disk_note_change(json_t *entry, int64_t mark)
+void disk_note_change(json_t *entry, bool is_new_file)
 {
 	if (!json_object_get(entry, "changes"))
 		json_object_set_new(entry, "changes", json_array());
-	json_array_append_new(json_object_get(entry, "changes"), json_integer(jaco_time_wall_ms()));
-	sim_set(entry, "changed", mark);
+	json_array_append_new(json_object_get(entry, "changes"),
+			      json_pack("{s:I, s:i}", "time", (json_int_t)jaco_time_wall_ms(),
+					"is_new", is_new_file));
 }
 
 /* --- faults of the disk --- */
@@ -295,24 +296,32 @@ void peek_end(struct peek *peek)
 	jaco_free(peek);
 }
 
-/* --- walks: each entry has its latest mark that is no log --- */
+/* --- walks: each entry lists its changes --- */
 
 struct walk {
 	struct runtimed *rt;
-	json_t *places; /* by target: its path, and that mark at the start */
+	json_t *places; /* by target: its path, is_shared, and the number of changes at the start */
 	struct walk_result result;
 };
 
-struct walk *walk_new(struct runtimed *rt, const struct jaco_pairs *places)
+static const json_t *walk_find_changes(struct runtimed *rt, const char *path)
 {
+	return json_object_get(disk_find_path(rt, path), "changes");
+}
+
+struct walk *walk_new(struct runtimed *rt, const struct walk_request *request)
+{
+	const struct jaco_pairs *places = &request->places;
 	struct walk *walk = jaco_alloc(sizeof(*walk));
 
 	*walk = (struct walk){rt, json_object()};
 	for (const struct jaco_pair *at = places->items; at < places->items + places->n; at++)
-		json_object_set_new(walk->places, at->key,
-				    json_pack("{s:s, s:I}", "path", at->value, "changed",
-					      (json_int_t)sim_number(disk_find_path(rt, at->value),
-								     "changed")));
+		json_object_set_new(
+			walk->places, at->key,
+			json_pack("{s:s, s:i, s:i}", "path", at->value, "is_shared",
+				  jaco_str_is_in(at->key, request->shared.items, request->shared.n),
+				  "before",
+				  (int)json_array_size(walk_find_changes(rt, at->value))));
 	return walk;
 }
 
@@ -329,11 +338,21 @@ void walk_compare(struct walk *walk)
 	walk->result = (struct walk_result){.is_known = true};
 	json_object_foreach(walk->places, target, place)
 	{
+		const json_t *changes = walk_find_changes(walk->rt, sim_text(place, "path"));
+
 		walk->result.is_known &= *sim_text(place, "path") != '\0';
-		if (sim_number(disk_find_path(walk->rt, sim_text(place, "path")), "changed") >
-		    sim_number(place, "changed"))
+		for (size_t i = (size_t)sim_number(place, "before"); i < json_array_size(changes);
+		     i++) {
+			const json_t *change = json_array_get(changes, i);
+
+			if ((sim_number(change, "is_new") && sim_number(place, "is_shared")) ||
+			    (walk->result.time_ms &&
+			     walk->result.time_ms <= sim_number(change, "time")))
+				continue;
+			walk->result.time_ms = sim_number(change, "time");
 			(void)jaco_str_format(walk->result.change, sizeof(walk->result.change),
 					      "the directory %s", target);
+		}
 	}
 }
 

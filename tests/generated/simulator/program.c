@@ -153,7 +153,7 @@ static void program_write(struct sim_node *node, json_t *container, const char *
 		json_array_append_new(marks, json_integer(n_marks));
 		if (!program_setting(container, "ONLY_LOGS") &&
 		    !sim_number(container, "is_too_old"))
-			disk_note_change(entry, n_marks);
+			disk_note_change(entry, false);
 	}
 	sim_record(event, container,
 		   json_pack("{s:o, s:o, s:i}", "found", found, "until", until, "mark", n_marks));
@@ -176,7 +176,7 @@ bool program_answer(struct sim_node *node, json_t *container)
 		if (!program_writes(container, mount))
 			continue;
 		json_array_append_new(json_object_get(entry, "marks"), json_integer(n_marks));
-		disk_note_change(entry, n_marks);
+		disk_note_change(entry, true);
 	}
 	sim_record("upload", container, json_pack("{s:i}", "mark", n_marks));
 	return true;
@@ -332,7 +332,7 @@ static bool program_convert(struct sim_node *node, const json_t *container)
 
 	if (order > 0) {
 		json_object_set_new(entry, "format", json_string(image));
-		disk_note_change(entry, ++n_marks);
+		disk_note_change(entry, false);
 	}
 	return order >= 0;
 }

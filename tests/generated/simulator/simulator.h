@@ -159,8 +159,8 @@ void disk_share(struct sim_node *node, const char *name);
 void disk_set_full(struct sim_node *node, bool is_full);
 void disk_report_low(struct sim_node *node);
 void disk_rename(struct sim_node *node, const char *from, const char *to);
-/* @mark is no log.  @entry keeps the last one as "changed", and the wall times as "changes". */
-void disk_note_change(json_t *entry, int64_t mark);
+/* A file that is no log was created or rewritten.  @entry keeps that in "changes". */
+void disk_note_change(json_t *entry, bool is_new_file);
 /* @original may be NULL. */
 void disk_copy_files(json_t *copy, const json_t *original);
 

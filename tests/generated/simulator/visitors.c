@@ -178,6 +178,8 @@ void visitors_report_containers(const struct sim_node *node, struct jaco_arena *
 		if (!sim_number(container, "first_request"))
 			continue;
 		tally = visitors_count(node, "id", id, arena);
+		if (tally->counts.ok + tally->counts.failed == 0)
+			continue; /* an ingress may drop an idle row */
 		row = visitors_get_row(container, arena, report);
 		row->counts = &tally->counts;
 		row->sample = &tally->sample;

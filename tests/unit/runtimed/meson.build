@@ -3,7 +3,7 @@ foreach t : ['agenda', 'answer', 'backoff', 'blob', 'challenge', 'pressure', 'cr
              'index', 'permit', 'pg_decide', 'platform', 'port_history', 'procfs', 'spec', 'splice', 'tar', 'verify', 'last_output', 'world',
              'written']
     test('runtimed ' + t, executable('test_runtimed_' + t, 'test_' + t + '.c',
-         dependencies: [dep_runtimed, dep_cmocka]), suite: 'unit')
+         dependencies: [dep_runtimed, dep_cmocka]), depends: helper_programs, timeout: 120, suite: 'unit')
 endforeach
 foreach t : ['copy_tree']
     test('runtimed ' + t, executable('test_runtimed_' + t, 'test_' + t + '.c',
