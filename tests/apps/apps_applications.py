@@ -19,7 +19,7 @@ MIGRATION = """from django.db import migrations
 
 class Migration(migrations.Migration):
     dependencies = [("notes", "%s")]
-    operations = [migrations.RunSQL("alter table notes_note add column extra%d text")]
+    operations = [migrations.RunSQL("alter table notes_note add column extra%d text%s")]
 """
 
 
@@ -179,14 +179,15 @@ class Notes(Application):
         self.versions = [self.VERSION.format(1, 1)]
         self.pictures = set()       # the entries that have one
 
-    def prepare_upgrade(self, is_migration=True):
+    def prepare_upgrade(self, is_migration=True, constraint=""):
         """New code: the files in releases/NUMBER, or else a migration that adds a column."""
         number, migrations = len(self.versions) + 1, pathlib.Path(self.directory, "notes/migrations")
         changes = "%s/releases/%d" % (HERE, number)
         if os.path.isdir(changes):
             shutil.copytree(changes, self.directory, dirs_exist_ok=True)
         elif is_migration:
-            (migrations / ("%04d_extra.py" % number)).write_text(MIGRATION % (max(migrations.glob("0*")).stem, number))
+            (migrations / ("%04d_extra.py" % number)).write_text(
+                MIGRATION % (max(migrations.glob("0*")).stem, number, constraint))
         self.edit("RELEASE = %d" % (number - 1), "RELEASE = %d" % number, "notes/__init__.py")
         self.versions.append(self.VERSION.format(number, len(list(migrations.glob("0*")))))
 

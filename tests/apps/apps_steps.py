@@ -377,7 +377,7 @@ def take_back_fault(application, name):
 
 def pause_migrated_release(application):
     """The old release keeps serving.  Returns the commands that the apply suggests."""
-    application.prepare_upgrade()
+    application.prepare_upgrade(constraint=" unique")       # a plain column would not block the rollback
     with no_failed_request(application, "the migrated release"):
         said = release_fault(application, "missing library")
     require("table notes_note" in said, "the change is not named: " + said)
