@@ -122,7 +122,7 @@ def test_uploads_do_not_keep_a_release_that_fails_requests(gen, others):
     gen.cluster.ask("wait", 20)
     began = gen.cluster.now
     said = gen.apply({**with_uploads(2, MODE="errors", ONLY_LOGS=1), **others}, ROUTE, status=1)
-    assert "revision 2 was rolled back" in said and gen.releases("web") == [1]
+    assert "revision 2 was rolled back" in said and "requests failed" in said and gen.releases("web") == [1]
     assert gen.running("web")[0]["time"] - began < 60
     assert any(event["env"]["RELEASE"] == "2" for event in gen.events("upload"))
 

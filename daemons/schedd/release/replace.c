@@ -153,10 +153,6 @@ static bool replace_keep(struct plan_pass *pass, size_t i, enum verdict_action a
 
 	switch (action) {
 	case VERDICT_LOOK:
-		if (!replica->failure && !facts_is_starting(pass, replica)) {
-			replica->failure = plan_text(pass->plan, facts_describe(pass, replica));
-			pass->why[i] = "failed; the nodes look at the data";
-		}
 		return true;
 	case VERDICT_WAIT:
 		migration_note_slow(pass, replica);
@@ -182,6 +178,8 @@ static void fail(struct plan_pass *pass, size_t i)
 {
 	const struct world_service *service = pass->service;
 	struct world_replica *replica = &pass->work[i];
+	/* A look that the decision asks for excuses failed requests until it ends. */
+	const char *failure = facts_describe(pass, replica);
 	enum verdict_action action = facts_decide(
 		pass, replica, progress_is_active(pass) ? pass->rollout.from_revision : 0);
 	const char *reason = facts_add_change(pass, facts_name_failure(pass, replica));
@@ -191,6 +189,10 @@ static void fail(struct plan_pass *pass, size_t i)
 	bool goes_on = progress_is_active(pass) && service->on_failure == JACO_ON_FAILURE_CONTINUE;
 	bool is_kept = replica_keeps_release(pass, replica); /* no verdict on the new release */
 
+	if (action == VERDICT_LOOK && !replica->failure && !facts_is_starting(pass, replica)) {
+		replica->failure = plan_text(pass->plan, failure);
+		pass->why[i] = "failed; the nodes look at the data";
+	}
 	if (replace_keep(pass, i, action, reason))
 		return;
 	if (!is_old_up && (goes_on || action == VERDICT_LEAVE_AND_PAUSE ||
