@@ -431,8 +431,14 @@ static void fill_routes(struct world *world, const struct jaco_view *view, struc
 			route->pending && route->service
 				? world_service(world, route->deployment, route->service)
 				: NULL;
+		const struct world_service *canary =
+			route->canary_service
+				? world_service(world, route->deployment, route->canary_service)
+				: NULL;
 		struct world_service *service;
 
+		if (canary)
+			world->services[canary - world->services].canary_of = route->service;
 		if (!found)
 			continue;
 		service = &world->services[found - world->services];

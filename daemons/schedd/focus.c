@@ -194,7 +194,7 @@ static void focus_note_active(struct focus *focus, const struct world *world)
 		    focus_awaits_visit(world, &world->rollouts[i]))
 			jaco_changes_add(active, world->rollouts[i].deployment);
 	for (size_t i = 0; i < world->n_services; i++)
-		if (world->services[i].sleep_ms)
+		if (world->services[i].sleep_ms || world->services[i].canary_of)
 			jaco_changes_add(active, world->services[i].deployment);
 	for (size_t i = 0; i < world->n_operations; i++)
 		if (!operation_has_ended(&world->operations[i]))

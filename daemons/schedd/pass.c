@@ -93,3 +93,11 @@ bool pass_is_stopped(const struct plan_pass *pass)
 	       pass->rollout.state == JACO_ROLLOUT_ABORTED ||
 	       pass->rollout.state == JACO_ROLLOUT_ROLLED_BACK;
 }
+
+bool pass_forbids_pause(const struct plan_pass *pass)
+{
+	const struct world_service *service = pass->service;
+
+	return (service->is_on_failure_written && service->on_failure != JACO_ON_FAILURE_PAUSE) ||
+	       service->on_failure == JACO_ON_FAILURE_CONTINUE;
+}

@@ -55,6 +55,9 @@ bool pass_is_of_deleted(const struct world *world, const struct world_service *s
 /* Has a failure ended the rollout of the current revision? */
 bool pass_is_stopped(const struct plan_pass *pass);
 
+/* Has the user said that a failed container is replaced, whatever it has done to its data? */
+bool pass_forbids_pause(const struct plan_pass *pass);
+
 /* Does @shape match the service's current spec? */
 bool pass_is_current(const struct plan_pass *pass, const struct world_shape *shape);
 
@@ -250,6 +253,15 @@ struct verdict_cause cause_find(const struct plan_pass *pass, bool is_of_proxy);
  * asking in vain when it returns, but take longer to recover. */
 void cause_note(struct plan_pass *pass);
 
+/* work.c: whether a new container that does not serve is at work. */
+
+/* @requests: those that reach @seen, directly or through its dependents. */
+struct verdict_work work_weigh(const struct plan_pass *pass, const struct world_observed *seen,
+			       const struct world_requests *requests);
+
+/* Has a new container of another service an open transaction? */
+bool work_is_elsewhere(const struct plan_pass *pass);
+
 /* serving.c: gathers the requests of a new replica, for evidence.h. */
 
 /* Which deadline the running container @seen of @replica has until it serves. */
@@ -268,6 +280,9 @@ struct world_baseline serving_baseline(const struct plan_pass *pass);
 struct verdict serving_judge(const struct plan_pass *pass, const struct world_replica *replica);
 enum verdict_finding serving_compare(const struct plan_pass *pass,
 				     const struct world_replica *replica);
+
+/* Has the healthy container of @replica never served, and may it be changing data? */
+bool serving_may_write(const struct plan_pass *pass, const struct world_replica *replica);
 
 /* Must the old generation stay until the ingress has tried to connect to the new one? */
 bool serving_awaits_check(const struct plan_pass *pass, const struct world_replica *replica);
@@ -305,6 +320,9 @@ enum verdict_finding facts_judge_port(struct plan_pass *pass, const struct world
 /* Has @replica, whose release is on trial, a fault that began with that? */
 bool facts_is_troubled(const struct plan_pass *pass, const struct world_replica *replica,
 		       bool fails_requests);
+
+/* Might the new container of @replica be changing data, so that it must keep running? */
+bool facts_may_write(const struct plan_pass *pass, const struct world_replica *replica);
 
 /* What follows if @replica is VERDICT_BAD, and the rollout could return to @revision, which may be
  * 0.  Without @replica: if the release has failed, and no container is to return. */
@@ -358,6 +376,9 @@ void routes_pass(struct plan_pass *pass);
 /* rollout.c: replaces outdated replicas step by step. */
 void rollout_pass(struct plan_pass *pass);
 void rollout_leaving(struct plan_pass *pass);
+
+/* withhold.c: takes the requests from failing replicas that no rollout will replace. */
+void withhold_pass(struct plan_pass *pass);
 
 /* restart.c: restart limits. */
 void restart_pass(struct plan *plan, const struct world *world);

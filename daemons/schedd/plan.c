@@ -33,7 +33,7 @@ static bool is_same_hint(const char *a, const char *b)
 static bool replica_eq(const struct world_replica *a, const struct world_replica *b)
 {
 	return a->phase == b->phase && a->since_ms == b->since_ms && a->nonce == b->nonce &&
-	       a->is_done == b->is_done && a->moves == b->moves &&
+	       a->is_done == b->is_done && a->moves == b->moves && a->fails == b->fails &&
 	       is_same_hint(a->returns_to, b->returns_to) && a->is_withheld == b->is_withheld &&
 	       a->is_suspended == b->is_suspended && a->is_compared == b->is_compared &&
 	       a->failed_revision == b->failed_revision && jaco_str_eq(a->failure, b->failure) &&
@@ -202,6 +202,7 @@ static void plan_service(struct plan *plan, struct placement *placement, const s
 			sleep_resume(&pass);
 			rollout_pass(&pass);
 			rollout_leaving(&pass);
+			withhold_pass(&pass);
 			drain_follow_absences(&pass);
 		}
 	} else {
@@ -316,6 +317,8 @@ static void render_replica(struct jaco_buf *out, const struct world_replica *rep
 		jaco_buf_add_str(out, " suspended");
 	if (replica->is_withheld)
 		jaco_buf_add_str(out, " withheld");
+	if (replica->fails)
+		jaco_buf_printf(out, " fails=%" PRIu64, replica->fails);
 	if (replica->code[0])
 		jaco_buf_printf(out, " %s: %s", replica->code, replica->message);
 	if (replica->near && replica->near[0])

@@ -10,6 +10,7 @@ enum jaco_view_need jaco_trim_replica(struct wire_replica *replica)
 					 .phase = replica->phase,
 					 .since = replica->since,
 					 .withheld = replica->withheld,
+					 .fails = replica->fails,
 					 .done = replica->done};
 	for (size_t i = 0; i < replica->generations.n; i++) {
 		struct wire_replica_gen *gen = &replica->generations.v[i];

@@ -1,5 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 """What the old release does while a new one fails, in the simulator."""
+import pytest
+
+import conditions
 from generated_deployment import server
 from test_release_order import gen  # noqa: F401 - the fixture
 
@@ -54,3 +57,129 @@ def test_check_that_keeps_the_old_port_is_rolled_back_with_data_too(gen):
     gen.cluster.settle(90, None)
     assert gen.get("get", "deployment", "gen")["revision"] == 3
     assert gen.events("routes")[-1]["routes"] == {"web.test": "answered"}
+
+
+# --- work in progress ---
+
+ROUTE = "routes: [{domain: web.test, service: web, port: 80}]\n"
+CHECKED = ROUTE + "services: [{name: web, health: {http: /}}]\n"
+FOR_EVER = 10 ** 8
+
+
+def given(service, **environment):
+    return {**service, "environment": {**service["environment"], **environment}}
+
+
+def shop(release, volumes=(), **environment):
+    web = server(release, image="example/app:%d" % release, volumes=list(volumes))
+    return {"db": server(image="postgres:17", volumes=["db:/var/lib/postgresql/data"]),
+            "web": given(web, ONLY_LOGS=1, **environment)}
+
+
+def release(gen, overlay, status, volumes=(), visitors=False, **environment):
+    """What the apply of a second release prints, and how many seconds it takes."""
+    gen.apply(shop(1, volumes), overlay)
+    gen.cluster.ask("visitors", visitors)
+    gen.settle()
+    gen.save(shop(2, volumes, **environment), overlay)
+    began = gen.cluster.now
+    return gen.run("apply", "--wait", "--timeout", "20m", status=status), gen.cluster.now - began
+
+
+def find_rollout(gen):
+    return next(row for row in gen.get("get", "rollouts", "gen") if row["service"] == "web")
+
+
+@pytest.mark.parametrize("fault", [{"MODE": "loopback"}, {"ERRS_MS": FOR_EVER}])
+def test_idle_release_that_does_not_serve_is_rolled_back_within_a_minute(gen, fault):
+    said, seconds = release(gen, CHECKED, 1, ["files:/data"], **fault)
+    assert "(deadline: 45s)" in said and "revision 2 was rolled back" in said and seconds < 60, said
+    assert gen.releases("web") == [1]
+
+
+@pytest.mark.parametrize("work", ["CPU_MS", "WRITES_MS", "TRANSACTION_MS"])
+@pytest.mark.parametrize("overlay", [CHECKED, ROUTE], ids=["check", "requests"])
+def test_release_at_work_may_finish(gen, work, overlay):
+    """With requests, a write may be theirs: the rollout pauses, and the container finishes all the same."""
+    is_doubted = work == "WRITES_MS" and overlay == ROUTE
+    said, _ = release(gen, overlay, int(is_doubted), ["files:/data"], overlay == ROUTE, ERRS_MS=150000, **{work: 150000})
+    assert ("may be changing data" if is_doubted else "may be at work (deadline: 10m)") in said, said
+    gen.cluster.settle(300, None)
+    assert gen.releases("web") == [2] and len(gen.events("start", "web")) == 2
+    assert gen.rollouts()["web"] == ("paused" if is_doubted else "completed")
+
+
+@pytest.mark.parametrize("overlay", [CHECKED, ROUTE], ids=["check", "requests"])
+def test_release_is_rolled_back_30_seconds_after_its_work(gen, overlay):
+    said, seconds = release(gen, overlay, 1, visitors=overlay == ROUTE, ERRS_MS=FOR_EVER, TRANSACTION_MS=100000)
+    assert "revision 2 was rolled back" in said and 120 < seconds < 150, said
+
+
+def test_work_that_outlasts_the_timeout_pauses_the_rollout(gen):
+    said, seconds = release(gen, CHECKED, 1, ERRS_MS=700000, TRANSACTION_MS=700000)
+    assert "may be changing data" in said and seconds > 600 and find_rollout(gen)["overdue"], said
+    gen.cluster.settle(200, None)
+    assert gen.releases("web") == [2] and gen.rollouts()["web"] == "completed"
+
+
+@pytest.mark.parametrize("overlay", [CHECKED, ROUTE], ids=["check", "requests"])
+def test_doubt_about_an_outside_database_pauses_and_stops_nothing(gen, overlay):
+    said, seconds = release(gen, overlay, 1, visitors=True, ERRS_MS=FOR_EVER, OUTSIDE_DB=1)
+    assert "may be changing data" in said and seconds < 60, said
+    gen.cluster.settle(900, None)
+    assert sorted(gen.releases("web")) == [1, 2] and not gen.condition("requests_failing")
+    gen.run("rollback", "gen", "--wait")
+    gen.settle()
+    assert gen.releases("web") == [1]
+
+
+def test_release_that_has_served_is_judged_whatever_it_does(gen):
+    said, seconds = release(gen, ROUTE, 1, visitors=True, MODE="errors", TRANSACTION_MS=FOR_EVER)
+    assert "revision 2 was rolled back" in said and seconds < 30, said
+
+
+def test_release_that_crashes_is_no_work_in_progress(gen):
+    said, seconds = release(gen, CHECKED, 1, ERRS_MS=FOR_EVER, TRANSACTION_MS=FOR_EVER, EXIT_AFTER_MS=12000)
+    assert "revision 2 was rolled back" in said and seconds < 45, said
+
+
+def test_failure_of_another_service_does_not_stop_a_transaction(gen):
+    gen.apply({**shop(1), "worker": server()}, CHECKED)
+    worker = given(server(2, healthcheck={"test": "true"}), FAILS_CHECK=1, EXIT_AFTER_MS=12000)
+    gen.apply({**shop(2, ERRS_MS=100000, TRANSACTION_MS=100000), "worker": worker}, CHECKED, status=1)
+    gen.cluster.settle(200, None)
+    assert gen.releases("web") == [2] and gen.releases("worker") == [1]
+
+
+# --- replicas that fail while others serve ---
+
+def test_paused_release_sends_no_requests_to_its_failing_replica(gen):
+    """The first replica is replaced while nobody visits, and the second crashes on its node."""
+    def save(number, **environment):
+        gen.save({"web": given(server(number, deploy={"replicas": 2}), **environment)}, OVERLAY % "on_failure: pause")
+
+    save(1)
+    gen.run("apply", "--wait")
+    save(2, MODE="errors", BAD_NODE=gen.replicas()[1]["node"])
+    gen.run("apply", "--wait", status=1)
+    gen.cluster.ask("visitors", True)
+    gen.cluster.settle(120, None)
+    assert sorted(gen.releases("web")) == [1, 2] and gen.condition("replica_withheld")
+    assert not gen.condition("requests_failing")
+    save(3)
+    gen.run("apply", "--wait")
+    gen.settle()
+    assert gen.releases("web") == [3, 3] and not gen.condition("replica_withheld")
+
+
+def test_failing_canary_loses_its_clients_until_it_is_fixed(gen):
+    overlay = ROUTE.replace("]", ", {domain: web.test, service: next, port: 80, weight: 25}]")
+    gen.cluster.ask("visitors", True)
+    gen.apply({"web": server()}, ROUTE)
+    gen.apply({"web": server(), "next": given(server(2), MODE="errors")}, overlay)
+    gen.cluster.settle(120, None)
+    assert not gen.condition("requests_failing") and "jaco restart" not in gen.run("status")
+    gen.save({"web": server(), "next": server(3)}, overlay)
+    gen.run(*conditions.advised(gen.condition("canary_failing"), "jaco apply")[1:])
+    gen.settle()
+    assert not gen.condition("canary_failing") and gen.releases("next") == [3]

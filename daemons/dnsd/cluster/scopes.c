@@ -191,7 +191,7 @@ static void read_generation(struct reader *r, const struct wire_replica *replica
 		out->is_started = is_wanted && out->addr != 0 && seen->started > 0;
 		out->is_eligible = is_wanted && !replica->withheld && out->addr != 0 &&
 				   seen->healthy && seen->state == JACO_REPLICA_RUNNING &&
-				   is_alive(r, gen->host);
+				   replica->fails != gen->generation && is_alive(r, gen->host);
 		if (out->is_eligible)
 			hold(r, key, out, r->now_ms);
 	} else if (is_wanted && is_alive(r, gen->host)) {

@@ -196,6 +196,7 @@ static void backends_add_replica(const struct backends_input *in, struct backend
 			*JACO_ARENA_APPEND(&part->arena, part->draining, part->n_draining) = r;
 		} else if (r.has_ip && backends_is_running(gen)) {
 			r.is_unsettled = backends_is_unsettled(desired);
+			r.is_healthy &= desired->fails != gen->generation;
 			backends_mark_transparent(in->view, in->host, gen, &r);
 			*JACO_ARENA_APPEND(&part->arena, part->serving, part->n_serving) = r;
 		}

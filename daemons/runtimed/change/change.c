@@ -208,6 +208,16 @@ static struct walk_request change_describe_walk(const struct slot *slot,
 	return request;
 }
 
+struct jaco_pairs change_list_files(const struct slot *slot, bool *out_is_shared,
+				    struct jaco_arena *arena)
+{
+	const struct wire_deployment *record =
+		jaco_keys_find_deployment(slot->rt->view, slot->deployment);
+
+	*out_is_shared = change_has_other_writer(slot, record);
+	return change_describe_walk(slot, &slot->c.anonymous, record, arena).places;
+}
+
 /* A later start cannot tell what the first one did. */
 bool change_is_first_start(const struct slot *slot)
 {

@@ -22,5 +22,10 @@ int64_t change_check(struct slot *slot, int64_t now_ms);
 /* The last look, which is valid until the next visit; NULL: there is none. */
 struct wire_data_look *change_find_look(const struct slot *slot);
 
+/* The files that the container of @slot could migrate, as in a walk_request.  *@out_is_shared:
+ * another running container writes there too. */
+struct jaco_pairs change_list_files(const struct slot *slot, bool *out_is_shared,
+				    struct jaco_arena *arena);
+
 /* Release what belongs to slots that have ended, or with @is_all everything. */
 void change_sweep(struct runtimed *rt, bool is_all);

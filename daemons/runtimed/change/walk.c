@@ -79,7 +79,7 @@ static bool walk_is_written(const struct walk *walk, const struct statx *st)
 }
 
 /* Databases give their journals names such as 000003.log. */
-static bool walk_is_scratch(const char *name, bool is_directory)
+bool walk_is_scratch(const char *name, bool is_directory)
 {
 	static const char *const directories[] = {"log", "logs", "pids"};
 	static const char *const ends[] = {".pid", ".sock", ".lock", "-shm"};

@@ -42,3 +42,6 @@ struct walk_result walk_get_result(const struct walk *walk);
 
 /* Accepts NULL. */
 void walk_free(struct walk *walk);
+
+/* Is a file or directory with this name no data, such as a log or a lock? */
+bool walk_is_scratch(const char *name, bool is_directory);

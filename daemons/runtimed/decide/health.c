@@ -229,7 +229,7 @@ static void health_schedule(struct health *h, const struct health_rule *rule, in
 static bool health_is_overdue(const struct health *h, const struct health_rule *rule,
 			      int64_t now_ms)
 {
-	return h->verdict == HEALTH_UNKNOWN && rule->gate_ms > 0 &&
+	return h->verdict == HEALTH_UNKNOWN && rule->gate_ms > 0 && !h->is_at_work &&
 	       now_ms - h->started_ms >= rule->gate_ms;
 }
 

@@ -98,6 +98,7 @@ struct health {
 	int64_t busy_ms;    /* when the node was last found busy; 0: never */
 	int64_t error_ms;   /* the first of the current run of error responses; 0: none */
 	bool is_erring;     /* they have lasted HEALTH_ERRING_MS */
+	bool is_at_work; /* it may be changing data, change/work.h: its start has no time limit */
 	int64_t took_ms;    /* duration of the last check command; the minimum pause */
 	int64_t next_ms;    /* when to probe; INT64_MAX: never */
 	int64_t inspect_ms; /* when to inspect; INT64_MAX: wait for an event */

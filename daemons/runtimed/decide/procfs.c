@@ -7,9 +7,10 @@
 
 #include "libjaco/base/auto.h"
 #include "libjaco/base/str.h"
-#include "libjaco/model/netmatch.h"
 
 #define EPHEMERAL_MIN   32768
+#define STATE_OPEN      "01"
+#define STATE_SYN_SENT  "02"
 #define STATE_LISTEN    "0A"
 #define DOCKER_RESOLVER "127.0.0.11"
 #define WORD_BYTES      1100
@@ -202,6 +203,66 @@ enum jaco_faults_id procfs_explain_port(const struct procfs_listeners *listeners
 		(void)jaco_str_format(out, size, "the program listens on %s, not on port %u", other,
 				      port);
 	return local ? JACO_FAULTS_LOOPBACK_ONLY : JACO_FAULTS_WRONG_PORT;
+}
+
+static bool procfs_parse_connection(const char *line, struct procfs_connection *out)
+{
+	char word[WORD_BYTES], host[JACO_NETMATCH_TEXT_BYTES];
+
+	out->is_open = jaco_str_eq(procfs_word(line, 3, word), STATE_OPEN);
+	if (jaco_str_eq(word, STATE_LISTEN) || jaco_str_eq(word, STATE_SYN_SENT) ||
+	    !procfs_parse_address(procfs_word(line, 1, word), &out->ip, &out->local_port) ||
+	    !procfs_parse_address(procfs_word(line, 2, word), &out->ip, &out->port))
+		return false;
+	host[jaco_netmatch_ip_render(host, &out->ip)] = '\0';
+	return !procfs_is_loopback(host) && !jaco_str_eq(host, "::1");
+}
+
+bool procfs_next_connection(const char **text, struct procfs_connection *out)
+{
+	for (const char *line = *text, *end; (end = strchr(line, '\n')); line = end + 1) {
+		*text = end + 1;
+		if (procfs_parse_connection(line, out))
+			return true;
+	}
+	return false;
+}
+
+/* A process chooses its own name, which may contain spaces and parentheses. */
+bool procfs_parse_process(const char *text, struct procfs_process *out)
+{
+	const char *rest = strrchr(text, ')');
+	char word[WORD_BYTES];
+	uint64_t ticks;
+
+	if (!rest || !jaco_str_to_u64(procfs_word(text, 0, word), INT32_MAX, &out->pid) ||
+	    !jaco_str_to_u64(procfs_word(rest, 2, word), INT32_MAX, &out->parent))
+		return false;
+	out->ticks = 0;
+	for (unsigned i = 12; i <= 15; i++) { /* utime, stime, cutime, cstime */
+		if (!jaco_str_to_u64(procfs_word(rest, i, word), UINT64_C(1) << 40, &ticks))
+			return false;
+		out->ticks += ticks;
+	}
+	return true;
+}
+
+/* Moves the tree to the front of @all, level by level. */
+uint64_t procfs_sum_ticks(struct procfs_process *all, size_t n, uint64_t pid)
+{
+	uint64_t sum = 0;
+
+	for (size_t done = 0, found = 0; done <= found; done++)
+		for (size_t i = found; i < n; i++) {
+			struct procfs_process one = all[i];
+
+			if (done == 0 ? one.pid != pid : one.parent != all[done - 1].pid)
+				continue;
+			all[i] = all[found];
+			all[found++] = one;
+			sum += one.ticks;
+		}
+	return sum;
 }
 
 static bool procfs_is_read_only(const char *options)

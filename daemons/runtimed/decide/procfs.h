@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * procfs.h - parses the sockets and mounts of a container, as proc(5) lists them.
+ * procfs.h - parses the sockets, processes and mounts of a container, as proc(5) lists them.
  *
  * Pure.  Lines that are malformed or cut off are skipped. */
 #pragma once
@@ -10,6 +10,7 @@
 #include <stdint.h>
 
 #include "libjaco/model/faults.h"
+#include "libjaco/model/netmatch.h"
 
 #define PROCFS_LISTENERS_MAX 16 /* limit of diagnosis.listeners */
 #define PROCFS_ADDRESS_BYTES 56
@@ -50,6 +51,28 @@ void procfs_add_port(struct procfs_port *sum, const char *text, bool is_udp, uns
 
 /* The connections and bytes in @text, from net/tcp and net/tcp6, that wait for the program. */
 uint64_t procfs_count_unread(const char *text);
+
+/* A connection to another host. */
+struct procfs_connection {
+	struct jaco_netmatch_ip ip;
+	unsigned port, local_port;
+	bool is_open; /* else it has been closed */
+};
+
+/* Read the next one in *@text, from net/tcp and net/tcp6, and advance that.  False: none is left.
+ * Attempts that have had no answer do not count. */
+bool procfs_next_connection(const char **text, struct procfs_connection *out);
+
+struct procfs_process {
+	uint64_t pid, parent;
+	uint64_t ticks; /* of CPU time, with that of the children that it has waited for */
+};
+
+/* @text is /proc/PID/stat. */
+bool procfs_parse_process(const char *text, struct procfs_process *out);
+
+/* The ticks of @pid and all its descendants.  Reorders @all. */
+uint64_t procfs_sum_ticks(struct procfs_process *all, size_t n, uint64_t pid);
 
 struct procfs_mount {
 	bool is_read_only; /* the mount or its file system */

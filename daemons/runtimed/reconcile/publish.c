@@ -8,6 +8,7 @@
 
 #include "daemons/runtimed/backup/unsaved.h"
 #include "daemons/runtimed/change/change.h"
+#include "daemons/runtimed/change/work.h"
 #include "daemons/runtimed/image/content.h"
 #include "daemons/runtimed/image/disk.h"
 #include "daemons/runtimed/image/follow.h"
@@ -167,6 +168,7 @@ static void fill_gen(const struct slot *slot, struct addresses *a, struct wire_o
 	}
 	gen->diagnosis = diagnose_findings(slot);
 	gen->look = change_find_look(slot);
+	gen->work = work_find_report(slot);
 	gen->revived = is_up && slot->was_stopped_outside;
 	gen->copied = (uint64_t)slot->copied_wall_ms;
 	gen->stray = is_up && slot->stray.is_found;

@@ -5,6 +5,7 @@
 #include "daemons/runtimed/reconcile/reconcile.h"
 #include "daemons/runtimed/backup/grant.h"
 #include "daemons/runtimed/backup/questions.h"
+#include "daemons/runtimed/change/work.h"
 #include "daemons/runtimed/image/update.h"
 #include "daemons/runtimed/outside/retained.h"
 #include "daemons/runtimed/session/feed.h"
@@ -706,6 +707,8 @@ static void reconcile_visit(struct slot *slot, const struct gate_state *gate, in
 	due = look_check(slot, now);
 	wake = JACO_MIN(wake, due);
 	due = change_check(slot, now);
+	wake = JACO_MIN(wake, due);
+	due = work_check(slot, now);
 	wake = JACO_MIN(wake, due);
 	if (slot->has_health_begun && !slot->probe && slot->r.health.next_ms > now)
 		probe_schedule(slot);

@@ -51,8 +51,7 @@ static char *diagnose_read(const struct slot *slot, const char *name)
 	return text;
 }
 
-/* The engine may number processes in another namespace, or the process may have ended. */
-static bool diagnose_has_process(const struct slot *slot)
+bool diagnose_has_process(const struct slot *slot)
 {
 	jaco_auto(jaco_ptr) char *groups = diagnose_read(slot, "cgroup");
 

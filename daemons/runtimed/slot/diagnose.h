@@ -14,6 +14,9 @@ int64_t diagnose_check(struct slot *slot, int64_t now_ms);
 /* The findings for the slot's record, or NULL.  Borrowed until the next diagnose_check(). */
 struct wire_diagnosis *diagnose_findings(const struct slot *slot);
 
+/* False if the engine numbers processes in another namespace, or the process has ended. */
+bool diagnose_has_process(const struct slot *slot);
+
 /* False if they cannot be read, or not all. */
 bool diagnose_list_listeners(const struct slot *slot, struct procfs_listeners *out);
 

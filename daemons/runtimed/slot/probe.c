@@ -151,6 +151,9 @@ static void probe_finish(struct slot *slot, bool is_ok, bool is_late, const char
 		(void)jaco_str_format(explained, sizeof(explained), "%.120s (%s)", output, why);
 		output = explained;
 	}
+	if (slot->watcher)
+		slot->watcher->after_check(slot, runtimed_now(slot->rt) - slot->probe->sent_ms,
+					   is_late);
 	health->is_late = is_late || (!is_ok && health->took_ms >= ENGINE_CHECK_LATE_MS);
 	probe_cancel(slot);
 	jaco_str_copy(was, sizeof(was), health->output);
@@ -397,6 +400,8 @@ void probe_send(struct slot *slot)
 
 	if (slot->probe || (address == 0 && slot->rule.kind != HEALTH_ENGINE))
 		return;
+	if (slot->watcher)
+		slot->watcher->before_check(slot);
 	probe = jaco_alloc(sizeof(*probe));
 	probe->slot = slot;
 	probe->fd = -1;

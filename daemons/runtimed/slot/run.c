@@ -70,6 +70,8 @@ static void slot_cancel_all(struct slot *slot)
 	port_watch_end(slot);
 	if (slot->end_outside)
 		slot->end_outside(slot);
+	if (slot->watcher)
+		slot->watcher->end(slot);
 	engine_cancel(slot->call);
 	engine_cancel(slot->inspect);
 	engine_cancel(slot->output_call);

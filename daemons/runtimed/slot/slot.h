@@ -17,6 +17,7 @@ struct procfs_listeners;
 struct once;
 struct port_watch;
 struct probe;
+struct slot;
 
 #define SLOT_GROUP_BYTES 256
 
@@ -83,6 +84,13 @@ struct slot_oom {
 	int64_t wall_ms; /* time of the last kill; 0: never */
 	bool is_read;
 	uint64_t machine; /* the machine's counter then: until it changes, there is nothing new */
+};
+
+/* change/work.h, which must tell what a program does for its checks from what it does by itself. */
+struct slot_watcher {
+	void (*before_check)(struct slot *slot);
+	void (*after_check)(struct slot *slot, int64_t took_ms, bool is_late);
+	void (*end)(struct slot *slot);
 };
 
 struct slot {
@@ -209,6 +217,7 @@ struct slot {
 	struct slot_expected expected;
 	struct outside *outside; /* outside/outside.h; NULL before its first visit */
 	void (*end_outside)(struct slot *slot);
+	struct slot_watcher *watcher; /* NULL: its work is not watched */
 	int64_t ready_ms; /* wall: when its container was first healthy; 0: not known */
 
 	/* work in progress */

@@ -28,6 +28,7 @@
 #define SAMPLE_MS      15000 /* the longest wait for them, and at most three times monitor */
 #define PROVEN_MIN     20    /* flawless requests: twice what a verdict needs otherwise */
 #define PROVEN_MS      1000  /* the watch of a replica that has served them */
+#define STALE_MS       30000 /* as long as work counts after it has ended */
 #define CHI_SQUARE     10    /* chance exceeds this less than once in a thousand times */
 
 /* So many of all requests. */
@@ -332,21 +333,34 @@ static void evidence_plan_comparison(const struct evidence_facts *f, struct evid
 		       (f->n_sampled < SAMPLE_MIN && !evidence_is_due(f, v, sample_ms));
 }
 
+/* Rule 6 of verdict.h.  Failures from before its work ended say nothing about it now. */
+static void evidence_allow_for_work(const struct evidence_facts *f, struct evidence *v)
+{
+	bool is_stale = v->fault == EVIDENCE_FAILURES && !f->own.hung_ms &&
+			f->own.last_failed_ms < f->now_ms - STALE_MS;
+
+	if (v->is_proven && f->is_watched && (f->is_busy || is_stale) &&
+	    !evidence_is_due(f, v, evidence_deadline_ms(f, JACO_DEADLINE_WORKING))) {
+		v->is_proven = false;
+		v->symptom = JACO_DEADLINE_WORKING;
+	}
+}
+
 struct evidence evidence_judge(const struct evidence_facts *facts)
 {
 	struct evidence verdict = {.fault = EVIDENCE_NONE};
 
 	evidence_plan_comparison(facts, &verdict);
-	if (facts->own.closed_port) {
+	if (facts->own.closed_port)
 		evidence_check_route_port(facts, &verdict);
-		return verdict;
+	else
+		evidence_check_failures(facts, &verdict);
+	if (!facts->own.closed_port && !facts->is_backend) {
+		evidence_check_published_ports(facts, &verdict);
+		evidence_check_missing(facts, &verdict);
+		evidence_check_speed(facts, &verdict);
 	}
-	evidence_check_failures(facts, &verdict);
-	if (facts->is_backend)
-		return verdict;
-	evidence_check_published_ports(facts, &verdict);
-	evidence_check_missing(facts, &verdict);
-	evidence_check_speed(facts, &verdict);
+	evidence_allow_for_work(facts, &verdict);
 	return verdict;
 }
 
@@ -376,6 +390,17 @@ bool evidence_old_works(const struct world_requests *old, const struct world_req
 
 	return old->ok && (percent < PERCENT_BROKEN ||
 			   2 * percent < evidence_percent(evidence_failures(own->ok, own->failed)));
+}
+
+bool evidence_fails_alone(const struct world_requests *own, const struct world_requests *others)
+{
+	struct share failures = evidence_failures(own->ok, own->failed);
+	struct share usual = evidence_failures(others->ok, others->failed);
+
+	return own->is_failing && evidence_keeps_failing(own) && evidence_old_works(others, own) &&
+	       evidence_percent(failures) >= evidence_percent(usual) + PERCENT_MIN &&
+	       evidence_is_significant(failures, usual) &&
+	       !evidence_fails_one_client(&(struct evidence_facts){.own = *own, .old = *others});
 }
 
 uint64_t evidence_recent_ok(const struct world_requests *requests)

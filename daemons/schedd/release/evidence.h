@@ -24,6 +24,8 @@ struct evidence_facts {
 	enum jaco_deadline_symptom start; /* limits faults that a program has while it starts */
 	int64_t dependencies_ms; /* since when all that it needs is up; INT64_MAX: it is not */
 	bool may_be_migrating;   /* it has files, and data has changed or could not be inspected */
+	bool is_watched;         /* it has never served, and its node reports its work */
+	bool is_busy;            /* by that report */
 	bool is_backend;    /* @own is about the services in front of it */
 	bool is_of_proxy;   /* and those cannot reach their upstream, whatever the request */
 	bool is_first;      /* no old container has left yet */
@@ -56,6 +58,10 @@ int64_t evidence_monitor_ms(const struct world_service *service, const struct wo
 /* After a migration: are the requests @old of an old replica evidence that it still works, or at
  * least works better than the new one with @own? */
 bool evidence_old_works(const struct world_requests *old, const struct world_requests *own);
+
+/* Does a container keep failing requests @own, while the requests @others of the same minute show
+ * that other containers would serve them? */
+bool evidence_fails_alone(const struct world_requests *own, const struct world_requests *others);
 
 /* The baseline for the requests @old of the replicas that a rollout is about to replace. */
 struct world_baseline evidence_baseline(const struct world_requests *old);

@@ -126,6 +126,18 @@ static int64_t facts_find_start_ms(const struct plan_pass *pass,
 	return from_ms;
 }
 
+/* Only a release brings new work: the program of a restart or a move has had this data before. */
+static struct verdict_work facts_weigh_work(const struct plan_pass *pass,
+					    const struct world_replica *replica,
+					    const struct world_observed *seen)
+{
+	if (replica->old.generation &&
+	    jaco_str_eq(replica->old.spec_hash, replica->now.spec_hash) &&
+	    !content_is_new(replica, seen))
+		return (struct verdict_work){.is_busy = false};
+	return work_weigh(pass, seen, &seen->requests);
+}
+
 static void facts_add_container(const struct plan_pass *pass, const struct world_replica *replica,
 				const struct world_observed *seen, struct verdict_facts *facts)
 {
@@ -133,6 +145,7 @@ static void facts_add_container(const struct plan_pass *pass, const struct world
 
 	facts->started_ms = JACO_MAX(facts->started_ms, seen->since_ms);
 	facts->symptom = serving_find_symptom(pass, replica, seen);
+	facts->is_busy = facts_weigh_work(pass, replica, seen).is_busy;
 	facts->has_relapsed = (facts->stage != VERDICT_START || replica->is_compared) &&
 			      (is_down || seen->state == JACO_REPLICA_STARTING) &&
 			      !jaco_str_eq(seen->code, JACO_REPLICA_LEFT_STOPPED) &&
@@ -206,7 +219,8 @@ enum verdict_finding facts_judge_port(struct plan_pass *pass, const struct world
 				      .now_ms = pass->world->now_ms,
 				      .started_ms = seen->since_ms,
 				      .timeout = pass->service->timeout,
-				      .symptom = serving_find_symptom(pass, replica, seen)};
+				      .symptom = serving_find_symptom(pass, replica, seen),
+				      .is_busy = facts_weigh_work(pass, replica, seen).is_busy};
 
 	if (facts.started_ms + jaco_deadline_ms(facts.symptom, facts.timeout) <
 	    pass->rollout.started_ms + jaco_deadline_ms(JACO_DEADLINE_KEPT_PORT, facts.timeout)) {
@@ -274,6 +288,19 @@ static bool facts_has_wrong_port(const struct plan_pass *pass, const struct worl
 	       (pass->service->n_routes > 0 && (seen->listens_elsewhere || seen->is_unhealthy));
 }
 
+/* A rollout that has paused for a start has not looked at the data since, so it stays paused. */
+bool facts_may_write(const struct plan_pass *pass, const struct world_replica *replica)
+{
+	const struct world_observed *seen = world_seen(pass->world, replica);
+
+	if (!seen || !facts_weigh_work(pass, replica, seen).may_write)
+		return seen && pass->rollout.is_overdue && facts_is_starting(pass, replica);
+	if (replica->phase == WORLD_SETTLED && !replica->old.generation) /* for routes.c */
+		return true;
+	return facts_is_starting(pass, replica) ||
+	       (!seen->failures && serving_may_write(pass, replica));
+}
+
 static void facts_add_replica(const struct plan_pass *pass, const struct world_replica *replica,
 			      struct verdict_failure *failure)
 {
@@ -287,10 +314,12 @@ static void facts_add_replica(const struct plan_pass *pass, const struct world_r
 		facts_is_starting(pass, replica) && !is_move &&
 		(service->is_undo || !migration_is_rollback(service, replica)) &&
 		(failure->is_pinned || service->is_job || migration_has_files(service, seen));
+	failure->may_write = facts_may_write(pass, replica);
 	failure->has_wrong_port = seen && facts_has_wrong_port(pass, replica, seen);
 	failure->is_old_up = replica->phase == WORLD_STARTING || replica->phase == WORLD_PREPARING;
 	failure->is_running = seen && serving_compare(pass, replica) == VERDICT_BAD;
-	if (failure->is_running)
+	failure->is_running |= failure->may_write && !facts_is_starting(pass, replica);
+	if (seen && failure->is_running)
 		facts_add_old(pass, replica, &seen->requests, failure);
 }
 
@@ -307,9 +336,7 @@ enum verdict_action facts_decide(struct plan_pass *pass, const struct world_repl
 {
 	const struct world_service *service = pass->service;
 	struct verdict_failure failure = {
-		.must_return = (service->is_on_failure_written &&
-				service->on_failure != JACO_ON_FAILURE_PAUSE) ||
-			       service->on_failure == JACO_ON_FAILURE_CONTINUE ||
+		.must_return = pass_forbids_pause(pass) ||
 			       (replica && (data_is_replaced(service, &replica->old) ||
 					    replica_keeps_release(pass, replica)))};
 
@@ -317,7 +344,8 @@ enum verdict_action facts_decide(struct plan_pass *pass, const struct world_repl
 		return verdict_decide(&failure);
 	failure.awaits_look =
 		revision && migration_awaits_look(pass, facts_choose_look(pass, replica));
-	failure.is_migrated = migration_find(pass, revision).is_found;
+	failure.is_migrated =
+		migration_find(pass, revision).is_found || (revision && work_is_elsewhere(pass));
 	if (replica)
 		facts_add_replica(pass, replica, &failure);
 	return verdict_decide(&failure);

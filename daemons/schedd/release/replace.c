@@ -145,6 +145,16 @@ static bool is_restart(const struct plan_pass *pass, const struct world_replica 
 	       strcmp(replica->old.host, replica->now.host) == 0;
 }
 
+static const char *replace_add_work(const struct plan_pass *pass,
+				    const struct world_replica *replica, const char *reason)
+{
+	if (!facts_may_write(pass, replica))
+		return reason;
+	return plan_text(pass->plan,
+			 jaco_arena_printf(pass->plan->arena,
+					   "the new container may be changing data; %s", reason));
+}
+
 /* Returns true if @action lets the new container continue as if nothing had happened. */
 static bool replace_keep(struct plan_pass *pass, size_t i, enum verdict_action action,
 			 const char *reason)
@@ -156,8 +166,14 @@ static bool replace_keep(struct plan_pass *pass, size_t i, enum verdict_action a
 		return true;
 	case VERDICT_WAIT:
 		migration_note_slow(pass, replica);
-		progress_pause(pass, replica->now.host, reason, true);
+		progress_pause(pass, replica->now.host, replace_add_work(pass, replica, reason),
+			       true);
 		return true;
+	case VERDICT_KEEP_AND_PAUSE:
+		progress_pause(pass, replica->now.host, replace_add_work(pass, replica, reason),
+			       false);
+		replica->fails = replica->now.generation;
+		break;
 	case VERDICT_SERVE_AND_PAUSE:
 		progress_pause(pass, replica->now.host, reason, false);
 		break;
@@ -388,7 +404,8 @@ static void advance_starting(struct plan_pass *pass, size_t i)
 		pass_enter(pass, i, replica->phase, "superseded");
 		return;
 	}
-	if (replace_judge(pass, i, VERDICT_START) != VERDICT_GOOD)
+	if (replace_judge(pass, i, VERDICT_START) != VERDICT_GOOD ||
+	    replica->fails == replica->now.generation)
 		return;
 	if (replica->phase == WORLD_PREPARING) {
 		if (replace_drops_volumes(pass, replica))

@@ -227,6 +227,9 @@ static void routes_judge(struct plan_pass *pass)
 			reason = routes_find_absence(pass, replica);
 		action = reason ? facts_decide(pass, NULL, pass->rollout.from_revision)
 				: VERDICT_LOOK;
+		if (action == VERDICT_RETURN && !pass_forbids_pause(pass) &&
+		    facts_may_write(pass, replica))
+			action = VERDICT_LEAVE_AND_PAUSE;
 		if (action != VERDICT_LOOK)
 			progress_fail(pass, i, replica->now.host, facts_add_change(pass, reason),
 				      action != VERDICT_RETURN);

@@ -14,6 +14,7 @@
 #include "daemons/schedd/place/data.h"
 #include "daemons/schedd/release/evidence.h"
 #include "libjaco/base/str.h"
+#include "libjaco/rules/traffic.h"
 
 #define NOTED_MS           60000 /* a doubt that lasts longer is reported */
 #define CHECK_WAIT_MS      5000
@@ -231,6 +232,18 @@ static void serving_gather_progress(const struct plan_pass *pass,
 	}
 }
 
+/* Failures that end with its first success are those of its start.  The dependents of a backend may
+ * serve some requests without it. */
+static bool serving_has_served(const struct evidence_facts *facts)
+{
+	const struct world_requests *own = &facts->own;
+
+	if (facts->is_backend)
+		return own->ok && !facts->is_of_proxy;
+	return own->first_ok_ms && (!own->failed || own->closed_port || own->hung_ms ||
+				    own->last_failed_ms >= own->first_ok_ms + JACO_TRAFFIC_SPAN_MS);
+}
+
 static struct evidence_facts serving_gather(const struct plan_pass *pass,
 					    const struct world_replica *replica,
 					    const struct world_observed *seen)
@@ -271,6 +284,8 @@ static struct evidence_facts serving_gather(const struct plan_pass *pass,
 			return facts; /* the sums take long for many replicas */
 		facts.old = serving_sum_old(pass, facts.own.closed_port);
 	}
+	facts.is_watched = seen->activity.is_watched && !serving_has_served(&facts);
+	facts.is_busy = facts.is_watched && work_weigh(pass, seen, &facts.own).is_busy;
 	if (facts.own.failed || facts.own.hung_ms) {
 		facts.dependencies_ms = cause_find(pass, facts.is_of_proxy).up_ms;
 		facts.may_be_migrating = migration_has_files(pass->service, NULL) &&
@@ -309,6 +324,17 @@ enum verdict_finding serving_compare(const struct plan_pass *pass,
 				     const struct world_replica *replica)
 {
 	return serving_judge(pass, replica).finding;
+}
+
+bool serving_may_write(const struct plan_pass *pass, const struct world_replica *replica)
+{
+	const struct world_observed *seen = serving_find_subject(pass, replica);
+	struct evidence_facts facts;
+
+	if (!seen)
+		return false;
+	facts = serving_gather(pass, replica, seen);
+	return facts.is_watched && work_weigh(pass, seen, &facts.own).may_write;
 }
 
 bool serving_needs_old(const struct plan_pass *pass, const struct world_replica *replica)

@@ -41,6 +41,17 @@ static struct verdict verdict_judge_exits(const struct verdict_facts *facts)
 							: JACO_DEADLINE_EXITS);
 }
 
+/* Rule 6. */
+static struct verdict verdict_judge_running(const struct verdict_facts *facts)
+{
+	struct verdict verdict = verdict_by(facts, facts->started_ms, facts->symptom);
+	struct verdict patient = verdict_by(facts, facts->started_ms, JACO_DEADLINE_WORKING);
+
+	return verdict.finding == VERDICT_BAD && facts->is_busy && patient.finding != VERDICT_BAD
+		       ? patient
+		       : verdict;
+}
+
 static struct verdict verdict_judge_start(const struct verdict_facts *facts)
 {
 	switch (facts->state) {
@@ -53,7 +64,7 @@ static struct verdict verdict_judge_start(const struct verdict_facts *facts)
 	case VERDICT_STARTING:
 		if (facts->cause.is_known)
 			break;
-		return verdict_by(facts, facts->started_ms, facts->symptom);
+		return verdict_judge_running(facts);
 	case VERDICT_EXITING:
 		return verdict_judge_exits(facts);
 	case VERDICT_HEALTHY:
@@ -112,6 +123,8 @@ static enum verdict_action verdict_choose(const struct verdict_failure *failure)
 {
 	if (failure->must_return)
 		return VERDICT_RETURN;
+	if (failure->may_write)
+		return failure->is_running ? VERDICT_KEEP_AND_PAUSE : VERDICT_WAIT;
 	if (failure->awaits_look)
 		return VERDICT_LOOK;
 	if (failure->may_be_at_work && (failure->is_pinned || !failure->has_wrong_port))
@@ -132,5 +145,7 @@ enum verdict_action verdict_decide(const struct verdict_failure *failure)
 	JACO_ASSERT(
 		action != VERDICT_RETURN || failure->must_return ||
 		!(failure->is_pinned || failure->is_migrated || failure->awaits_look)); /* rule 3 */
+	JACO_ASSERT(!failure->may_write || failure->must_return || action == VERDICT_WAIT ||
+		    action == VERDICT_KEEP_AND_PAUSE); /* rule 6 */
 	return action;
 }

@@ -9,7 +9,9 @@
  * 3. A rollback goes to the last release that served and that nobody rejected.  raftd chooses it,
  *    in admission/revision.c.  It is automatic only if that release can still use the data.
  * 4. A release that exits at once is taken back within 15 seconds.
- * 5. Advice names a release only if the fault began with it: verdict_is_troubled(). */
+ * 5. Advice names a release only if the fault began with it: verdict_is_troubled().
+ * 6. A container that has never served is stopped before its timeout only after 30 seconds without
+ *    work.  If it may be changing data, the rollout pauses and stops nothing. */
 #pragma once
 
 #include <stdbool.h>
@@ -54,6 +56,12 @@ struct verdict_cause {
 	bool is_known;      /* one that it does need has gone down, by no fault of the release */
 };
 
+/* What a new container that runs has done in the last 30 seconds. */
+struct verdict_work {
+	bool is_busy;   /* it works, or has not been watched for so long */
+	bool may_write; /* it changes data, or nothing shows that it does not */
+};
+
 struct verdict_facts {
 	enum verdict_stage stage;
 	enum verdict_state state;
@@ -61,6 +69,7 @@ struct verdict_facts {
 	int64_t placed_ms, started_ms; /* from when its time counts: to start, and to be healthy */
 	struct jaco_deadline_timeout timeout;
 	enum jaco_deadline_symptom symptom; /* of VERDICT_STARTING */
+	bool is_busy;                       /* the same */
 	bool is_final;                      /* there is no release to return to */
 	bool has_relapsed; /* it was healthy, and has ended or fails its check */
 	bool is_own_fault; /* and not because its engine or its machine restarted */
@@ -78,6 +87,7 @@ bool verdict_is_troubled(const struct verdict_facts *facts, bool fails_requests)
 /* What is known once a container is VERDICT_BAD. */
 struct verdict_failure {
 	bool must_return;    /* on_failure says so, or its predecessor has other data */
+	bool may_write;      /* it runs, has never served, and its node sees that or is unsure */
 	bool may_be_at_work; /* it is still starting, and could be migrating */
 	bool has_wrong_port; /* or else merely listens elsewhere, or answers with errors */
 	bool is_pinned;      /* its data has changed since its predecessor was current */
@@ -99,6 +109,7 @@ enum verdict_action {
 	VERDICT_LEAVE_AND_PAUSE,  /* it stays, since its predecessor must not start again */
 	VERDICT_SERVE_AND_PAUSE,  /* it fails requests, but nothing is known to do better */
 	VERDICT_WAIT,             /* it may be migrating; the rollout pauses until it is healthy */
+	VERDICT_KEEP_AND_PAUSE,   /* the same, but healthy: it gets no requests if others serve */
 	VERDICT_GO_ON,            /* the old replicas may fail too: requests no longer decide */
 };
 

@@ -258,6 +258,7 @@ struct world_replica record_replica(const struct wire_replica *replica, uint64_t
 		.moves = replica->moves,
 		.returns_to = replica->returns_to,
 		.is_withheld = replica->withheld,
+		.fails = replica->fails,
 		.is_suspended = n == 1 && replica->generations.v[0].suspended,
 		.is_done = replica->done,
 		.is_compared = replica->compared,
@@ -369,6 +370,20 @@ static struct world_look record_look(const struct wire_data_look *look)
 				   .time_ms = record_ms(look->time)};
 }
 
+static struct world_activity record_activity(const struct wire_work *work)
+{
+	if (!work)
+		return (struct world_activity){.is_watched = false};
+	return (struct world_activity){.is_watched = true,
+				       .is_young = work->young,
+				       .is_unsure = work->unsure,
+				       .cpu_ms = work->cpu_ms,
+				       .has_transaction = work->busy,
+				       .creates = work->creates,
+				       .writes = work->writes,
+				       .talks = work->talks};
+}
+
 struct world_observed record_observed(const struct wire_obs_replica *replica,
 				      const struct wire_obs_gen *gen)
 {
@@ -402,6 +417,7 @@ struct world_observed record_observed(const struct wire_obs_replica *replica,
 		.is_erring = gen->erring,
 		.has_no_check = gen->unchecked,
 		.look = record_look(gen->look),
+		.activity = record_activity(gen->work),
 		.errors = gen->diagnosis ? gen->diagnosis->errors : NULL,
 		.listeners = gen->diagnosis ? gen->diagnosis->listeners.v : NULL,
 		.n_listeners = gen->diagnosis ? gen->diagnosis->listeners.n : 0,
@@ -569,6 +585,7 @@ struct wire_replica record_from_replica(const struct world_replica *replica, int
 		.moves = replica->moves,
 		.returns_to = replica->returns_to,
 		.withheld = replica->is_withheld,
+		.fails = (uint32_t)replica->fails,
 		.done = replica->is_done,
 		.compared = replica->is_compared,
 		.failed_revision = replica->failed_revision,

@@ -84,6 +84,7 @@ static void requests_add(struct world_requests *sum, const struct wire_replica_r
 		.failed = failed,
 		.first_failed_ms = requests_local_ms(counts->first_failed, skew_ms),
 		.last_failed_ms = requests_local_ms(counts->last_failed, skew_ms),
+		.first_ok_ms = requests_local_ms(row->first_ok, skew_ms),
 		.is_failing = !counts->recovered,
 		.status = counts->status,
 		.has_waiting = counts->waiting > 0,

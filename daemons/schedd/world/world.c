@@ -276,6 +276,8 @@ void world_add_requests(struct world_requests *sum, const struct world_requests 
 		world_add_port(sum->ports, more->ports[i]);
 	sum->ok += more->ok;
 	sum->has_waiting |= more->has_waiting;
+	if (!sum->first_ok_ms || (more->first_ok_ms && more->first_ok_ms < sum->first_ok_ms))
+		sum->first_ok_ms = more->first_ok_ms;
 	sum->hung_ms = JACO_MAX(sum->hung_ms, more->hung_ms);
 	if (!more->failed)
 		return;

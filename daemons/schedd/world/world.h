@@ -156,6 +156,7 @@ struct world_service {
 	uint64_t restores;          /* by a rollback, of either kind; 0: a forward release */
 	struct world_route *routes; /* those that are pending */
 	size_t n_routes;
+	const char *canary_of; /* the main service of a route on which it has a weight; or NULL */
 	/* restarts */
 	const char *network_of; /* the service whose network it shares; "": none */
 	const struct world_depend *depends;
@@ -213,6 +214,7 @@ struct world_replica {
 	bool moves;               /* it is to make room: jaco rebalance */
 	const char *returns_to;   /* the node that it has left for an absence; or NULL */
 	bool is_withheld;         /* gets no new requests, since its node goes down */
+	uint64_t fails;           /* a generation that gets no requests, release/withhold.c; or 0 */
 	bool is_compared;         /* STARTING: it was healthy, and serves beside the old one */
 	bool is_suspended;        /* only its fence runs, and that can be cancelled */
 	bool is_done;             /* it has completed, and no node has to run it any more */
@@ -249,6 +251,7 @@ struct world_port {
 struct world_requests {
 	uint64_t ok, failed;
 	int64_t first_failed_ms, last_failed_ms;
+	int64_t first_ok_ms;  /* its first response without an error, however old; 0: none */
 	int64_t span_ms;      /* the longest time between two failures that one ingress has seen */
 	bool is_failing;      /* it has not recovered since the last failure */
 	unsigned status;      /* of that failure; 0: no response */
@@ -269,6 +272,13 @@ struct world_look {
 	uint32_t format;
 	const char *change, *extension; /* or NULL */
 	int64_t time_ms;                /* on the leader's clock; 0: it has none */
+};
+
+/* What a new container has done in the last 30 seconds: the message `work`. */
+struct world_activity {
+	bool is_watched, is_young, is_unsure;
+	uint32_t cpu_ms;
+	bool has_transaction, creates, writes, talks;
 };
 
 struct world_observed {
@@ -301,6 +311,7 @@ struct world_observed {
 	struct world_requests requests;
 	struct world_look look;
 	int64_t visited_ms; /* since when clients may make it write; 0: no ingress reports any */
+	struct world_activity activity;
 	/* While it fails in a release: the services of any deployment that it asks for or names. */
 	const struct world_service **needs;
 	size_t n_needs;

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * conditions_replica.c - detects problems of running containers: repeated crashes, OOM-killed
- * worker processes, a slow start, or an old image or file that could not be replaced. */
+ * worker processes, a slow start, failed requests, or an old image or file that could not be
+ * replaced. */
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"
 #include "libjaco/daemon/keys.h"
@@ -130,6 +131,27 @@ static void replica_compare_images(struct jaco_conditions *list, const char *dep
 	}
 }
 
+/* The route on which the service of @replica is a canary, or NULL. */
+static const struct wire_route *replica_find_canary_route(const struct jaco_view *view,
+							  const struct wire_replica *replica)
+{
+	JACO_VIEW_FOREACH_RECORD(view, "/route/", wire_route, route)
+		if (jaco_str_eq(route->deployment, replica->deployment) &&
+		    jaco_str_eq(route->canary_service, replica->service))
+			return route;
+	return NULL;
+}
+
+static void replica_add_withheld(struct jaco_conditions *list, const struct wire_replica *replica)
+{
+	const struct wire_route *route = replica_find_canary_route(list->view, replica);
+
+	jaco_conditions_item_add(list,
+				 route ? JACO_CONDITIONS_CANARY_FAILS : JACO_CONDITIONS_WITHHELD,
+				 NULL, replica->id, route ? route->service : NULL, 0)
+		->deployment = replica->deployment;
+}
+
 void jaco_conditions_replica_add(struct jaco_conditions *list, const char *deployment)
 {
 	const struct wire_deployment *record = jaco_keys_find_deployment(list->view, deployment);
@@ -140,6 +162,8 @@ void jaco_conditions_replica_add(struct jaco_conditions *list, const char *deplo
 	JACO_VIEW_FOREACH_RECORD(list->view, prefix, wire_replica, replica) {
 		const struct wire_obs_gen *seen = replica_find_seen(list->view, replica);
 
+		if (seen && seen->generation == replica->fails)
+			replica_add_withheld(list, replica);
 		if (seen && (seen->state == JACO_REPLICA_RUNNING ||
 			     (seen->state == JACO_REPLICA_STARTING && seen->crashes)))
 			replica_check_generation(

@@ -275,6 +275,44 @@ static bool cause_needed_service(struct chain *chain, const struct suspect *s)
 	       jaco_needs_explain(chain, s->row, s->found->errors);
 }
 
+/* A canary serves beside the route's service, so it is no backend of that. */
+static bool cause_is_canary(const struct chain *chain, const struct suspect *s)
+{
+	JACO_VIEW_FOREACH_RECORD(chain->view, "/route/", wire_route, route)
+		if (jaco_str_eq(route->deployment, s->fault->deployment) &&
+		    jaco_str_eq(route->service, s->fault->service) &&
+		    jaco_str_eq(route->canary_service, s->row->service))
+			return true;
+	return false;
+}
+
+static bool cause_canary(struct chain *chain, const struct suspect *s)
+{
+	if (!s->seen.has_failed || !cause_is_canary(chain, s))
+		return false;
+	chain_add(chain, 0, "the canary %s fails requests", s->row->id);
+	chain_remedy(
+		chain, "canary_failing",
+		"fix the error that `jaco logs %s` shows, or remove the canary's route; then run "
+		"`jaco apply`",
+		s->row->id);
+	return true;
+}
+
+/* Does no replica of the route's own service fail? */
+static bool cause_is_main_well(const struct chain *chain, const struct jaco_requests_fault *fault)
+{
+	size_t n;
+	const struct wire_replica_row *rows = jaco_report_replicas(
+		chain->view, fault->deployment, fault->service, chain->arena, &n);
+
+	for (size_t i = 0; i < n; i++)
+		if (jaco_requests_of_replica(chain->view, rows[i].id, rows[i].generation)
+			    .has_failed)
+			return false;
+	return true;
+}
+
 static bool cause_restarted(struct chain *chain, const struct suspect *s)
 {
 	const struct jaco_requests_fault *fault = s->fault;
@@ -283,8 +321,9 @@ static bool cause_restarted(struct chain *chain, const struct suspect *s)
 	const struct wire_replica_row *clients = jaco_report_replicas(
 		chain->view, fault->deployment, fault->service, chain->arena, &n);
 
-	if (!s->found->listeners.n || n == 0 || clients[0].since + TOGETHER_MS > row->since ||
-	    row->since + RESTART_MS < fault->began || fault->began + RESTART_MS < row->since)
+	if (cause_is_canary(chain, s) || !s->found->listeners.n || n == 0 ||
+	    clients[0].since + TOGETHER_MS > row->since || row->since + RESTART_MS < fault->began ||
+	    fault->began + RESTART_MS < row->since)
 		return false;
 	chain_add(chain, row->since, "%s on %s was restarted", row->id, row->node);
 	chain_remedy(chain, "backend_restarted",
@@ -395,7 +434,9 @@ static void cause_find(struct chain *chain, const struct jaco_requests_fault *fa
 		if (!record->services.v[i].one_shot &&
 		    cause_service_down(chain, fault, &record->services.v[i]))
 			return;
-	if (cause_try(chain, fault, cause_outside) ||
+	if ((cause_is_main_well(chain, fault) &&
+	     cause_try_backends(chain, fault, record, cause_canary)) ||
+	    cause_try(chain, fault, cause_outside) ||
 	    cause_try_backends(chain, fault, record, cause_hangs) ||
 	    cause_try_backends(chain, fault, record, cause_restarted))
 		return;

@@ -52,10 +52,21 @@ static const char *ingress_judge(const struct wire_route *route)
 	return service->is_staying ? "held" : "refused";
 }
 
+static bool ingress_is_canary_turn(const struct wire_route *route, size_t turn)
+{
+	const struct backends_service *canary =
+		backends_get(&backends, route->deployment, route->canary_service);
+
+	return canary->n_serving && canary->serving[0].is_healthy &&
+	       turn % 4 * 25 < route->canary_weight;
+}
+
 /* The replicas take turns. */
 static void ingress_visit_route(const struct wire_route *route, size_t turn)
 {
-	const char *name = backends_choose_service(&backends, route);
+	const char *name = ingress_is_canary_turn(route, turn)
+				   ? route->canary_service
+				   : backends_choose_service(&backends, route);
 	const struct backends_service *service = backends_get(&backends, route->deployment, name);
 
 	for (size_t i = 0; i < service->n_serving; i++) {

@@ -10,13 +10,19 @@
  *   MODE=crash       it exits, as it does in an image with "broken" in its name
  *   MODE=errors      it fails most requests
  *   MODE=loopback    it listens on 127.0.0.1
+ *   ERRS_MS=N        it answers all requests and HTTP checks with 500 for so long after its start
+ *   CPU_MS=N         it uses a processor for so long
+ *   WRITES_MS=N      it writes to an old file for so long
+ *   OUTSIDE_DB=1     it has a connection to a database outside the cluster
  *   CONVERTS=PATH    its image converts that mount, and an older image exits on it */
 #include <string.h>
 
 #include "daemons/runtimed/decide/procfs.h"
+#include "daemons/runtimed/change/vitals.h"
 #include "daemons/runtimed/slot/diagnose.h"
 #include "daemons/runtimed/slot/probe.h"
 #include "daemons/runtimed/slot/slot.h"
+#include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
 #include "tests/generated/simulator/request.h"
 
@@ -51,6 +57,11 @@ static int64_t program_age_ms(const json_t *container)
 	return jaco_time_wall_ms() - sim_number(container, "started");
 }
 
+static bool program_is_within(const json_t *container, const char *setting)
+{
+	return program_age_ms(container) < program_setting(container, setting);
+}
+
 bool program_is_ready(const json_t *container)
 {
 	return program_is_running(container) && program_has_role(container, "server") &&
@@ -74,6 +85,51 @@ bool diagnose_list_listeners(const struct slot *slot, struct procfs_listeners *o
 			       (unsigned)program_setting(container, "PORT"));
 }
 
+static const json_t *program_of(const struct slot *slot)
+{
+	return json_object_get(node_of(slot->rt)->containers, slot->c.id);
+}
+
+char *diagnose_read_sockets(const struct slot *slot, bool is_udp)
+{
+	return !is_udp && program_setting(program_of(slot), "OUTSIDE_DB")
+		       ? jaco_strdup(" 0: 0200F40A:C000 010200C0:1538 01 00000000:00000000\n")
+		       : NULL;
+}
+
+bool vitals_read_cpu(const struct slot *slot, uint64_t *out_ms)
+{
+	*out_ms = (uint64_t)JACO_MIN(program_age_ms(program_of(slot)),
+				     program_setting(program_of(slot), "CPU_MS"));
+	return true;
+}
+
+struct vitals_search {
+	struct vitals_files found;
+};
+
+struct vitals_search *vitals_begin_search(const struct slot *slot, const struct jaco_pairs *places,
+					  int64_t since_ms)
+{
+	struct vitals_search *search = jaco_alloc(sizeof(*search));
+
+	search->found.is_known = true;
+	if (program_is_within(program_of(slot), "WRITES_MS"))
+		search->found.written_ms = jaco_time_wall_ms();
+	return search;
+}
+
+bool vitals_read_search(const struct vitals_search *search, struct vitals_files *out)
+{
+	*out = search->found;
+	return true;
+}
+
+void vitals_end_search(struct vitals_search *search)
+{
+	jaco_free(search);
+}
+
 /* Its answer never changes, so a server that has passed is not probed again. */
 void probe_send(struct slot *slot)
 {
@@ -82,10 +138,14 @@ void probe_send(struct slot *slot)
 	bool is_good = is_engine ? program_is_ready(container) &&
 					   !program_setting(container, "FAILS_CHECK")
 				 : program_listens(container, slot->rule.port);
+	bool errs = is_good && slot->rule.kind == HEALTH_HTTP &&
+		    program_is_within(container, "ERRS_MS");
 
+	(void)health_on_status(&slot->r.health, errs ? 500 : 0, runtimed_now(slot->rt));
+	is_good &= !errs;
 	health_on_probe(&slot->r.health, &slot->rule, is_good ? HEALTH_PASSED : HEALTH_FAILED,
-			"connection refused", runtimed_now(slot->rt));
-	if (!is_good && !is_engine && program_is_ready(container))
+			errs ? "HTTP 500" : "connection refused", runtimed_now(slot->rt));
+	if (!is_good && !errs && !is_engine && program_is_ready(container))
 		slot->r.health.fault = program_has_mode(container, "loopback")
 					       ? JACO_FAULTS_LOOPBACK_ONLY
 					       : JACO_FAULTS_WRONG_PORT;
@@ -166,7 +226,8 @@ bool program_answer(struct sim_node *node, json_t *container)
 	json_t *mount;
 
 	sim_set(container, "requests", n_before + 1);
-	if (program_has_mode(container, "errors") && n_before % OK_EACH != 0)
+	if ((program_has_mode(container, "errors") && n_before % OK_EACH != 0) ||
+	    program_is_within(container, "ERRS_MS"))
 		return false;
 	n_marks++;
 	json_object_foreach(json_object_get(container, "mounts"), target, mount)

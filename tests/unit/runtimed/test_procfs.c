@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "daemons/runtimed/decide/procfs.h"
 
+#include "libjaco/base/auto.h"
 #include "tests/lib/test.h"
 
 /* As a little-endian kernel prints them. */
@@ -73,7 +74,36 @@ JT_CASE(a_closed_port_is_explained_by_the_other_sockets)
 	JT_STR(why, "the program listens on [::]:3000, not on port 80");
 }
 
-JT_MAIN(JT_RUN(a_closed_port_is_explained_by_the_other_sockets),
+JT_CASE(connections_to_other_hosts_are_listed_also_after_their_end)
+{
+	const char *text = "0: 0100007F:C000 0100007F:1538 01 0\n"
+			   "1: 0200F40A:C001 0300F40A:1538 02 0\n"
+			   "2: 0200F40A:C002 0300F40A:1538 06 0\n";
+	struct procfs_connection one;
+
+	JT_TRUE(procfs_next_connection(&text, &one));
+	JT_TRUE(one.local_port == 0xc002 && one.port == 5432 && !one.is_open && one.ip.b[15] == 3);
+	JT_FALSE(procfs_next_connection(&text, &one));
+	text = sockets;
+	JT_TRUE(procfs_next_connection(&text, &one) && one.is_open);
+	JT_FALSE(procfs_next_connection(&text, &one));
+}
+
+JT_CASE(cpu_time_is_that_of_a_process_and_its_descendants)
+{
+	struct procfs_process all[] = {{9, 8, 100}, {5, 1, 1000}, {8, 7, 10}, {6, 5, 1000}, {0}};
+
+	JT_TRUE(procfs_parse_process("7 (a) S 9 (b) S 5 7 7 0 -1 4 0 0 0 0 1 2 3 4 20 0\n",
+				     &all[4]));
+	JT_EQ(all[4].parent, 5);
+	JT_EQ(procfs_sum_ticks(all, JACO_ARRAY_SIZE(all), 7), 120);
+	JT_EQ(procfs_sum_ticks(all, JACO_ARRAY_SIZE(all), 4), 0);
+	JT_FALSE(procfs_parse_process("7 (a) S 5 7", &all[4]));
+}
+
+JT_MAIN(JT_RUN(connections_to_other_hosts_are_listed_also_after_their_end),
+	JT_RUN(cpu_time_is_that_of_a_process_and_its_descendants),
+	JT_RUN(a_closed_port_is_explained_by_the_other_sockets),
 	JT_RUN(only_the_programs_listening_sockets_are_listed),
 	JT_RUN(a_program_has_moved_only_if_it_listens_elsewhere_instead),
 	JT_RUN(a_file_system_that_turned_read_only_is_noticed))

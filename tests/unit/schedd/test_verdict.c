@@ -32,6 +32,8 @@ static const struct row {
 	{"may open its port yet", {UNREACHABLE, AFTER(44)}, VERDICT_OPEN},
 	{"cannot be reached", {UNREACHABLE, AFTER(45)}, VERDICT_BAD},
 	{"the same, with a written timeout", {UNREACHABLE, AFTER(599), WRITTEN}, VERDICT_OPEN},
+	{"cannot be reached, but works", {UNREACHABLE, AFTER(599), .is_busy = true}, VERDICT_OPEN},
+	{"works until the timeout", {UNREACHABLE, AFTER(600), .is_busy = true}, VERDICT_BAD},
 	{"exits without its database", {EXITING, AFTER(900), NEED_DOWN}, VERDICT_OPEN},
 	{"exits, and some service is down", {EXITING, AFTER(59), GUESS_DOWN}, VERDICT_OPEN},
 	{"a guess excuses it only for a while", {EXITING, AFTER(60), GUESS_DOWN}, VERDICT_BAD},
@@ -82,7 +84,7 @@ static struct verdict_failure make_failure(unsigned bits)
 		&failure.may_be_at_work, &failure.has_wrong_port,  &failure.is_pinned,
 		&failure.is_migrated,    &failure.awaits_look,     &failure.is_old_up,
 		&failure.is_running,     &failure.has_serving_old, &failure.serves,
-		&failure.has_better_old, &failure.has_other_old};
+		&failure.has_better_old, &failure.has_other_old,   &failure.may_write};
 
 	for (size_t i = 0; i < JACO_ARRAY_SIZE(fields); i++)
 		*fields[i] = bits >> i & 1;
@@ -91,14 +93,16 @@ static struct verdict_failure make_failure(unsigned bits)
 
 JT_CASE(every_failure_keeps_what_serves_and_returns_only_to_unmigrated_data)
 {
-	for (unsigned bits = 0; bits < 1 << 11; bits++) {
+	for (unsigned bits = 0; bits < 1 << 12; bits++) {
 		struct verdict_failure failure = make_failure(bits);
 		enum verdict_action action = verdict_decide(&failure);
 		bool is_clear = !failure.is_pinned && !failure.is_migrated && !failure.awaits_look;
 
 		if (failure.has_serving_old && !failure.serves)
 			JT_TRUE(action != VERDICT_SERVE_AND_PAUSE && action != VERDICT_GO_ON);
-		if (!failure.may_be_at_work)
+		if (failure.may_write)
+			JT_TRUE(action == VERDICT_WAIT || action == VERDICT_KEEP_AND_PAUSE);
+		else if (!failure.may_be_at_work)
 			JT_EQ(action == VERDICT_RETURN, is_clear);
 		if (failure.is_pinned && !failure.is_old_up)
 			JT_TRUE(action != VERDICT_RETURN && action != VERDICT_RETURN_AND_PAUSE);
