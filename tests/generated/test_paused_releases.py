@@ -3,7 +3,7 @@
 import pytest
 
 import conditions
-from generated_deployment import server
+from generated_deployment import after, server, task
 from test_release_order import gen  # noqa: F401 - the fixture
 
 OVERLAY = """routes: [{domain: web.test, service: web, port: 80}]
@@ -183,3 +183,43 @@ def test_failing_canary_loses_its_clients_until_it_is_fixed(gen):
     gen.run(*conditions.advised(gen.condition("canary_failing"), "jaco apply")[1:])
     gen.settle()
     assert not gen.condition("canary_failing") and gen.releases("next") == [3]
+
+
+# --- a server that dies during a release ---
+
+def cut_power_during(gen, before, release, overlay=ROUTE):
+    """The seconds until the rollout of web ends."""
+    gen.apply(before, overlay)
+    gen.cluster.settle(120, None)
+    gen.save(release, overlay)
+    gen.run("apply", "--no-wait")
+    while len(gen.events("start", "web")) < 2:
+        gen.cluster.settle(1, None)
+    gen.cluster.power(gen.events("start", "web")[-1]["node"], False)
+    began = gen.cluster.now
+    while gen.rollouts()["web"] == "in_progress" and gen.cluster.now - began < 300:
+        gen.cluster.settle(2, None)
+    seconds = gen.cluster.now - began
+    gen.settle()
+    return seconds
+
+
+def test_bad_release_whose_server_dies_is_rolled_back_on_another(gen):
+    assert cut_power_during(gen, {"web": server()}, {"web": server(2, "crash", restart="always")}) < 30
+    assert gen.events("routes")[-1]["routes"] == {"web.test": "answered"} and gen.releases("web") == [1]
+
+
+@pytest.mark.parametrize("role", ["crash", "server"])
+@pytest.mark.parametrize("volumes", [[], ["files:/data"]])
+def test_release_after_a_migration_is_judged_although_its_server_dies(gen, volumes, role):
+    def files(number, role):
+        db = server(image="postgres:17", volumes=["db:/var/lib/postgresql/data"],
+                    deploy={"placement": {"constraints": ["node.hostname == n1"]}})
+        web = server(number, role, restart="always", volumes=volumes, depends_on=after("migrate"))
+        return {"db": db, "migrate": given(task(number), NEW_TABLE=number - 1), "web": web}
+
+    overlay = ROUTE + ("protect: true\nbackup: off\n" if volumes else "")
+    assert cut_power_during(gen, files(1, "server"), files(2, role), overlay) < 70
+    assert gen.rollouts()["web"] == ("paused" if role == "crash" else "completed")
+    if role == "crash" and gen.releases("web") != [1]:
+        assert "jaco rollback gen --to 1" in gen.advice("gen")

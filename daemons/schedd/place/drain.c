@@ -155,6 +155,19 @@ static bool has_lost_engine(const struct plan_pass *pass, const struct world_rep
 			   node->no_engine_since_ms + world->reschedule_after_ms);
 }
 
+/* The phase of a container whose predecessor is lost.  That of a release in progress must still
+ * pass its gate: the rollout would otherwise complete with a container that never ran. */
+static enum world_phase drain_choose_phase(const struct plan_pass *pass,
+					   const struct world_replica *replica)
+{
+	return progress_is_active(pass) && pass->rollout.from_revision &&
+			       !pass->service->is_one_shot && !pass->service->job &&
+			       pass_is_current(pass, &replica->now) &&
+			       !replica_is_running(pass, replica)
+		       ? WORLD_GATING
+		       : WORLD_SETTLED;
+}
+
 /* Place a replica elsewhere.  False: nobody can take it, and it stays on the books of its node,
  * which may come back. */
 static bool reschedule(struct plan_pass *pass, size_t i, const char *why)
@@ -180,7 +193,7 @@ static bool reschedule(struct plan_pass *pass, size_t i, const char *why)
 	placement_add(pass->placement, target);
 	replica_place(pass, i, target);
 	replica->old = old;
-	pass_enter(pass, i, keeps_old ? WORLD_STARTING : WORLD_SETTLED, why);
+	pass_enter(pass, i, keeps_old ? WORLD_STARTING : drain_choose_phase(pass, replica), why);
 	op = plan_op(pass->plan, PLAN_AUDIT, why);
 	op->audit.type = "replica_rescheduled";
 	op->audit.deployment = replica->deployment;
@@ -320,7 +333,8 @@ static void lose_one(struct plan_pass *pass, size_t i)
 	if (has_beside && drain_has_lost(pass, replica, &replica->old) &&
 	    !drain_awaits_successor(pass, replica)) {
 		replica->old = (struct world_shape){.host = ""};
-		pass_enter(pass, i, WORLD_SETTLED, "the old one's node is lost");
+		pass_enter(pass, i, drain_choose_phase(pass, replica),
+			   "the old one's node is lost");
 		has_beside = false;
 	}
 	if (!drain_has_lost(pass, replica, &replica->now)) {

@@ -40,14 +40,24 @@ static const char *facts_find_lack(const struct plan_pass *pass,
 		       : NULL;
 }
 
-/* After a switch there is nothing to return to, and a dependency may be down for any time.  The
+/* Has the node of its predecessor failed? */
+static bool facts_is_orphan(const struct plan_pass *pass, const struct world_replica *replica)
+{
+	const struct world_node *node = world_node(pass->world, replica->old.host);
+
+	return replica->old.generation ? !node || !node->is_reachable
+				       : replica->phase == WORLD_GATING && !pass->service->is_job;
+}
+
+/* After a switch or the loss of a node, a dependency may be down for any time.  The
  * steps that follow such a wait are not late either. */
 static bool facts_awaits_others(const struct plan_pass *pass, const struct world_replica *replica,
 				const struct world_observed *seen)
 {
 	static const char *const waits[] = {"depends_on_unmet", "isolation_pending", ""};
 
-	return pass->service->n_depends > 0 && data_is_replaced(pass->service, &replica->old) &&
+	return pass->service->n_depends > 0 &&
+	       (data_is_replaced(pass->service, &replica->old) || facts_is_orphan(pass, replica)) &&
 	       jaco_str_is_in(seen->code, waits, JACO_ARRAY_SIZE(waits));
 }
 
@@ -310,6 +320,9 @@ static void facts_add_replica(const struct plan_pass *pass, const struct world_r
 		       strcmp(replica->old.host, replica->now.host) != 0;
 
 	failure->is_pinned = migration_pins_replica(pass, replica);
+	/* nobody has seen what the container on the lost node did to these files */
+	failure->is_migrated |= !replica->old.generation && facts_is_orphan(pass, replica) &&
+				migration_has_files(service, seen);
 	failure->may_be_at_work =
 		facts_is_starting(pass, replica) && !is_move &&
 		(service->is_undo || !migration_is_rollback(service, replica)) &&

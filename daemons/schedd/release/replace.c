@@ -582,6 +582,8 @@ void replace_advance(struct plan_pass *pass, size_t i)
 	case WORLD_PREPARING:
 		if (!drain_awaits_successor(pass, replica))
 			advance_starting(pass, i);
+		else if (progress_is_active(pass) && !pass_is_current(pass, &replica->old))
+			(void)replace_judge(pass, i, VERDICT_START); /* it may be a bad release */
 		return;
 	case WORLD_YIELDING:
 		advance_yielding(pass, i);
