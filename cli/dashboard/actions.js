@@ -151,9 +151,9 @@ export function remove(name) {
 }
 
 export const rollBack = (name, revision) => confirm({ title: "Roll back " + name + " to revision " + revision,
-  words: ["rollback", name, "--to", String(revision)], label: "Roll back", outcome: name + " is returning to revision " + revision + ".",
+  words: ["rollback", name, "--to", String(revision)], label: "Roll back",
   effect: "Applies the files of revision " + revision + " as a new revision and replaces the containers that differ. " +
-    "Data in volumes stays as it is." });
+    "Data in volumes stays as it is. The result names each variable that returns or stays." });
 
 export const runJob = (ref) => confirm({ title: "Run " + ref + " now", words: ["run", ref], label: "Run", outcome: ref + " has succeeded.",
   effect: "Runs the job once, now. Its schedule does not change.", continues: "Closing this dialog does not stop the job." });

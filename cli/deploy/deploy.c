@@ -49,7 +49,8 @@ static int deploy_confirm(struct cli *cli, struct wire_apply req,
 	for (size_t i = 0; i < manifest->n_services; i++)
 		needs_plan |= jaco_initial_applies(&manifest->services[i]);
 	req.dry_run = true;
-	if (!needs_plan || cli_call(cli, &wire_raftd_deploy_apply, &req, &got, NULL) < 0)
+	if (!needs_plan || cli_call(cli, &wire_raftd_deploy_apply, &req, &got, NULL) < 0 ||
+	    warnings_has_refusal(&got))
 		return 0;
 	warning = may_remove ? plan_describe_removal(&got, &current, &cli->arena) : NULL;
 	if (warning)
@@ -193,6 +194,7 @@ static int apply(struct cli *cli, struct deploy_request *request, struct traffic
 	struct wire_apply req = {.message = request->message,
 				 .dry_run = dry_run,
 				 .asks = true,
+				 .confirmed = cli_opt(cli, "yes") != NULL,
 				 .plan = request->plan,
 				 .pull = request->is_pull,
 				 .hostnames = request->hostnames,

@@ -106,10 +106,28 @@ static int env_read_value(struct cli *cli, const char *name, struct wire_env_set
 	return env_add(cli, req, name, jaco_arena_strndup(&cli->arena, text.data, n), err);
 }
 
+static int env_read_names(struct cli *cli, struct wire_env_set *req, struct jaco_err *err)
+{
+	if (!jaco_str_to_u64(cli_opt(cli, "from"), INT64_MAX, &req->from) || req->from == 0)
+		return jaco_err_set(err, JACO_VALIDATION_FAILED, "--from %s is not a revision",
+				    cli_opt(cli, "from"));
+	for (size_t i = 1; i < cli->n_args && !strchr(cli->args[i], '='); i++)
+		*JACO_ARENA_APPEND(&cli->arena, req->restore.v, req->restore.n) =
+			env_qualify(cli, cli->args[i]);
+	if (req->restore.n == 0 || req->restore.n < cli->n_args - 1 || req->restore.n > NAMES_MAX ||
+	    cli_opt(cli, "env-file"))
+		return jaco_err_set(err, JACO_VALIDATION_FAILED,
+				    "with --from, name up to %d variables without their values",
+				    NAMES_MAX);
+	return 0;
+}
+
 static int env_read_values(struct cli *cli, struct wire_env_set *req, struct jaco_err *err)
 {
 	const char *path = cli_opt(cli, "env-file");
 
+	if (cli_opt(cli, "from"))
+		return env_read_names(cli, req, err);
 	if (cli->n_args == 2 && !path && !strchr(cli->args[1], '='))
 		return env_read_value(cli, cli->args[1], req, err);
 	if (cli->n_args == 1 && !path && isatty(STDIN_FILENO))
@@ -220,28 +238,78 @@ static void env_explain(struct cli *cli, const struct wire_env_set *req,
 			req->deployment);
 }
 
-/* An automatic rollback takes the values back too. */
-static void env_explain_failure(struct cli *cli, const struct wire_env_set *req,
-				struct jaco_err *err)
+/* A variable that no longer has the value of @req, or with --from that of @after; or NULL. */
+static const char *env_find_lost(struct cli *cli, const struct wire_env_set *req,
+				 const struct wire_variables *after)
 {
 	struct wire_variables now;
-	bool is_back = false;
 
 	if (env_fetch(cli, req->deployment, &now, NULL) < 0)
-		return;
+		return NULL;
 	for (size_t i = 0; i < req->set.n; i++)
-		is_back |=
-			!env_is_set(&now, req->set.v[i].key) ||
-			!jaco_str_eq(env_find(&now, req->set.v[i].key)->value, req->set.v[i].value);
+		if (!env_is_set(&now, req->set.v[i].key) ||
+		    !jaco_str_eq(env_find(&now, req->set.v[i].key)->value, req->set.v[i].value))
+			return req->set.v[i].key;
 	for (size_t i = 0; i < req->unset.n; i++)
-		is_back |= env_is_set(&now, req->unset.v[i]);
-	if (is_back)
-		jaco_err_wrap(err, "the variables keep their earlier values");
+		if (env_is_set(&now, req->unset.v[i]))
+			return req->unset.v[i];
+	for (size_t i = 0; i < req->restore.n; i++) {
+		const struct wire_variable *then = env_find(after, req->restore.v[i]);
+		const struct wire_variable *one = env_find(&now, req->restore.v[i]);
+
+		if (!jaco_str_eq(then ? then->value : NULL, one ? one->value : NULL))
+			return req->restore.v[i];
+	}
+	return NULL;
+}
+
+/* The failure may be that of another command, whose revision had these values too.  The automatic
+ * rollback then tries them alone.  Returns true if its last revision serves. */
+static bool env_follow_retries(struct cli *cli, const struct wire_applied *got, int64_t wait_ms)
+{
+	struct wire_applied next = {.deployment = got->deployment, .revision = got->revision};
+	struct wire_deployment record;
+	bool serves = false;
+
+	while (!serves && revision_current(cli, got->deployment, true, &record) &&
+	       record.revision > next.revision && record.undoes &&
+	       (record.retries || next.revision > got->revision || record.undoes > got->revision)) {
+		next.revision = record.revision;
+		serves = wait_applied(cli, &next, wait_ms, &JACO_ERR_INIT) >= 0;
+	}
+	return serves;
+}
+
+/* The command succeeds if the deployment serves with its values, in whichever revision. */
+static int env_wait(struct cli *cli, const struct wire_env_set *req, const struct wire_applied *got,
+		    int64_t wait_ms, struct jaco_err *err)
+{
+	struct wire_variables after = {.has = 0};
+	const char *lost;
+	bool serves;
+
+	if (wait_ms < 0)
+		return 0;
+	if (req->restore.n > 0 && env_fetch(cli, req->deployment, &after, err) < 0)
+		return jaco_err_pass(err);
+	serves = wait_applied(cli, got, wait_ms, err) >= 0 || env_follow_retries(cli, got, wait_ms);
+	lost = env_find_lost(cli, req, &after);
+	if (serves && !lost) {
+		jaco_err_clear(err);
+		return 0;
+	}
+	if (err->code == JACO_OK)
+		return jaco_err_set(err, JACO_CONFLICT,
+				    "another command has changed %s again. To see who ran it, run: "
+				    "jaco history %s",
+				    lost, req->deployment);
+	return lost ? jaco_err_wrap(err, "the variables keep their earlier values")
+		    : jaco_err_pass(err);
 }
 
 /* --- the release --- */
 
-/* A database does not take a new password from its variables.  Scripts continue. */
+/* A database does not take a new name from its variables.  Scripts continue. */
 static int env_confirm(struct cli *cli, struct wire_env_set req, struct jaco_err *err)
 {
 	struct wire_applied got;
@@ -250,7 +318,8 @@ static int env_confirm(struct cli *cli, struct wire_env_set req, struct jaco_err
 	req.dry_run = true;
 	if (cli_call(cli, &wire_raftd_env_set, &req, &got, err) < 0)
 		return jaco_err_pass(err);
-	if (warnings_print_databases(cli, &got) == 0 || !ask_is_possible(cli))
+	if (warnings_has_refusal(&got) || warnings_print_databases(cli, &got) == 0 ||
+	    !ask_is_possible(cli))
 		return 0;
 	rc = cli_confirm(cli, "Clients with the new values fail until that is done. Continue?",
 			 "yes", err);
@@ -289,6 +358,7 @@ static int env_release(struct cli *cli, struct wire_env_set *req,
 	int rc;
 
 	req->provenance = provenance_find_login(cli);
+	req->confirmed = cli_opt(cli, "yes") != NULL;
 	if (env_confirm(cli, *req, err) < 0)
 		return jaco_err_pass(err);
 	if (traffic.is_wanted)
@@ -300,10 +370,8 @@ static int env_release(struct cli *cli, struct wire_env_set *req,
 			(void)out_message(cli, &wire_applied_desc, &got);
 		return JACO_MIN(rc, 0);
 	}
-	rc = release_finish(cli, &got, NULL, wait_ms, &traffic, err);
-	if (rc < 0)
-		env_explain_failure(cli, req, err);
-	return rc;
+	return release_conclude(cli, &got, env_wait(cli, req, &got, wait_ms, err), wait_ms,
+				&traffic);
 }
 
 /* A new deployment may get its values first.  But a key that is replaced in "shpo" stays in use. */

@@ -28,7 +28,6 @@ int release_request(struct cli *cli, const struct jaco_method *method, const voi
 	return 0;
 }
 
-/* Programs get one document: the answer, or the error of the wait. */
 int release_finish(struct cli *cli, const struct wire_applied *got,
 		   const struct jaco_manifest *manifest, int64_t wait_ms, struct traffic *traffic,
 		   struct jaco_err *err)
@@ -37,6 +36,13 @@ int release_finish(struct cli *cli, const struct wire_applied *got,
 
 	if (rc >= 0 && manifest && wait_ms >= 0)
 		init_scripts_warn(cli, manifest, got);
+	return release_conclude(cli, got, rc, wait_ms, traffic);
+}
+
+/* Programs get one document: the answer, or the error of the wait. */
+int release_conclude(struct cli *cli, const struct wire_applied *got, int rc, int64_t wait_ms,
+		     struct traffic *traffic)
+{
 	if (rc >= 0) {
 		traffic_report(cli, traffic, got);
 		if ((got->changed && got->changes.n > 0) || got->resumed)

@@ -17,3 +17,7 @@ int release_request(struct cli *cli, const struct jaco_method *method, const voi
 int release_finish(struct cli *cli, const struct wire_applied *got,
 		   const struct jaco_manifest *manifest, int64_t wait_ms, struct traffic *traffic,
 		   struct jaco_err *err);
+
+/* The rest of release_finish(), for a caller that has waited itself.  Returns @rc, its result. */
+int release_conclude(struct cli *cli, const struct wire_applied *got, int rc, int64_t wait_ms,
+		     struct traffic *traffic);

@@ -9,8 +9,8 @@
 #include "cli/deploy/questions.h"
 #include "cli/deploy/release.h"
 #include "cli/deploy/rollback_data.h"
+#include "cli/deploy/rollback_values.h"
 #include "cli/deploy/upgrade.h"
-#include "cli/deploy/variables.h"
 #include "cli/follow/revision.h"
 #include "cli/follow/traffic.h"
 #include "cli/follow/wait.h"
@@ -18,6 +18,7 @@
 #include "libjaco/base/str.h"
 #include "libjaco/rules/left.h"
 #include "libjaco/rules/provenance.h"
+#include "libjaco/status/report/report_rollback.h"
 
 /* " (commit 1a2b3c4)", or "". */
 static const char *rollback_name_commit(struct cli *cli, const struct wire_applied *got)
@@ -73,11 +74,29 @@ static void rollback_warn_crossed(struct cli *cli, const struct wire_applied *go
 			"warning: %s/%s returns to an older version of its database, which may be "
 			"unable to read the data.\n",
 			got->deployment, to->downgraded.v[i]);
-	if (to->before)
+	if (to->extension)
+		out_say(cli, "the migration stays, and the earlier code can use it: %s",
+			out_printable(&cli->arena, to->extension));
+}
+
+/* The command finds older backups itself, and shows the loss before it asks. */
+static void rollback_offer_data(struct cli *cli, const struct wire_applied *got)
+{
+	const struct wire_rolled_back *to = got->rolled_back;
+
+	if (!to || !to->before || (!got->changed && to->databases.n == 0))
+		return;
+	if (to->since)
 		fprintf(stderr,
-			"To return the data too, and give up the writes since the release, run: "
-			"jaco rollback %s --to %llu --with-data\n",
-			got->deployment, (unsigned long long)to->revision);
+			"To return the data too, run `jaco rollback %s --to %llu --with-data`, "
+			"which %s\n",
+			got->deployment, (unsigned long long)to->revision,
+			jaco_report_loss(to->since, to->before, &cli->arena));
+	else
+		fprintf(stderr,
+			"To see whether the data can return too, and which writes that gives up, "
+			"add --to %llu --with-data\n",
+			(unsigned long long)to->revision);
 }
 
 /* Returns 0 if @err was a question, and @req now has the answer. */
@@ -93,7 +112,9 @@ static int rollback_answer(struct cli *cli, struct wire_rollback *req, struct ja
 
 int deploy_rollback(struct cli *cli, struct jaco_err *err)
 {
-	struct wire_rollback req = {.deployment = cli_arg(cli, 0), .asks = true};
+	struct wire_rollback req = {.deployment = cli_arg(cli, 0),
+				    .asks = true,
+				    .confirmed = cli_opt(cli, "yes") != NULL};
 	const char *to = cli_opt(cli, "to"), *choice;
 	struct traffic traffic = {.is_wanted = true};
 	struct wire_applied got;
@@ -114,6 +135,8 @@ int deploy_rollback(struct cli *cli, struct jaco_err *err)
 	}
 	upgrade_say_unused(cli, &got);
 	rollback_warn_crossed(cli, &got);
+	rollback_values_print(cli, got.deployment, got.rolled_back);
+	rollback_offer_data(cli, &got);
 	if (got.rolled_back && got.rolled_back->repeated)
 		fprintf(stderr,
 			"warning: %s was already rolled back, and no earlier release is left. To "
@@ -123,7 +146,6 @@ int deploy_rollback(struct cli *cli, struct jaco_err *err)
 	if (got.same && !got.resumed) {
 		out_say(cli, "%s: nothing to roll back; revision %llu stays", got.deployment,
 			(unsigned long long)got.revision);
-		variables_print_staying(cli, got.deployment);
 	} else {
 		out_say(cli, "%s: revision %llu %s%s", got.deployment,
 			(unsigned long long)got.revision,

@@ -6,6 +6,7 @@
 
 #include "cli/backup/spans.h"
 #include "cli/deploy/questions.h"
+#include "cli/deploy/rollback_values.h"
 #include "cli/deploy/upgrade.h"
 #include "cli/follow/wait.h"
 #include "cli/terminal/out.h"
@@ -53,7 +54,7 @@ static int rollback_data_choose(struct cli *cli, const struct backup_parts *all,
 	*out_ms = spans_find_time(&spans, ms, UINT64_MAX);
 	if (row && row->time > *out_ms) {
 		part->snapshot = row->id;
-		*out_ms = row->time;
+		*out_ms = part->time = row->time;
 	} else {
 		part->at = *out_ms;
 	}
@@ -90,10 +91,23 @@ static void rollback_data_say_part(struct cli *cli, const char *deployment,
 		earlier, rollback_data_span(cli, jaco_time_wall_ms() - (int64_t)ms));
 }
 
+/* A refusal must come before the question. */
+static int rollback_data_check_choice(struct cli *cli, const struct wire_rollback_data *req,
+				      const struct wire_rollback_plan *plan, struct jaco_err *err)
+{
+	struct wire_rollback_data trial = *req;
+	struct wire_rollback_plan ignored;
+
+	trial.chosen.v = plan->parts.v;
+	trial.chosen.n = plan->parts.n;
+	return cli_call(cli, &wire_raftd_deploy_rollback_data, &trial, &ignored, err);
+}
+
 /* Choose the backups for the parts of @plan, and let the user agree. */
-static int rollback_data_confirm(struct cli *cli, const char *deployment,
+static int rollback_data_confirm(struct cli *cli, const struct wire_rollback_data *req,
 				 struct wire_rollback_plan *plan, struct jaco_err *err)
 {
+	const char *deployment = req->deployment;
 	uint64_t *times = jaco_arena_alloc_n(&cli->arena, plan->parts.n, sizeof(*times));
 	struct backup_parts all;
 	int rc;
@@ -107,11 +121,14 @@ static int rollback_data_confirm(struct cli *cli, const char *deployment,
 								   plan->time, &times[i], err) < 0)
 			return jaco_err_pass(err);
 	}
+	if (rollback_data_check_choice(cli, req, plan, err) < 0)
+		return jaco_err_pass(err);
 	for (size_t i = 0; i < plan->parts.n; i++)
 		rollback_data_say_part(cli, deployment, plan, i, times[i]);
 	for (size_t i = 0; i < all.n; i++)
 		if (!JACO_FIND(plan->parts.v, plan->parts.n, .name, all.items[i].name))
 			out_say(cli, "%s/%s stays as it is", deployment, all.items[i].name);
+	rollback_values_print(cli, deployment, plan->rolled_back);
 	for (size_t i = 0; i < plan->warnings.n; i++)
 		fprintf(stderr, "warning: %s\n", out_printable(&cli->arena, plan->warnings.v[i]));
 	rc = cli_confirm(cli,
@@ -179,7 +196,7 @@ int rollback_data_run(struct cli *cli, const char *deployment, uint64_t to, int6
 	if (rollback_data_call(cli, &req, &plan, err) < 0)
 		return jaco_err_pass(err);
 	if (plan.parts.n > 0 && !plan.parts.v->operation) {
-		if (rollback_data_confirm(cli, deployment, &plan, err) < 0)
+		if (rollback_data_confirm(cli, &req, &plan, err) < 0)
 			return jaco_err_pass(err);
 		req.parts.v = plan.parts.v;
 		req.parts.n = plan.parts.n;

@@ -13,7 +13,7 @@ int deploy_secret(struct cli *cli, struct jaco_err *err)
 {
 	jaco_auto(jaco_buf) struct jaco_buf value = JACO_BUF_SECRET(JACO_DOCUMENT_MAX);
 	struct traffic traffic = {.is_wanted = true};
-	struct wire_secret_set req = {.has = 0};
+	struct wire_secret_set req = {.confirmed = cli_opt(cli, "yes") != NULL};
 	struct wire_applied got;
 	int64_t ms;
 

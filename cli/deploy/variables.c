@@ -286,19 +286,3 @@ void variables_print_kept(struct cli *cli, const struct wire_applied *got)
 			variables_join(cli, &names), got->deployment, service ? "/" : "",
 			service ? service : "", service ? name + strlen(service) + 1 : name);
 }
-
-void variables_print_staying(struct cli *cli, const char *deployment)
-{
-	const struct wire_variables *all = variables_fetch(cli, deployment);
-	struct wire_strs names = {.n = 0};
-
-	for (size_t i = 0; i < all->list.n; i++)
-		if (all->list.v[i].origin == JACO_ORIGIN_SET)
-			wire_strs_add(&names, all->list.v[i].name, &cli->arena);
-	if (names.n > 0)
-		out_say(cli,
-			"a rollback keeps %s from jaco env set. To change a value, use jaco env. "
-			"For "
-			"earlier code, run jaco history %s, and add --to N",
-			variables_join(cli, &names), deployment);
-}

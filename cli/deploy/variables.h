@@ -19,8 +19,5 @@ void variables_print_sources(struct cli *cli, const struct jaco_resolved *files,
 /* Warn of the changes of other people that @got undoes.  Returns their number. */
 size_t variables_warn_undone(struct cli *cli, const struct wire_applied *got);
 
-/* After a rollback that changed nothing: name the values that were set, if there are any. */
-void variables_print_staying(struct cli *cli, const char *deployment);
-
 /* Say where a value that was set has won over the files. */
 void variables_print_kept(struct cli *cli, const struct wire_applied *got);

@@ -60,6 +60,15 @@ void warnings_relocate(const struct jaco_resolved *resolved, struct wire_applied
 	}
 }
 
+bool warnings_has_refusal(const struct wire_applied *got)
+{
+	for (size_t i = 0; i < got->findings.n; i++)
+		if (wire_dict_get(&got->findings.v[i].details, JACO_DETAIL_DATABASE) &&
+		    jaco_str_eq(got->findings.v[i].code, jaco_code_name(JACO_VALIDATION_FAILED)))
+			return true;
+	return false;
+}
+
 size_t warnings_print_databases(struct cli *cli, const struct wire_applied *got)
 {
 	size_t n = 0;

@@ -26,3 +26,6 @@ void warnings_merge(struct wire_applied *out, const struct jaco_findings *findin
 
 /* Print one line for a maintenance page or a password that the files do not show. */
 void warnings_print_overrides(struct cli *cli, const struct wire_applied *got);
+
+/* Does the dry run @got say that a database's new password will be refused? */
+bool warnings_has_refusal(const struct wire_applied *got);

@@ -9,6 +9,7 @@
 #include "libjaco/rules/migrated.h"
 #include "libjaco/status/remedy.h"
 #include "libjaco/status/report/report.h"
+#include "libjaco/status/report/report_rollback.h"
 #include "libjaco/wire/records.h"
 
 static const struct wire_rollout *
@@ -69,11 +70,33 @@ int outcome_check(const struct jaco_view *view, const char *name, uint64_t revis
 	return -JACO_CONFLICT;
 }
 
+/* Give each of the @choices its own line below the error, if all of them fit. */
+static bool outcome_list_choices(const char *choices, struct jaco_err *err)
+{
+	struct jaco_err listed = *err;
+	char key[24];
+
+	for (unsigned i = 2; *choices; i++) {
+		const char *end = strstr(choices, "; ");
+		size_t n = end ? (size_t)(end - choices) : strlen(choices);
+
+		if (n >= sizeof(listed.details[0].value) ||
+		    listed.n_details == JACO_ERR_DETAILS_MAX)
+			return false;
+		(void)jaco_str_format(key, sizeof(key), "finding_%u", i);
+		jaco_err_detail(&listed, key, "%.*s", (int)n, choices);
+		choices += end ? n + strlen("; ") : n;
+	}
+	*err = listed;
+	return true;
+}
+
 /* Only services that the failed revision has touched count: another may have been down before. */
 static bool outcome_explain_rollback(const struct jaco_view *view,
 				     const struct wire_deployment *deployment, struct jaco_err *err)
 {
 	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
+	const struct wire_rollout *converted = NULL;
 	bool is_serving = true, has_failed = false, is_half_done = false;
 
 	for (size_t i = 0; i < deployment->services.n; i++) {
@@ -85,6 +108,9 @@ static bool outcome_explain_rollback(const struct jaco_view *view,
 		progress = jaco_report_service(view, deployment->name, &deployment->services.v[i],
 					       &arena);
 		is_serving &= progress.ready >= progress.wanted && progress.old_ready == 0;
+		if (deployment->services.v[i].upgraded > deployment->restores &&
+		    rollout->state == JACO_ROLLOUT_ROLLED_BACK)
+			converted = rollout;
 		has_failed |= rollout->to_revision == deployment->revision &&
 			      rollout->state == JACO_ROLLOUT_PAUSED;
 		is_half_done |= deployment->services.v[i].one_shot &&
@@ -99,7 +125,15 @@ static bool outcome_explain_rollback(const struct jaco_view *view,
 	jaco_err_detail(err, "rolled_back", "%" PRIu64, deployment->undoes);
 	if (is_serving)
 		jaco_err_detail(err, "serving", "%" PRIu64, deployment->revision);
-	return is_serving || has_failed;
+	if (converted) {
+		const char *choices,
+			*text = jaco_report_rollout(view, deployment, converted, &choices, &arena);
+
+		(void)jaco_str_format(err->text, sizeof(err->text), "%s", text);
+		jaco_str_make_utf8(err->text);
+		(void)outcome_list_choices(jaco_remedy_for(deployment, choices, &arena), err);
+	}
+	return is_serving || has_failed || converted;
 }
 
 /* A domain of @deployment that no container serves; or NULL. */
@@ -126,27 +160,6 @@ static const char *outcome_find_outage(const struct jaco_view *view,
 	return NULL;
 }
 
-/* Give each of the @choices its own line below the error, if all of them fit. */
-static bool outcome_list_choices(const char *choices, struct jaco_err *err)
-{
-	struct jaco_err listed = *err;
-	char key[24];
-
-	for (unsigned i = 2; *choices; i++) {
-		const char *end = strstr(choices, "; ");
-		size_t n = end ? (size_t)(end - choices) : strlen(choices);
-
-		if (n >= sizeof(listed.details[0].value) ||
-		    listed.n_details == JACO_ERR_DETAILS_MAX)
-			return false;
-		(void)jaco_str_format(key, sizeof(key), "finding_%u", i);
-		jaco_err_detail(&listed, key, "%.*s", (int)n, choices);
-		choices += end ? n + strlen("; ") : n;
-	}
-	*err = listed;
-	return true;
-}
-
 /* They are too long for a hint, and matter more than the end of the reason. */
 static void outcome_add_choices(const struct jaco_view *view,
 				const struct wire_deployment *deployment,
@@ -156,18 +169,24 @@ static void outcome_add_choices(const struct jaco_view *view,
 	const char *change = jaco_migrated_find(view, deployment, rollout->from_revision).change;
 	size_t room = sizeof(err->text) - sizeof("; ");
 	const char *outage = outcome_find_outage(view, deployment, &arena), *choices;
-	char *reason = outage ? jaco_arena_printf(&arena, "%s is down: %s", outage, err->text)
-			      : jaco_arena_strdup(&arena, err->text);
+	const char *paused = jaco_report_rollout(view, deployment, rollout, &choices, &arena);
+	/* without a migration, the rollback was tried first, and the error says so */
+	const char *text = rollout->migrated ? err->text : paused;
+	char *reason = outage ? jaco_arena_printf(&arena, "%s is down: %s", outage, text)
+			      : jaco_arena_strdup(&arena, text);
 	bool is_listed;
 
-	if (change)
+	if (!rollout->migrated)
+		jaco_err_detail(err, "hint",
+				"revision %" PRIu64 " is paused: %s has converted its files",
+				deployment->revision, rollout->service);
+	else if (change)
 		jaco_err_detail(err, "hint", "revision %" PRIu64 " is paused: %s has changed",
 				deployment->revision, change);
 	else
 		jaco_err_detail(err, "hint",
 				"revision %" PRIu64 " is paused: it may have migrated data",
 				deployment->revision);
-	(void)jaco_report_rollout(deployment, rollout, &choices, &arena);
 	choices = jaco_remedy_for(deployment, choices, &arena);
 	is_listed = outcome_list_choices(choices, err);
 	room -= is_listed ? 0 : JACO_MIN(room, strlen(choices));
@@ -220,7 +239,8 @@ bool outcome_explain(const struct jaco_view *view, const char *name, uint64_t re
 	for (size_t i = 0; deployment->revision == revision && i < deployment->services.n; i++) {
 		const struct wire_rollout *rollout = outcome_rollout(view, deployment, i);
 
-		if (rollout && rollout->to_revision == revision && rollout->migrated) {
+		if (rollout && rollout->to_revision == revision &&
+		    jaco_report_needs_choice(deployment, rollout)) {
 			outcome_add_choices(view, deployment, rollout, err);
 			return true;
 		}

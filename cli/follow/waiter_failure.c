@@ -15,6 +15,7 @@
 #include "libjaco/status/conditions/conditions.h"
 #include "libjaco/status/remedy.h"
 #include "libjaco/status/report/report.h"
+#include "libjaco/status/report/report_rollback.h"
 #include "libjaco/wire/records.h"
 
 #define RETRY_PATIENCE_MS 5000
@@ -227,14 +228,18 @@ bool waiter_is_rolling(struct waiter *waiter, const struct jaco_view *view,
 		return false;
 	if (rollout->state == JACO_ROLLOUT_IN_PROGRESS)
 		return true;
+	if (waiter->applied && waiter->applied->revision == deployment->revision &&
+	    deployment->undoes && rollout->state == JACO_ROLLOUT_ROLLED_BACK &&
+	    (!rollout->from_revision || rollout->to_revision < deployment->revision))
+		return false; /* that is the failure which this revision takes back */
 	if (rollout->updated >= waiter->started_ms && !waiter->has_failed) {
 		const char *behind = failure_explain_behind(view, rollout, arena);
 
-		text = jaco_report_rollout(deployment, rollout, &remedy, arena);
+		text = jaco_report_rollout(view, deployment, rollout, &remedy, arena);
 		if (waiter->applied && rollout->state == JACO_ROLLOUT_ROLLED_BACK)
 			/* the hint has the rest */
 			remedy = "correct the image or the settings, and run `jaco apply` again";
-		if (waiter->applied && rollout->migrated)
+		if (waiter->applied && jaco_report_needs_choice(deployment, rollout))
 			remedy = "it was not rolled back";
 		remedy = failure_fit_to_push(remedy, arena);
 		waiter->has_failed = true;

@@ -29,4 +29,4 @@ def test_advice_fixes_a_revision_that_does_not_start(gen):
     gen.apply({"web": server(expose=[80])})
     gen.apply({"web": server(role="crash", expose=[80])},
               "services: [{name: web, rollout: {timeout: 5s, on_failure: pause}}]", status=1)
-    gen.follow(gen.advice("gen", "paused")[1:2], "gen")
+    gen.follow(gen.advice("gen", "paused")[:1], "gen")

@@ -73,7 +73,7 @@ def test_crashes_after_a_migration_print_the_rollback_and_do_not_run_it(life):
     release_crash(life, web, replace(MIGRATION, release=2))
     life.wait(2 * TRIAL_S)
     assert life.find_current().find("web").fault
-    assert "`jaco rollback gen --to 1`, which undoes no migration" in explain(life)
+    assert "`jaco rollback gen --to 1`, which loses no data and undoes no migration" in explain(life)
     roll_back(life)
 
 

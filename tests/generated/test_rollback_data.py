@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """An update is backed up first, and `jaco rollback --with-data` returns code and data to that moment."""
+import datetime
 import json
 import pathlib
 import re
@@ -123,6 +124,50 @@ def test_paused_release_is_taken_back_with_its_data_as_advised(gen):
     for part in "files", "pages":
         gen.run("loss", "dismiss", "gen/" + part)
     assert gen.get("explain", "gen")["well"]
+
+
+def test_advice_names_the_loss_that_the_question_names(gen):
+    """A built image is not backed up first, so the loss begins long before its release."""
+    def find_time(pattern, said):
+        return datetime.datetime.fromisoformat(re.search(pattern + r" (\S+ \S+) UTC", said)[1])
+    gen.cluster.ask("env", "TZ", "UTC")
+    install(gen, image="jaco.local/gen/web:%d")
+    gen.cluster.settle(1200, None)
+    gen.apply(release(2, "crash", image="jaco.local/gen/web:%d"), PROTECT, status=1)
+    said = " ".join(gen.cluster.jaco("explain", "gen")[1].split())
+    assert gen.advice("gen")[0] == "jaco rollback gen --to 1" and re.search(r"UTC, 2\dm before the release", said)
+    early = find_time("returns to", follow(gen, said)) - find_time("gives up the writes since", said)
+    assert 0 <= early.total_seconds() < 10
+
+
+def test_version_in_a_variable_returns_with_the_data(gen):
+    services = release(1)
+    services["web"]["image"] = "example/app:${TAG:-1}"
+    gen.apply(services, PROTECT)
+    gen.run("env", "set", "gen", "TAG=2", "--wait")
+    assert "TAG has the value of revision 1 again" in gen.run(*BACK)
+    assert [one["image"] for one in gen.replicas("gen/web")] == ["example/app:1"]
+
+
+def test_restore_since_the_backup_is_not_undone(gen):
+    install(gen)
+    backup = gen.get("backup", "list", "gen/files")[0]["id"]
+    gen.run("backup", "restore", "gen/files", "--id", backup, "--yes", "--wait")
+    gen.cluster.ask("backups", 1, 2)
+    gen.apply(release(2), PROTECT)
+    data = read(gen)
+    assert "that would undo the restore of gen/files" in gen.refuse(*BACK)
+    assert data <= read(gen) and gen.releases("web") == [2]
+
+
+def test_data_stays_if_the_old_image_is_gone(gen):
+    gen.apply(release(1, image="registry.test/dropped:%d"), PROTECT)
+    gen.cluster.move_tags()
+    gen.apply(release(2), PROTECT)
+    for node in gen.get("node", "list"):
+        gen.cluster.ask("prune", node["host"])
+    assert "no node has the image registry.test/dropped:1 of revision 1" in gen.refuse(*BACK)
+    assert gen.releases("web") == [2]
 
 
 def test_nothing_changes_without_an_answer_or_a_backup(gen):

@@ -65,8 +65,9 @@ def test_value_for_one_service_reaches_only_that_one_and_lasts_until_it_is_unset
     assert change(shop, "env", "set", "gen/cache", "NEW=pa$s", "SIZE=5", "MODE=high")[1] == {"cache"}
     assert change(shop, "apply")[1] == set()
     assert change(shop, "env", "set", "gen", "NEW=all")[1] == {"web"}
-    change(shop, "rollback", "gen", "--to", "2")
+    change(shop, "rollback", "gen", "--to", "1")
     assert [value(shop, "cache", name) for name in ("NEW", "SIZE", "MODE")] == ["pa$s", "5", "high"]
+    change(shop, "apply")
     assert "pa$s" not in shop.run("get", "deployment", "gen") + shop.run("env", "export", "gen")
     assert change(shop, "env", "unset", "cache", "NEW", "SIZE", "MODE")[1] == {"cache"}
     assert [value(shop, "cache", name) for name in ("NEW", "SIZE", "MODE")] == [None, "1", "$low"]
@@ -84,13 +85,6 @@ def test_value_wins_over_files_and_rollbacks_but_not_over_set(shop):
     assert value(shop, "web", "KEY") == "once"
     change(shop, "apply")
     assert value(shop, "web", "KEY") == "new"
-
-
-def test_rollback_of_the_set_itself_keeps_the_value(shop):
-    change(shop, "env", "set", "gen", "KEY=new")
-    said, started = change(shop, "rollback", "gen")
-    assert not started and value(shop, "web", "KEY") == "new"
-    assert "a rollback keeps KEY" in said and "--to" in said
 
 
 def test_bad_release_goes_back_with_the_value_and_bad_value_goes_back_itself(gen):
@@ -163,22 +157,16 @@ def test_value_that_needs_the_files_is_named(gen):
     assert change(gen, "apply")[1] == {"web"}
 
 
-def test_new_password_of_a_database_gets_its_command(gen):
-    write_env(gen, "POSTGRES_PASSWORD=first\n")
-    gen.apply({"db": server(image="postgres:17", env_file=".env", volumes=["db:/var/lib/postgresql/data"])})
-    said = change(gen, "env", "set", "gen", "POSTGRES_PASSWORD=second")[0]
-    assert "jaco exec gen/db -- psql" in said and "second" not in said
-
-
 def test_rollback_that_would_blank_a_value_is_refused_with_its_cure(gen):
     for name in "FIRST", "SECOND":
         gen.run("env", "set", "gen", name + "=secret")
         gen.apply({"web": given(server(), PASSWORD="${%s}" % name, NAME=name)}, ROUTE)
     change(gen, "env", "unset", "gen", "FIRST")
     assert "revision 1 needs FIRST, which is no longer set" in gen.refuse("rollback", "gen")
-    change(gen, "env", "set", "gen", "FIRST=again")
+    assert "`jaco env set gen FIRST --from 1`" in gen.refuse("rollback", "gen")
+    change(gen, "env", "set", "gen", "FIRST", "--from", "1")
     change(gen, "rollback", "gen", "--to", "1")
-    assert value(gen, "web", "PASSWORD") == "again"
+    assert (value(gen, "web", "NAME"), value(gen, "web", "PASSWORD")) == ("FIRST", "secret")
 
 
 @pytest.mark.parametrize("mode", [":ro", ""])
@@ -259,7 +247,8 @@ def test_copy_alone_gets_a_password_and_keeps_its_containers(shop):
     assert not started and HASH not in said and "nothing uses" not in said and "jaco apply" not in said
     assert (logins(shop), logins(shop, "staging.localhost")) == ([], ["ops", "ann"])
     assert "up to date" in shop.run(*copy)
-    change(shop, "rollback", "staging", "--to", "1")
+    assert "password" in change(shop, "rollback", "staging")[0] and not logins(shop, "staging.localhost")
+    change(shop, "env", "set", "staging", "LOGINS", "--from", "2")
     assert logins(shop, "staging.localhost") == ["ops", "ann"]
     assert not change(shop, "env", "unset", "staging", "LOGINS")[1] and not logins(shop, "staging.localhost")
 

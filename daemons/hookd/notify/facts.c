@@ -14,6 +14,7 @@
 #include "libjaco/status/conditions/conditions.h"
 #include "libjaco/status/conditions/kinship.h"
 #include "libjaco/status/report/report_operation.h"
+#include "libjaco/status/report/report_rollback.h"
 
 struct facts {
 	const struct jaco_view *view;
@@ -96,20 +97,21 @@ static void facts_add_undone(struct facts *facts, const struct wire_deployment *
 {
 	unsigned long long failed = deployment->undoes;
 
-	facts_add(facts,
-		  (struct decide_fact){
-			  .about = jaco_arena_printf(facts->arena, "rollback of %s %llu",
-						     deployment->name, failed),
-			  .event = "rollout",
-			  .text = jaco_arena_printf(
-				  facts->arena,
-				  "%s: revision %llu failed and was rolled back%s; "
-				  "`jaco history %s` shows why",
-				  deployment->name, failed,
-				  facts_describe_undone(facts, deployment), deployment->name),
-			  .since_ms = (int64_t)(deployment->asked ? deployment->asked
-								  : deployment->updated),
-			  .is_once = true});
+	facts_add(facts, (struct decide_fact){
+				 .about = jaco_arena_printf(facts->arena, "rollback of %s %llu",
+							    deployment->name, failed),
+				 .event = "rollout",
+				 .text = jaco_arena_printf(
+					 facts->arena,
+					 "%s: revision %llu failed and was rolled back%s%s; "
+					 "`jaco history %s` shows why",
+					 deployment->name, failed,
+					 facts_describe_undone(facts, deployment),
+					 jaco_report_undone(facts->view, deployment, facts->arena),
+					 deployment->name),
+				 .since_ms = (int64_t)(deployment->asked ? deployment->asked
+									 : deployment->updated),
+				 .is_once = true});
 }
 
 /* " (MAIL_KEY set): 1a2b3c4 \"Fix the cart\", by ann" */

@@ -34,13 +34,16 @@
 #include "daemons/raftd/admission/original.h"
 #include "daemons/raftd/admission/override_warn.h"
 #include "daemons/raftd/admission/own_paths.h"
+#include "daemons/raftd/admission/passwords.h"
 #include "daemons/raftd/admission/plan_answer.h"
 #include "daemons/raftd/admission/preview.h"
 #include "daemons/raftd/admission/protection.h"
 #include "daemons/raftd/admission/renamed.h"
 #include "daemons/raftd/admission/revision.h"
+#include "daemons/raftd/admission/rollback.h"
 #include "daemons/raftd/admission/secret.h"
 #include "daemons/raftd/admission/together.h"
+#include "daemons/raftd/admission/unread.h"
 #include "daemons/raftd/admission/update.h"
 #include "daemons/raftd/admission/upgrade.h"
 #include "daemons/raftd/admission/variables.h"
@@ -51,7 +54,6 @@
 #include "libjaco/model/manifest/compare/rerun.h"
 #include "libjaco/model/manifest/data/pieces.h"
 #include "libjaco/model/manifest/yaml/read.h"
-#include "libjaco/model/recipe/initial.h"
 #include "libjaco/rules/needs.h"
 #include "libjaco/wire/fits.h"
 #include "libjaco/wire/pins.h"
@@ -368,7 +370,7 @@ static int admission_check(struct apply *apply, struct jaco_err *err)
 
 	if (admission_check_size(apply, err) < 0 || preview_check(apply, err) < 0 ||
 	    admission_check_pull(apply, err) < 0 || admission_check_guests(apply, err) < 0 ||
-	    variables_check_dropped(apply, err) < 0)
+	    variables_check_dropped(apply, err) < 0 || rollback_check_images(apply, err) < 0)
 		return jaco_err_pass(err);
 	if (!cause->undoes)
 		cover_check_replicas(apply->manifest, &apply->findings);
@@ -463,6 +465,7 @@ static int admission_place(struct apply *apply, struct jaco_err *err)
 	if (admission_share_networks(apply, err) < 0)
 		return jaco_err_pass(err);
 	admission_hash(apply);
+	unread_spare(apply);
 	apply->after = jaco_records_deployment(apply->manifest, apply->arena);
 	if (current)
 		inherit_overrides(apply, apply->after);
@@ -517,7 +520,8 @@ static int admission_plan(struct apply *apply, struct wire_applied *plan, struct
 	override_warn(apply);
 	renamed_warn(apply);
 	volume_options_warn(apply);
-	jaco_initial_warn(apply->old_manifest, apply->manifest, &apply->findings);
+	if (passwords_check(apply, err) < 0)
+		return jaco_err_pass(err);
 	*plan = (struct wire_applied){.plan = apply->plan,
 				      .dry_run = apply->req->dry_run,
 				      .revision = apply->old.revision,

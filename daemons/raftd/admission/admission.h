@@ -32,7 +32,7 @@ struct deploy_cause {
 	const char *author;                   /* of those files; NULL: the caller */
 	const void *req;                      /* request to run again after a conflict */
 	uint64_t group;                       /* rollback with data: that of its operations */
-	struct wire_strs replaced;            /* with @group: their parts */
+	struct wire_strs replaced;            /* rollback with data, and its plan: the parts */
 	/* Instead of the commit and the reply; see deploy/deploy.h.  May be NULL. */
 	int (*finish)(const struct deploy_result *result, struct jaco_err *err);
 };

@@ -16,6 +16,19 @@ struct apply_upgrade {
 	bool is_back;                  /* it returns to the data from before an upgrade */
 };
 
+/* What a rollback takes from the revision in force, and not from its target; see rollback.h. */
+struct apply_rollback {
+	const struct jaco_manifest *target; /* NULL: no rollback, or its files are not valid */
+	struct wire_strs paths;    /* of nodes of the compose document, as in variable_use */
+	struct wire_strs names;    /* of variables that have the values of the current files */
+	struct wire_strs kept;     /* of values that were set after the target, and stay */
+	struct wire_strs replaced; /* databases whose data returns too */
+	struct wire_strs returned,
+		changed;                 /* the second: what a failure of the result is blamed on */
+	struct wire_variables suspected; /* in spare */
+	bool only_values, is_retry;
+};
+
 struct apply {
 	/* What is asked. */
 	const struct api_facts *facts;
@@ -48,6 +61,8 @@ struct apply {
 	struct wire_masked masks;        /* of the scalars that have a value that was set */
 	struct wire_bin masked;          /* their texts, sealed */
 	struct wire_dict kept_variables, undone;
+	struct apply_rollback rollback;
+	bool has_new_login;        /* a database accepts the new password that it gets */
 	struct wire_strs refilled; /* services that a rollback gives other values than they had */
 	struct wire_dict adopted; /* volumes that were anonymous, each with <service>:<path> */
 	struct wire_dict covered; /* anonymous volumes that keep their name, cover.h */

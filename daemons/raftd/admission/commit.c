@@ -11,6 +11,7 @@
 #include "daemons/raftd/admission/renamed.h"
 #include "daemons/raftd/admission/rerun.h"
 #include "daemons/raftd/admission/revision.h"
+#include "daemons/raftd/admission/rollback.h"
 #include "daemons/raftd/admission/secret.h"
 #include "daemons/raftd/admission/together.h"
 #include "daemons/raftd/admission/update.h"
@@ -37,6 +38,7 @@ static void put_revision(struct draft *txn, const struct apply *apply,
 					 .release = now->release,
 					 .skips = apply->next.skips,
 					 .converts = apply->next.converts,
+					 .values_of = apply->next.values_of,
 					 .jaco = apply->files.jaco,
 					 .compose = apply->stored,
 					 .masked = apply->masked,
@@ -211,6 +213,7 @@ int commit_revision(struct apply *apply, struct wire_applied *answer, struct dra
 	put_revision(txn, apply, deployment);
 	env_put(txn, apply->facts, &apply->env);
 	renamed_put(txn, apply);
+	rollback_put(apply, txn);
 	claim_ingress(txn, apply, deployment);
 	upgrade_put(txn, apply, deployment);
 	put_audit(txn, apply, deployment->revision);

@@ -101,6 +101,45 @@ int env_change(struct env *env, const struct api_facts *facts, const struct wire
 	return 0;
 }
 
+/* A value from the files of that revision counts too, since the current files may have another. */
+static const char *env_find_earlier(struct jaco_values *then, const struct wire_variables *table,
+				    const char *name)
+{
+	const struct wire_variable *one = jaco_variables_find_set(then, name);
+	const struct wire_variable *own =
+		jaco_variables_find(then, &(struct wire_variable){.name = name});
+
+	if (!one || (own && own->origin == JACO_ORIGIN_OPTION))
+		one = own ? own : JACO_FIND(table->list.v, table->list.n, .name, name);
+	return one && one->text ? jaco_variables_evaluate(then, one).text : NULL;
+}
+
+int env_restore(const struct api_facts *facts, const struct wire_variables *table,
+		struct wire_env_set *req, struct jaco_err *err)
+{
+	jaco_auto(jaco_values) struct jaco_values then = jaco_variables_open(table, facts->arena);
+	struct env env;
+
+	if (env_read(facts, req->deployment, &env, err) < 0)
+		return jaco_err_pass(err);
+	for (size_t i = 0; i < req->restore.n; i++) {
+		const char *name = req->restore.v[i], *value = env_find_earlier(&then, table, name);
+
+		if (jaco_variables_check(name, NULL, err) < 0)
+			return jaco_err_pass(err);
+		if (value && !wire_dict_get(&req->set, name))
+			wire_dict_add(&req->set, name, value, facts->arena);
+		else if (!value && JACO_FIND(env.record.list.v, env.record.list.n, .name, name))
+			wire_strs_add(&req->unset, name, facts->arena);
+		else if (!value)
+			return jaco_err_set(
+				err, JACO_VALIDATION_FAILED,
+				"%s has no value in revision %llu of %s, and is not set now", name,
+				(unsigned long long)req->from, req->deployment);
+	}
+	return 0;
+}
+
 struct wire_strs env_list_names(const struct wire_env_set *req, struct jaco_arena *arena)
 {
 	struct wire_strs names = {.n = 0};

@@ -2,7 +2,7 @@
  *
  * env.h - keeps the values of `jaco env set`, and the .env for git push, in one sealed record.
  *
- * The record belongs to no revision, so a rollback leaves it alone. */
+ * The record belongs to no revision; each has a copy of the values at its end. */
 #pragma once
 
 #include "daemons/raftd/request/api_facts.h"
@@ -28,6 +28,11 @@ void env_replace(struct env *env, const char *name, const struct wire_variable *
 /* Make the changes of @req for @person.  Errors: VALIDATION_FAILED, LIMIT_EXCEEDED. */
 int env_change(struct env *env, const struct api_facts *facts, const struct wire_env_set *req,
 	       const char *person, struct jaco_err *err);
+
+/* Turn @req->restore into set and unset, by the @table of the revision @req->from.
+ * Errors: VALIDATION_FAILED - a name has no value there, nor one that was set since. */
+int env_restore(const struct api_facts *facts, const struct wire_variables *table,
+		struct wire_env_set *req, struct jaco_err *err);
 
 /* The names that @req sets or unsets. */
 struct wire_strs env_list_names(const struct wire_env_set *req, struct jaco_arena *arena);

@@ -121,9 +121,8 @@ static bool images_is_pulled(const struct apply *apply, const struct jaco_servic
 	       (apply->req->pull && !service->build.is_set);
 }
 
-/* A node with a replica needs the image anyway.  NULL: no node can pull. */
-static const char *images_choose_puller(const struct apply *apply, const char *service,
-					const char *except)
+/* A node with a replica needs the image anyway. */
+const char *images_choose_puller(const struct apply *apply, const char *service, const char *except)
 {
 	const struct jaco_view *view = apply->facts->view;
 	const char *first = NULL;

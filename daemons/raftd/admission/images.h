@@ -16,6 +16,10 @@
 /* List in @out what the nodes must be asked before images_decide().  It may stay empty. */
 void images_list_questions(const struct apply *apply, struct admission_tags *out);
 
+/* The node that pulls for @service, other than @except, which may be NULL.  NULL: none can. */
+const char *images_choose_puller(const struct apply *apply, const char *service,
+				 const char *except);
+
 /* Fill @apply->next.images.  Errors: those of --pull. */
 int images_decide(struct apply *apply, const struct admission_tags *tags, struct jaco_err *err);
 

@@ -5,14 +5,18 @@
 
 #include "daemons/raftd/admission/converts.h"
 #include "daemons/raftd/admission/revision.h"
+#include "daemons/raftd/admission/rollback.h"
+#include "daemons/raftd/admission/way_back.h"
 #include "daemons/raftd/request/deployment.h"
 #include "libjaco/base/str.h"
 #include "libjaco/model/imageref.h"
+#include "libjaco/model/recipe/major.h"
 #include "libjaco/rules/operation.h"
 #include "libjaco/rules/provenance.h"
 #include "libjaco/wire/pins.h"
 
 #define RETIRED_MAX 64 /* of its list in the record */
+#define TAKEN_BACK_MAX 16 /* likewise */
 
 /* follow_tag must not try an image again that an apply has pulled: it may have been rolled back. */
 static void inherit_note_pulled(const struct apply *apply, struct wire_service *service)
@@ -25,6 +29,17 @@ static void inherit_note_pulled(const struct apply *apply, struct wire_service *
 	if (at && written && written->follow_ms && !apply->cause->restored &&
 	    !(old && jaco_pins_is_same(old, pin)))
 		service->followed = at + strlen("@sha256:");
+}
+
+/* The revision that gave a database its files' present format; 0: it has had no other. */
+static uint64_t inherit_upgrade(const struct apply *apply, const struct wire_service *old,
+				const struct jaco_service *before)
+{
+	const struct jaco_service *after = jaco_manifest_service(apply->manifest, old->name);
+
+	if (jaco_major_find_one_way(before, after, apply->arena))
+		return apply->old.revision + 1;
+	return jaco_major_find_one_way(after, before, apply->arena) ? 0 : old->upgraded;
 }
 
 void inherit_overrides(const struct apply *apply, struct wire_deployment *deployment)
@@ -42,6 +57,7 @@ void inherit_overrides(const struct apply *apply, struct wire_deployment *deploy
 		if (!old)
 			continue;
 		service->restart_nonce = old->restart_nonce;
+		service->upgraded = inherit_upgrade(apply, old, before);
 		if (service->image && old->image &&
 		    jaco_imageref_is_same_tag(service->image, old->image))
 			service->followed = old->followed;
@@ -102,6 +118,39 @@ static uint64_t inherit_find_end(const struct apply *apply, const struct wire_de
 	return now->previous && next ? next->time : 0;
 }
 
+/* Earlier tries of the same failure count, unless their values have come back since. */
+static struct wire_strs inherit_list_taken_back(const struct apply *apply)
+{
+	const struct wire_strs *returned = &apply->rollback.returned;
+	const struct wire_strs *earlier = &apply->old.taken_back;
+	struct wire_strs names = {.n = 0};
+
+	for (size_t i = 0; i < returned->n && names.n < TAKEN_BACK_MAX; i++)
+		wire_strs_add(&names, returned->v[i], apply->arena);
+	for (size_t i = 0; apply->old.retries && i < earlier->n && names.n < TAKEN_BACK_MAX; i++)
+		if (!wire_strs_has(&apply->rollback.changed, earlier->v[i]))
+			wire_strs_add(&names, earlier->v[i], apply->arena);
+	return names;
+}
+
+/* A retry is the target with other values, so that is what its own rollback returns to. */
+static void inherit_values(struct apply *apply, struct wire_deployment *deployment)
+{
+	const struct deploy_cause *cause = apply->cause;
+
+	if (cause->env || apply->rollback.only_values || deployment->release)
+		apply->next.values_of = rollback_find_values_of(apply);
+	else
+		apply->next.values_of =
+			apply->rollback.is_retry ? cause->restored->number : deployment->revision;
+	if (apply->rollback.is_retry)
+		apply->next.previous = cause->restored->number;
+	if (cause->undoes)
+		deployment->taken_back = inherit_list_taken_back(apply);
+	deployment->retries = apply->rollback.is_retry;
+	deployment->accepted = apply->has_new_login ? deployment->revision : apply->old.accepted;
+}
+
 void inherit_revision(struct apply *apply, struct wire_deployment *deployment, struct draft *txn)
 {
 	struct jaco_arena *arena = apply->arena;
@@ -129,6 +178,7 @@ void inherit_revision(struct apply *apply, struct wire_deployment *deployment, s
 		apply->next.previous = apply->old.revision;
 		apply->next.skips = NULL;
 	}
+	inherit_values(apply, deployment);
 	deployment->previous = apply->next.previous;
 	deployment->converts = (deployment->previous != old->revision && old->converts) ||
 			       (!deployment->release && converts_data(apply));
@@ -144,8 +194,10 @@ void inherit_revision(struct apply *apply, struct wire_deployment *deployment, s
 	else if (apply->cause->undoes ||
 		 (!revision_leads_forward(apply) && revision_came_up(apply->facts, restored)))
 		deployment->restores = restored->number;
-	if (apply->cause->moved || (!apply->cause->restored && is_same_release(apply)))
+	if (apply->cause->moved || apply->cause->env || (!restored && is_same_release(apply)))
 		deployment->continues = old->continues ? old->continues : old->revision;
+	deployment->way_back = way_back_make(
+		apply, restored && deployment->restores ? restored->number : deployment->previous);
 }
 
 struct wire_provenance *inherit_provenance(const struct apply *apply)

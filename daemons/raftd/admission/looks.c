@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "daemons/raftd/admission/looks.h"
 
+#include "daemons/raftd/admission/images.h"
 #include "libjaco/base/str.h"
 #include "libjaco/model/manifest/data/mounts.h"
 #include "libjaco/model/manifest/data/pieces.h"
@@ -8,7 +9,7 @@
 #include "libjaco/wire/records.h"
 
 #define LOOKS_MAX  128
-#define ROUNDS_MAX 3  /* the paths, the data, and what an answer about the data leads to */
+#define ROUNDS_MAX 4  /* the paths, the logins, the data, and what an answer leads to */
 #define PATHS_MAX  64 /* places_query in runtimed.def */
 
 /* Returns the look if it was noted before.  A read-only token must not learn the names of files. */
@@ -133,4 +134,58 @@ enum jaco_content looks_find(const struct apply *apply, struct looks_spot spot)
 		return spot.place ? looks_peek(apply, spot) : JACO_CONTENT_UNKNOWN;
 	}
 	return content;
+}
+
+enum jaco_login looks_try_login(const struct apply *apply, const char *service, const char *user,
+				const char *password)
+{
+	struct jaco_copies copies = api_facts_get_copies(apply->facts, &apply->old);
+	struct wire_database_query query = {.node = jaco_copies_find_last(&copies, service),
+					    .deployment = apply->old.name,
+					    .service = service,
+					    .user = user,
+					    .password = password};
+	const char *key =
+		jaco_arena_printf(apply->arena, "login %s\n%s\n%s", service, user, password);
+	const struct admission_look *look =
+		query.node ? looks_want(apply, key, &wire_runtimed_database_check, &query) : NULL;
+	const struct wire_database_state *state = look && look->n_rows > 0 ? look->rows[0] : NULL;
+
+	if (state && state->accepted)
+		return JACO_LOGIN_ACCEPTED;
+	return state && state->refused ? JACO_LOGIN_REFUSED : JACO_LOGIN_UNKNOWN;
+}
+
+/* True as long as there is no answer. */
+static bool looks_has_image(const struct apply *apply, const char *image,
+			    const struct jaco_method *method, const void *req)
+{
+	const char *key = jaco_arena_printf(apply->arena, "%s %s", method->name, image);
+	const struct admission_look *look = looks_want(apply, key, method, req);
+
+	if (!look || look >= apply->looks->v + apply->looks->n_answered)
+		return true;
+	for (size_t i = 0; i < look->n_rows; i++)
+		if (((const struct wire_image_row *)look->rows[i])->id)
+			return true;
+	return false;
+}
+
+static bool looks_lists_image(const struct apply *apply, const char *image)
+{
+	return looks_has_image(apply, image, &wire_runtimed_image_list,
+			       &(struct wire_image_query){.image = image, .expect = true});
+}
+
+/* A copy between nodes keeps no digest, and engines may disagree about the id. */
+bool looks_find_image(const struct apply *apply, const struct jaco_service *service,
+		      const struct wire_pin *pin)
+{
+	struct wire_image_pull pull = {.node = images_choose_puller(apply, service->name, NULL),
+				       .image = pin ? pin->content : service->image,
+				       .platform = service->platform};
+	bool has_id = pin && pin->id && looks_lists_image(apply, pin->id);
+
+	return looks_lists_image(apply, pull.image) || has_id ||
+	       (pull.node && looks_has_image(apply, pull.image, &wire_runtimed_image_pull, &pull));
 }

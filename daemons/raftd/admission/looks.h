@@ -7,6 +7,7 @@
 #pragma once
 
 #include "daemons/raftd/admission/apply.h"
+#include "libjaco/rules/rollback.h"
 
 static inline bool looks_are_pending(const struct apply *apply)
 {
@@ -26,3 +27,11 @@ struct looks_spot {
 
 /* Missing: @spot.place does not exist.  Unknown: the node has not answered, or cannot look. */
 enum jaco_content looks_find(const struct apply *apply, struct looks_spot spot);
+
+/* Does the running database @service of the revision in force accept this login? */
+enum jaco_login looks_try_login(const struct apply *apply, const char *service, const char *user,
+				const char *password);
+
+/* False if no node has the image of @service, and a pull has failed.  @pin may be NULL. */
+bool looks_find_image(const struct apply *apply, const struct jaco_service *service,
+		      const struct wire_pin *pin);

@@ -11,6 +11,7 @@
 #include "libjaco/rules/migrated.h"
 #include "libjaco/rules/operation.h"
 #include "libjaco/rules/targets.h"
+#include "libjaco/rules/way_back.h"
 #include "libjaco/wire/records.h"
 
 #define REVISIONS_MAX 100 /* of the list in rolled_back */
@@ -68,7 +69,8 @@ static bool revision_is_halted(const struct api_facts *facts, const struct wire_
 
 	return rollout && rollout->to_revision == old->revision &&
 	       (rollout->state == JACO_ROLLOUT_PAUSED ||
-		rollout->state == JACO_ROLLOUT_ROLLED_BACK);
+		(rollout->state == JACO_ROLLOUT_ROLLED_BACK &&
+		 (rollout->from_revision || !old->retries)));
 }
 
 /* Has @replica kept crashing since the current release brought it?  A release that has served
@@ -85,7 +87,7 @@ static bool revision_is_crashing(const struct api_facts *facts, const struct wir
 	if (!rollout || !rollout->trial_began ||
 	    rollout->trial != (old->release ? old->release : old->revision))
 		return false;
-	if (rollout->state == JACO_ROLLOUT_ROLLED_BACK)
+	if (rollout->state == JACO_ROLLOUT_ROLLED_BACK && (rollout->from_revision || !old->retries))
 		return true;
 	return seen && jaco_records_is_crashing(seen) && !old->converts &&
 	       facts->now_ms < rollout->trial_began + STEADY_MS;
@@ -155,7 +157,7 @@ void revision_previous(const struct api_facts *facts, const struct wire_deployme
 		       const struct wire_revision *restored, struct wire_revision *out)
 {
 	/* what took another back came up once before */
-	out->skips = old->undoes ? NULL : find_flaw(facts, old);
+	out->skips = old->undoes && !old->retries ? NULL : find_flaw(facts, old);
 	if (restored) /* whoever leaves a revision that way rejects it */
 		out->previous = restored->previous;
 	else if (!out->skips)
@@ -267,7 +269,8 @@ void revision_find_crossed(const struct apply *apply, struct wire_rolled_back *o
 			jaco_migrated_read(apply->facts->view, &apply->old, name, restored->number);
 
 		has_backup |= service->job && service->job->backup;
-		if (!now || service->job || jaco_str_eq(name, apply->upgrade.plan.service))
+		if (!now || service->job || jaco_str_eq(name, apply->upgrade.plan.service) ||
+		    wire_dict_get(&out->databases, name))
 			continue;
 		if (revision_is_downgrade(now, jaco_manifest_service(apply->manifest, name), arena))
 			out->downgraded.v[out->downgraded.n++] = name;
@@ -276,8 +279,13 @@ void revision_find_crossed(const struct apply *apply, struct wire_rolled_back *o
 		if (found.change)
 			wire_dict_add(&out->changes, name, found.change, arena);
 	}
-	if (has_backup && out->migrated.n + out->downgraded.n > 0 && next)
-		out->before = next->time;
+	out->extension =
+		jaco_migrated_find_extension(apply->facts->view, &apply->old, restored->number);
+	if (!has_backup || out->migrated.n + out->downgraded.n + out->databases.n == 0 || !next)
+		return;
+	out->before = next->time;
+	out->since = jaco_way_back_read(apply->facts->view, &apply->old, restored->number, arena)
+			     .since_ms;
 }
 
 static const char *revision_prefix(const struct api_facts *facts, const char *deployment)

@@ -7,7 +7,7 @@
 #include "libjaco/model/recipe/recipe.h"
 #include "libjaco/rules/archive.h"
 
-static const struct jaco_backup *update_get_part(const struct jaco_service *job)
+const struct jaco_backup *update_get_part(const struct jaco_service *job)
 {
 	return job->backup && !job->backup->is_drill && job->backup->kind != JACO_BACKUP_STATE
 		       ? job->backup
@@ -25,9 +25,8 @@ const struct jaco_backup *update_find_backup(const struct jaco_manifest *manifes
 	return NULL;
 }
 
-static bool update_writes_files(const struct jaco_manifest *manifest,
-				const struct jaco_service *service,
-				const struct jaco_backup *backup)
+bool update_writes_files(const struct jaco_manifest *manifest, const struct jaco_service *service,
+			 const struct jaco_backup *backup)
 {
 	const struct jaco_volume *volume = jaco_manifest_volume(manifest, backup->part);
 	const char *place = backup->path ? backup->path : volume ? volume->engine_name : NULL;
@@ -37,7 +36,7 @@ static bool update_writes_files(const struct jaco_manifest *manifest,
 }
 
 /* A server whose files are saved instead of a dump is a database all the same. */
-static bool update_is_server(const struct jaco_manifest *manifest, const struct jaco_backup *backup)
+bool update_is_database(const struct jaco_manifest *manifest, const struct jaco_backup *backup)
 {
 	for (size_t i = 0; backup->kind == JACO_BACKUP_VOLUME && i < manifest->n_services; i++) {
 		const struct jaco_service *service = &manifest->services[i];
@@ -56,7 +55,7 @@ void update_add_parts(const struct jaco_manifest *manifest, const struct jaco_se
 	for (size_t i = 0; i < manifest->n_services; i++) {
 		const struct jaco_backup *backup = update_get_part(&manifest->services[i]);
 
-		if (backup && (update_is_server(manifest, backup) ||
+		if (backup && (update_is_database(manifest, backup) ||
 			       ((with_files || backup->is_database) &&
 				update_writes_files(manifest, service, backup))))
 			wire_strs_add(parts, backup->part, arena);
@@ -77,6 +76,15 @@ static bool update_is_pulled(const struct jaco_service *service)
 	return !service->build.is_set && !jaco_str_starts(service->image, JACO_BUILT);
 }
 
+bool update_pulls(const struct apply *apply)
+{
+	for (size_t i = 0; i < apply->manifest->n_services; i++)
+		if (update_has_new_image(apply, &apply->manifest->services[i]) &&
+		    update_is_pulled(&apply->manifest->services[i]))
+			return true;
+	return false;
+}
+
 /* An earlier image converts nothing, but a rollback can also take back another one. */
 static bool update_leads_forward(const struct apply *apply)
 {
@@ -94,7 +102,7 @@ static bool update_may_back_up(const struct apply *apply)
 }
 
 /* A log restores nothing until its base backup is complete, as just after a restore. */
-static bool update_has_log(const struct apply *apply, const struct jaco_backup *backup)
+bool update_has_log(const struct apply *apply, const struct jaco_backup *backup)
 {
 	const struct wire_obs_archive *seen =
 		jaco_archive_find(apply->facts->view, apply->old.name, backup->part);

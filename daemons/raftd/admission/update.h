@@ -20,3 +20,19 @@ void update_decide(struct apply *apply);
 
 /* Start the backups of @apply->backups with the new revision @deployment. */
 void update_put(const struct apply *apply, struct wire_deployment *deployment);
+
+/* The part that @job backs up; NULL: it is another job, or a service. */
+const struct jaco_backup *update_get_part(const struct jaco_service *job);
+
+/* Is @backup that of a database server, which any service may migrate? */
+bool update_is_database(const struct jaco_manifest *manifest, const struct jaco_backup *backup);
+
+/* Does @service write to the volume or directory of @backup? */
+bool update_writes_files(const struct jaco_manifest *manifest, const struct jaco_service *service,
+			 const struct jaco_backup *backup);
+
+/* Can the saved log of @backup restore the present? */
+bool update_has_log(const struct apply *apply, const struct jaco_backup *backup);
+
+/* Does a service get a new image that was not built from the project? */
+bool update_pulls(const struct apply *apply);

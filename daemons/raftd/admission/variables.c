@@ -7,6 +7,7 @@
 #include "daemons/raftd/admission/carry.h"
 #include "daemons/raftd/admission/logins.h"
 #include "daemons/raftd/admission/masked.h"
+#include "daemons/raftd/admission/rollback.h"
 #include "libjaco/base/str.h"
 #include "libjaco/model/manifest/advice.h"
 #include "libjaco/model/manifest/variables/interpolate.h"
@@ -34,6 +35,12 @@ static void variables_cleanup(struct filling *filling)
 {
 	jaco_strmap_fini(&filling->masks);
 	jaco_strmap_fini(&filling->taken);
+}
+
+static struct jaco_scalars variables_list_all(const struct documents *files,
+					      struct jaco_arena *arena)
+{
+	return jaco_variables_list_all(files->jaco_tree, files->compose_tree, arena);
 }
 
 /* --- what was stored --- */
@@ -87,11 +94,7 @@ static int variables_reveal(struct filling *filling, const struct wire_revision 
 /* Rule 1 for a revision of an older version: the uses of the current one are the best guess. */
 static bool variables_lacks_uses(const struct apply *apply)
 {
-	const struct deploy_cause *cause = apply->cause;
-
-	return cause->restored && cause->restored->variables.n == 0 &&
-	       apply->env.record.list.n > 0 &&
-	       !(cause->undoes && apply->old_variables.changed.n > 0);
+	return apply->cause->restored && apply->cause->restored->variables.n == 0;
 }
 
 /* A copy of a database needs its password, but gets none of the other deployment's variables. */
@@ -109,13 +112,26 @@ static int variables_read(struct filling *filling, struct jaco_err *err)
 		return jaco_err_pass(err);
 	if (!base || !jaco_str_eq(base->deployment, name))
 		return 0;
-	if (variables_lacks_uses(apply)) {
-		filling->base = apply->old_variables;
-		filling->base.complete = false;
-		return 0;
-	}
 	return masked_open(key, name, &wire_variables_desc, base->variables, apply->arena,
 			   &filling->base, err);
+}
+
+/* Rule 2.  @then is a copy of the target's compose document. */
+static int variables_roll_back(struct filling *filling, struct jaco_yaml_node *then,
+			       struct jaco_err *err)
+{
+	struct apply *apply = filling->apply;
+	bool lacks_uses = variables_lacks_uses(apply);
+
+	if (rollback_decide(apply, then, &filling->base,
+			    lacks_uses ? &apply->old_variables : &filling->base, err) < 0)
+		return jaco_err_pass(err);
+	filling->scalars = variables_list_all(&apply->files, apply->arena);
+	if (lacks_uses && apply->env.record.list.n > 0) {
+		filling->base = apply->old_variables;
+		filling->base.complete = false;
+	}
+	return 0;
 }
 
 /* --- the table --- */
@@ -150,21 +166,54 @@ static int variables_check_services(const struct apply *apply, const struct wire
 	return 0;
 }
 
-/* Rules 1 and 2. */
+static bool variables_is_used(const struct wire_variables *table, const char *name,
+			      struct jaco_arena *arena)
+{
+	jaco_auto(jaco_values) struct jaco_values values = jaco_variables_open(table, arena);
+
+	for (size_t i = 0; i < table->uses.n; i++) {
+		struct wire_strs names = jaco_variables_expand(&values, &table->uses.v[i]).names;
+
+		if (wire_strs_has(&names, name))
+			return true;
+	}
+	return false;
+}
+
+/* The command would succeed, and a leaked key would stay in use. */
+static int variables_check_known(const struct apply *apply, const struct wire_env_set *req,
+				 struct jaco_err *err)
+{
+	const struct wire_variables *old = &apply->old_variables;
+
+	for (size_t i = 0; !old->complete && !req->confirmed && i < req->set.n; i++) {
+		const char *name = req->set.v[i].key;
+
+		if (old->open.n > 0 || strchr(name, '/') ||
+		    variables_is_used(old, name, apply->arena))
+			continue;
+		jaco_err_set(
+			err, JACO_VALIDATION_FAILED,
+			"nothing was changed: no container would get %.100s. An older version "
+			"or a script has applied %s, so the uses of its variables are not known",
+			name, apply->old.name);
+		jaco_err_detail(err, "hint",
+				"run jaco apply once in the project, and repeat this. To save the "
+				"value for that apply, add --yes");
+		return jaco_err_pass(err);
+	}
+	return 0;
+}
+
 static int variables_change_env(struct filling *filling, struct jaco_err *err)
 {
 	struct apply *apply = filling->apply;
-	const struct wire_strs *changed = &apply->old_variables.changed;
-	jaco_auto(jaco_values) struct jaco_values base =
-		jaco_variables_open(&filling->base, filling->arena);
 
-	for (size_t i = 0; apply->cause->undoes && i < changed->n; i++)
-		env_replace(&apply->env, changed->v[i],
-			    jaco_variables_find_set(&base, changed->v[i]), filling->arena);
 	if (!apply->cause->env)
 		return 0;
 	if (variables_check_rights(apply, apply->cause->env, err) < 0 ||
-	    variables_check_services(apply, apply->cause->env, err) < 0)
+	    variables_check_services(apply, apply->cause->env, err) < 0 ||
+	    variables_check_known(apply, apply->cause->env, err) < 0)
 		return jaco_err_pass(err);
 	return env_change(&apply->env, apply->facts, apply->cause->env,
 			  jaco_provenance_name_person(apply->provenance, filling->arena), err);
@@ -176,7 +225,7 @@ static bool variables_is_replaced(const struct apply *apply, const struct wire_v
 	const struct wire_env_set *req = apply->cause->env;
 
 	return variable->origin == JACO_ORIGIN_OPTION &&
-	       ((apply->cause->restored && !apply->cause->undoes) ||
+	       (wire_strs_has(&apply->rollback.kept, variable->name) ||
 		(req && wire_dict_get(&req->set, variable->name)));
 }
 
@@ -190,6 +239,24 @@ static bool variables_is_complete(const struct filling *filling)
 		return true;
 	return filling->base.complete &&
 	       (sent || !apply->cause->is_by_user || apply->req->volumes.n > 0);
+}
+
+/* Give @table the entries of the current files for the names that a rollback keeps. */
+static void variables_keep_names(const struct apply *apply, struct wire_variables *table)
+{
+	const struct wire_strs *names = &apply->rollback.names;
+	const struct wire_variables *old = &apply->old_variables;
+	struct wire_variables kept = {.has = 0};
+
+	for (size_t i = 0; i < table->list.n + old->list.n; i++) {
+		bool is_old = i >= table->list.n;
+		const struct wire_variable *one =
+			is_old ? &old->list.v[i - table->list.n] : &table->list.v[i];
+
+		if (wire_strs_has(names, one->name) == is_old && one->origin != JACO_ORIGIN_SET)
+			*JACO_ARENA_APPEND(apply->arena, kept.list.v, kept.list.n) = *one;
+	}
+	table->list = kept.list;
 }
 
 static void variables_make_table(struct filling *filling)
@@ -210,12 +277,14 @@ static void variables_make_table(struct filling *filling)
 		.built = table->partial ? filling->base.built : table->built,
 		.applied = table->partial ? filling->base.applied : table->applied,
 		.complete = variables_is_complete(filling)};
+	for (size_t i = 0; i < table->list.n; i++)
+		if (variables_is_replaced(apply, &table->list.v[i]))
+			table->list.v[i].origin = JACO_ORIGIN_SHELL;
+	if (apply->rollback.names.n > 0)
+		variables_keep_names(apply, table);
 	all = jaco_arena_alloc_n(filling->arena, table->list.n + set->list.n + 1, sizeof(*all));
-	for (size_t i = 0; i < table->list.n; i++) {
+	for (size_t i = 0; i < table->list.n; i++)
 		all[i] = table->list.v[i];
-		if (variables_is_replaced(apply, &all[i]))
-			all[i].origin = JACO_ORIGIN_SHELL;
-	}
 	for (size_t i = 0; i < set->list.n; i++)
 		all[table->list.n++] = set->list.v[i];
 	table->list.v = all;
@@ -234,21 +303,35 @@ static void variables_add_use(struct filling *filling, struct wire_variable_use 
 	*JACO_ARENA_APPEND(filling->arena, table->uses.v, table->uses.n) = use;
 }
 
+/* Without its own uses, a rollback cannot know what its target had in place of a variable. */
+static bool variables_is_dropped(const struct apply *apply, const char *path)
+{
+	return rollback_keeps_path(apply, path) ||
+	       (variables_lacks_uses(apply) &&
+		jaco_str_eq(jaco_variables_get_part(path, 2, apply->arena), "image"));
+}
+
 /* A service that is kept must not change, although the variables of the request may have. */
 static void variables_gather_uses(struct filling *filling, struct jaco_values *values)
 {
-	const struct wire_variables *sent = filling->apply->req->variables;
+	const struct apply *apply = filling->apply;
+	const struct wire_variables *sent = apply->req->variables;
 	jaco_auto(jaco_values) struct jaco_values base =
 		jaco_variables_open(&filling->base, filling->arena);
 
 	for (size_t i = 0; sent && i < sent->uses.n; i++)
 		variables_add_use(filling, sent->uses.v[i]);
+	for (size_t i = 0; apply->rollback.paths.n > 0 && i < apply->old_variables.uses.n; i++)
+		if (rollback_keeps_path(apply, apply->old_variables.uses.v[i].keys))
+			variables_add_use(filling, apply->old_variables.uses.v[i]);
 	for (size_t i = 0; i < filling->base.uses.n; i++) {
 		const struct wire_variable_use *old = &filling->base.uses.v[i];
 		struct jaco_yaml_node *node =
 			jaco_variables_find_scalar(&filling->scalars, old->keys);
 		struct wire_variable_use use = {.keys = NULL};
 
+		if (variables_is_dropped(apply, old->keys))
+			continue;
 		if (node && (!sent || sent->partial))
 			use = carry_use(&base, old, node);
 		else if (node && wire_strs_has(&sent->kept, jaco_variables_get_part(
@@ -383,10 +466,11 @@ static int variables_fill_one(struct filling *filling, struct jaco_values *value
 	    !jaco_variables_is_current(&now, node))
 		return jaco_err_set(
 			err, JACO_VALIDATION_FAILED,
-			"revision %llu needs %.100s, which is no longer set. Run jaco env "
-			"set %s %.100s, and then: jaco rollback %s --to %llu",
+			"revision %llu needs %.100s, which is no longer set. Run `jaco env "
+			"set %s %.100s --from %llu`, and then: jaco rollback %s --to %llu",
 			(unsigned long long)apply->cause->restored->number, now.blank,
-			apply->files.deployment, now.blank, apply->files.deployment,
+			apply->files.deployment, now.blank,
+			(unsigned long long)apply->cause->restored->number, apply->files.deployment,
 			(unsigned long long)apply->cause->restored->number);
 	if (apply->call->read_only && !is_same)
 		return 1;
@@ -491,12 +575,6 @@ static void variables_list_overridden(struct filling *filling, struct jaco_value
 			      filling->arena);
 }
 
-static struct jaco_scalars variables_list_all(const struct documents *files,
-					      struct jaco_arena *arena)
-{
-	return jaco_variables_list_all(files->jaco_tree, files->compose_tree, arena);
-}
-
 static int variables_fill_all(struct filling *filling, struct jaco_err *err)
 {
 	struct apply *apply = filling->apply;
@@ -561,12 +639,15 @@ int variables_fill(struct apply *apply, struct jaco_err *err)
 	filling.old = variables_list_all(&apply->old_files, apply->arena);
 	if (variables_read(&filling, err) < 0 || variables_change_env(&filling, err) < 0)
 		return jaco_err_pass(err);
-	variables_make_table(&filling);
-	if (apply->cause->restored && apply->files.compose_tree)
+	if (apply->cause->restored && apply->files.compose_tree) {
 		before = jaco_yaml_copy(apply->arena, apply->files.compose_tree);
+		if (variables_roll_back(&filling, before, err) < 0)
+			return jaco_err_pass(err);
+	}
+	variables_make_table(&filling);
 	if (variables_fill_all(&filling, err) < 0)
 		return jaco_err_pass(err);
-	if (before && apply->env.record.list.n + filling.base.list.n > 0)
+	if (before && apply->env.record.list.n + filling.base.list.n + apply->rollback.paths.n > 0)
 		variables_list_refilled(apply, before);
 	return 0;
 }
@@ -657,27 +738,16 @@ void variables_describe(struct apply *apply, struct wire_applied *plan)
 	}
 }
 
-/* After a revision that did not come up, its changes are suspects too. */
-static struct wire_strs variables_list_changed(const struct apply *apply)
-{
-	const struct wire_strs *earlier = &apply->old_variables.changed;
-	struct wire_strs names = {.n = 0};
-
-	if (!apply->cause->env || (apply->next.skips && earlier->n == 0))
-		return names;
-	names = env_list_names(apply->cause->env, apply->arena);
-	for (size_t i = 0; apply->next.skips && i < earlier->n && names.n < 1024; i++)
-		wire_strs_add(&names, earlier->v[i], apply->arena);
-	return names;
-}
-
 struct wire_bin variables_seal(const struct apply *apply, bool is_kept)
 {
 	size_t used = apply->files.jaco.n + apply->stored.n + apply->masked.n + RECORD_REST;
 	struct wire_variables table = apply->variables;
 	struct wire_bin sealed;
 
-	table.changed = is_kept ? apply->old_variables.changed : variables_list_changed(apply);
+	table.changed = is_kept             ? apply->old_variables.changed
+			: apply->cause->env ? env_list_names(apply->cause->env, apply->arena)
+					    : apply->rollback.changed;
+	table.spare = is_kept ? apply->old_variables.spare : apply->rollback.suspected.spare;
 	if ((table.list.n == 0 && !table.complete) ||
 	    masked_seal(apply->facts->seal_key, apply->files.deployment, &wire_variables_desc,
 			&table, apply->arena, &sealed, &JACO_ERR_INIT) < 0 ||

@@ -2,8 +2,8 @@
  *
  * variables.h - fills the variables into the files of an apply, whatever its cause.
  *
- * 1. A value that was set wins, also in a revision that a rollback restores.
- * 2. But the automatic rollback of a revision that only changed values takes these back.
+ * 1. A value that was set wins over the files.
+ * 2. rollback.h decides which of these a rollback takes back.
  * 3. No apply blanks a value because the project's .env is missing, nor does a rollback.
  *    No apply blanks a password, or removes that of a route, because its variable is missing.
  * 4. A read-only caller gets no value into any place that does not have it already. */

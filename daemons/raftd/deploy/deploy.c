@@ -118,8 +118,14 @@ static int deploy_decide(struct deploy_attempt *attempt, struct jaco_err *err)
 	struct wire_applied plan, *answer;
 	int outcome;
 
-	if (!facts || deploy_check_unchanged(attempt, facts, request.files.deployment, err) < 0)
+	if (!facts)
 		return jaco_err_pass(err);
+	if (deploy_check_unchanged(attempt, facts, request.files.deployment, err) < 0) {
+		if (!cause->env || attempt->tries + 1 >= API_TRIES)
+			return jaco_err_pass(err);
+		jaco_err_clear(err); /* a value fits any files */
+		return api_rerun(raftd, call, cause->req, attempt->tries, err);
+	}
 	outcome = admission_decide(&request, facts, &plan, &txn, err);
 	if (outcome < 0)
 		return jaco_err_pass(err);

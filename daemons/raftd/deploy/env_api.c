@@ -6,11 +6,13 @@
 #include "daemons/raftd/admission/env.h"
 #include "daemons/raftd/admission/masked.h"
 #include "daemons/raftd/admission/override.h"
+#include "daemons/raftd/admission/revision.h"
 #include "daemons/raftd/deploy/deploy.h"
 #include "daemons/raftd/request/api.h"
 #include "daemons/raftd/request/deployment.h"
 #include "libjaco/base/str.h"
 #include "libjaco/model/name.h"
+#include "libjaco/rules/operation.h"
 #include "libjaco/rules/provenance.h"
 #include "libjaco/rules/variables.h"
 
@@ -87,10 +89,31 @@ static int env_api_override(struct raftd *raftd, struct jaco_call *call,
 	return env_api_commit(&txn, call, facts, req, err);
 }
 
+/* The names of @req->restore get the values that they had in the revision @req->from, or none. */
+static int env_api_restore(const struct api_facts *facts, struct wire_env_set *req,
+			   struct jaco_err *err)
+{
+	struct wire_revision revision;
+	struct wire_variables table;
+
+	if (req->set.n + req->unset.n > 0 || req->pushed.data)
+		return jaco_err_set(err, JACO_VALIDATION_FAILED,
+				    "restore cannot be combined with set, unset or pushed");
+	if (req->from == JACO_REVISION_STAGED)
+		return deploy_refuse_revision(req->deployment, req->from, err);
+	if (deploy_read_revision(facts, req->deployment,
+				 revision_find_last(facts, req->deployment, req->from), &revision,
+				 err) < 0 ||
+	    masked_open(facts->seal_key, req->deployment, &wire_variables_desc, revision.variables,
+			facts->arena, &table, err) < 0)
+		return jaco_err_pass(err);
+	return env_restore(facts, &table, req, err);
+}
+
 int raftd_on_env_set(struct raftd *raftd, struct jaco_call *call, const struct wire_env_set *req,
 		     struct jaco_err *err)
 {
-	struct deploy_cause cause = {.audit = JACO_AUDIT_APPLY, .env = req, .req = req};
+	struct deploy_cause cause = {.audit = JACO_AUDIT_APPLY, .req = req};
 	const struct wire_revision *current;
 	struct env env;
 	const struct api_facts *facts =
@@ -98,6 +121,13 @@ int raftd_on_env_set(struct raftd *raftd, struct jaco_call *call, const struct w
 
 	if (!facts)
 		return jaco_err_pass(err);
+	if (req->restore.n > 0) {
+		struct wire_env_set *own = jaco_arena_memdup(call->arena, req, sizeof(*req));
+
+		if (env_api_restore(facts, own, err) < 0)
+			return jaco_err_pass(err);
+		req = own;
+	}
 	if (override_is_requested(req))
 		return env_api_override(raftd, call, facts, &env, req, err);
 	if (req->pushed.data && call->scope)
@@ -106,11 +136,13 @@ int raftd_on_env_set(struct raftd *raftd, struct jaco_call *call, const struct w
 				    call->identity);
 	if (!current || req->pushed.data) /* the next push brings those values */
 		return env_api_store(raftd, call, facts, &env, req, err);
+	cause.env = req;
 	cause.is_pooled = current->pooled;
 	return deploy_run(raftd, call,
 			  &(struct wire_apply){.jaco = current->jaco,
 					       .compose = current->compose,
 					       .dry_run = req->dry_run,
+					       .confirmed = req->confirmed,
 					       .provenance = req->provenance,
 					       .message = env_describe(req, call->arena)},
 			  &cause, err);

@@ -92,6 +92,8 @@ static void inquiry_list_next(struct inquiry_lane *lane)
 	jaco_timer_arm(&lane->deadline, inquiry->list_ms);
 	if (task >= inquiry->n_tags) {
 		lane->look = &inquiry->looks->v[inquiry->looks->n_answered++];
+		if (lane->look->method == &wire_runtimed_image_pull)
+			jaco_timer_disarm(&lane->deadline);
 		lane->rpc = jaco_client_stream(&inquiry->client, lane->look->method,
 					       lane->look->req, inquiry_on_seen, inquiry_on_reply,
 					       lane);

@@ -99,6 +99,7 @@ int raftd_on_deploy_rollback(struct raftd *raftd, struct jaco_call *call,
 	apply.compose = restored.compose;
 	apply.provenance = req->provenance;
 	apply.answers = req->answers;
+	apply.confirmed = req->confirmed;
 	apply.seen.v = req->seen.v;
 	apply.seen.n = req->seen.n;
 	apply.message = jaco_arena_printf(call->arena, "rollback to revision %llu",
@@ -124,6 +125,7 @@ int raftd_on_secret_set(struct raftd *raftd, struct jaco_call *call,
 	apply.jaco = text.jaco;
 	apply.compose = text.compose;
 	apply.provenance = req->provenance;
+	apply.confirmed = req->confirmed;
 	apply.message = jaco_arena_printf(call->arena, "secret %s changed", req->name);
 	return deploy_run(raftd, call, &apply, &cause, err);
 }

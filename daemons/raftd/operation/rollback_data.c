@@ -9,8 +9,10 @@
 #include "daemons/raftd/request/deployment.h"
 #include "libjaco/base/path.h"
 #include "libjaco/base/str.h"
+#include "libjaco/base/time.h"
 #include "libjaco/rules/left.h"
 #include "libjaco/rules/operation.h"
+#include "libjaco/rules/way_back.h"
 
 #define WARNINGS_MAX 256 /* rollback_plan.warnings */
 
@@ -29,10 +31,11 @@ static int rollback_data_admit(struct raftd *raftd, struct jaco_call *call,
 	cause.restored = target;
 	cause.is_pooled = target->pooled;
 	cause.rolled_back = jaco_arena_alloc(call->arena, sizeof(*cause.rolled_back));
+	cause.rolled_back->revision = target->release ? target->release : target->number;
 	apply.jaco = target->jaco;
 	apply.compose = target->compose;
 	apply.message = jaco_arena_printf(call->arena, "rollback to revision %" PRIu64 " with data",
-					  target->release ? target->release : target->number);
+					  cause.rolled_back->revision);
 	return deploy_run(raftd, call, &apply, &cause, err);
 }
 
@@ -149,6 +152,41 @@ static int submission_draft(struct submission *sub, size_t at, uint64_t group, s
 	return submission_check_data(sub, at, err);
 }
 
+/* Kept data is what the services had before, so it undoes only the rollback that left it. */
+static int submission_check_restores(const struct submission *sub, struct jaco_err *err)
+{
+	const struct api_facts *facts = sub->result->facts;
+	const struct wire_rollback_data *req = sub->req;
+	struct jaco_rollback_part *parts = NULL;
+	struct jaco_rollback_facts data = {.n_parts = 0};
+	const struct jaco_rollback_part *obstacle;
+	char restored[JACO_RFC3339_BYTES];
+
+	for (size_t i = 0; i < req->parts.n + req->chosen.n; i++) {
+		const struct wire_rollback_part *one =
+			i < req->parts.n ? &req->parts.v[i] : &req->chosen.v[i - req->parts.n];
+
+		if (one->at || one->time)
+			*JACO_ARENA_APPEND(facts->arena, parts, data.n_parts) =
+				jaco_way_back_read_part(facts->view, &sub->now, one->name,
+							one->at ? one->at : one->time,
+							sub->plan.time);
+	}
+	data.parts = parts;
+	obstacle = jaco_rollback_decide(&data).obstacle;
+	if (!obstacle)
+		return 0;
+	jaco_rfc3339_render(restored, (int64_t)obstacle->restored_ms);
+	jaco_err_set(
+		err, JACO_CONFLICT,
+		"nothing was changed: that would undo the restore of %s/%s at %s, since its last "
+		"backup before the release is older",
+		sub->now.name, obstacle->name, restored);
+	jaco_err_detail(err, "hint",
+			"leave out --with-data, and then choose the data with jaco backup restore");
+	return jaco_err_pass(err);
+}
+
 static void rollback_data_reply(struct raftd *raftd, struct jaco_call *call, uint64_t revision,
 				void *ctx)
 {
@@ -220,6 +258,9 @@ static int rollback_data_on_checked(const struct deploy_result *result, struct j
 	for (size_t i = 0; !is_running && i < sub.plan.parts.n; i++)
 		if (submission_draft(&sub, i, serial.next, err) < 0)
 			return jaco_err_pass(err);
+	if (!is_running && submission_check_restores(&sub, err) < 0)
+		return jaco_err_pass(err);
+	sub.plan.rolled_back = result->plan->rolled_back;
 	if (!is_running && sub.req->parts.n > 0 && sub.plan.parts.n > 0)
 		return submission_commit(&sub, serial, err);
 	rollback_data_reply(result->raftd, result->call, 0, &sub.plan);
@@ -232,6 +273,7 @@ int raftd_on_deploy_rollback_data(struct raftd *raftd, struct jaco_call *call,
 	const struct api_facts *facts = api_facts_read(raftd, req->deployment, call->arena, err);
 	struct wire_rollback_plan plan = {.has = 0};
 	struct wire_deployment now;
+	struct deploy_cause cause = {.req = req, .finish = rollback_data_on_checked};
 	struct wire_revision target;
 	int is_running;
 
@@ -246,10 +288,12 @@ int raftd_on_deploy_rollback_data(struct raftd *raftd, struct jaco_call *call,
 		rollback_data_reply(raftd, call, 0, &plan);
 		return 0;
 	}
-	return rollback_data_admit(
-		raftd, call, &target,
-		(struct wire_apply){.dry_run = true, .answers = req->answers},
-		(struct deploy_cause){.req = req, .finish = rollback_data_on_checked}, err);
+	for (size_t i = 0; i < plan.parts.n; i++)
+		wire_strs_add(&cause.replaced, jaco_arena_strdup(call->arena, plan.parts.v[i].name),
+			      call->arena);
+	return rollback_data_admit(raftd, call, &target,
+				   (struct wire_apply){.dry_run = true, .answers = req->answers},
+				   cause, err);
 }
 
 /* --- the revision --- */

@@ -3,6 +3,7 @@
 
 #include <inttypes.h>
 
+#include "daemons/raftd/admission/secret.h"
 #include "daemons/raftd/admission/update.h"
 #include "daemons/raftd/deploy/redeploy.h"
 #include "libjaco/base/str.h"
@@ -10,6 +11,7 @@
 #include "libjaco/model/manifest/data/pieces.h"
 #include "libjaco/rules/migrated.h"
 #include "libjaco/rules/operation.h"
+#include "libjaco/wire/pins.h"
 
 #define PARTS_MAX 64 /* rollback_plan.parts */
 
@@ -19,6 +21,7 @@ struct history {
 	const struct wire_deployment *now;
 	const struct jaco_manifest *manifest; /* of @now */
 	uint64_t target;
+	const struct jaco_manifest *then; /* of that */
 	struct wire_strs parts;
 	bool has_release; /* one has run on the data in use */
 	const struct wire_revision
@@ -48,6 +51,22 @@ static bool history_is_complete(const struct history *history, const struct wire
 	return true;
 }
 
+/* Such a release, as after a failed rollback, converts nothing that the target had not. */
+static bool history_has_same_images(const struct history *history, const struct wire_revision *one)
+{
+	const struct jaco_manifest *manifest = secret_read_revision(
+		history->facts->seal_key, one, history->facts->arena, &JACO_ERR_INIT);
+
+	for (size_t i = 0; manifest && i < manifest->n_services; i++) {
+		const struct jaco_service *now = &manifest->services[i];
+		const struct jaco_service *then = jaco_manifest_service(history->then, now->name);
+
+		if (then && !now->job && !jaco_str_eq(then->image, now->image))
+			return false;
+	}
+	return manifest && jaco_pins_have_same_updates(one, history_find(history, history->target));
+}
+
 /* Follow the data back.  A rollback with data continues that of an earlier revision, so the
  * releases between these two have not touched it. */
 static void history_read_revisions(struct history *history)
@@ -62,7 +81,8 @@ static void history_read_revisions(struct history *history)
 			continue;
 		}
 		history->has_release = true;
-		history_add(history, &one->converts);
+		if (one->data_of || (one->converts.n > 0 && !history_has_same_images(history, one)))
+			history_add(history, &one->converts);
 		if (one->data_of && one->data_of < history->target) {
 			history->left = one;
 			return;
@@ -154,14 +174,14 @@ static int history_refuse_nothing(const struct history *history, struct jaco_err
 }
 
 /* The switches follow the rollback, so its files must have the same parts. */
-static int history_list_parts(const struct history *history, const struct jaco_manifest *then,
-			      struct wire_rollback_plan *out, struct jaco_err *err)
+static int history_list_parts(const struct history *history, struct wire_rollback_plan *out,
+			      struct jaco_err *err)
 {
 	for (size_t i = 0; i < history->parts.n; i++) {
 		const char *name = history->parts.v[i];
 		const struct jaco_backup *backup = update_find_backup(history->manifest, name);
 
-		if (!update_find_backup(then, name) || history_is_loaded(history, backup))
+		if (!update_find_backup(history->then, name) || history_is_loaded(history, backup))
 			continue;
 		if (out->parts.n == PARTS_MAX)
 			return jaco_err_set(err, JACO_LIMIT_EXCEEDED,
@@ -173,14 +193,17 @@ static int history_list_parts(const struct history *history, const struct jaco_m
 	return out->parts.n > 0 ? 0 : history_refuse_nothing(history, err);
 }
 
-/* After a rollback, the data follows the code instead of both going further back. */
+/* After a rollback, the data follows the code instead of both going further back.  But one that has
+ * brought an update back is that update again. */
 static uint64_t rollback_parts_find_restored(const struct api_facts *facts,
 					     const struct wire_deployment *now)
 {
 	const struct wire_revision *release =
 		deploy_find_revision(facts, now->name, now->release ? now->release : now->revision);
 
-	return release && release->data_of ? release->data_of : now->restores;
+	if (release && release->data_of)
+		return release->data_of;
+	return release && release->converts.n > 0 ? 0 : now->restores;
 }
 
 int rollback_parts_plan(const struct api_facts *facts, const struct wire_deployment *now,
@@ -191,13 +214,15 @@ int rollback_parts_plan(const struct api_facts *facts, const struct wire_deploym
 				    .to = to ? to : rollback_parts_find_restored(facts, now)};
 	struct history history = {facts, now, deploy_read_manifest(facts, now, err)};
 	struct wire_rolled_back choice = {.has = 0};
-	const struct jaco_manifest *then;
 
 	if (!history.manifest ||
 	    redeploy_read_rollback_target(facts, &req, out_target, &choice, err) < 0)
 		return jaco_err_pass(err);
 	*out = (struct wire_rollback_plan){.revision = choice.revision, .current = now->revision};
 	history.target = out_target->number;
+	history.then = secret_read_revision(facts->seal_key, out_target, facts->arena, err);
+	if (!history.then)
+		return jaco_err_pass(err);
 	history_read_revisions(&history);
 	if (!history.has_release)
 		return 0;
@@ -207,6 +232,5 @@ int rollback_parts_plan(const struct api_facts *facts, const struct wire_deploym
 	out->time = history_find_time(&history);
 	if (!out->time)
 		return deploy_refuse_revision(now->name, history.target + 1, err);
-	then = deploy_manifest(out_target, facts->arena, err);
-	return then ? history_list_parts(&history, then, out, err) : jaco_err_pass(err);
+	return history_list_parts(&history, out, err);
 }

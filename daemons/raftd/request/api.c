@@ -78,13 +78,13 @@ static jaco_handler *handler_of(const struct jaco_call *call)
 	return server->fallback;
 }
 
-static int commit_rerun(struct commit *commit, struct jaco_err *err)
+int api_rerun(struct raftd *raftd, struct jaco_call *call, const void *req, unsigned tries,
+	      struct jaco_err *err)
 {
-	struct raftd *raftd = commit->raftd;
 	int rc;
 
-	raftd->tries = commit->tries + 1;
-	rc = handler_of(commit->call)(raftd, commit->call, commit->req, err);
+	raftd->tries = tries + 1;
+	rc = handler_of(call)(raftd, call, req, err);
 	raftd->tries = 0;
 	return rc;
 }
@@ -125,8 +125,9 @@ static void on_done(void *ctx, const struct machine_result *result, const struct
 	}
 	if (!result->is_repeat && commit->tries + 1 < API_TRIES &&
 	    (commit->req || (call->is_remote && result->failed_compare == 0))) {
-		if ((commit->req ? commit_rerun(commit, &failed)
-				 : commit_resubmit(commit, &failed)) < 0)
+		if ((commit->req
+			     ? api_rerun(commit->raftd, call, commit->req, commit->tries, &failed)
+			     : commit_resubmit(commit, &failed)) < 0)
 			jaco_call_fail(call, &failed);
 		return;
 	}

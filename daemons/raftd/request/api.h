@@ -35,6 +35,10 @@ typedef void api_committed_fn(struct raftd *raftd, struct jaco_call *call, uint6
 int api_commit(struct draft *txn, struct jaco_call *call, const void *req,
 	       api_committed_fn *on_committed, void *ctx, struct jaco_err *err);
 
+/* Run the handler of @call again with @req, after @tries earlier repetitions. */
+int api_rerun(struct raftd *raftd, struct jaco_call *call, const void *req, unsigned tries,
+	      struct jaco_err *err);
+
 /* on_committed for methods that answer {revision}. */
 void api_reply_changed(struct raftd *raftd, struct jaco_call *call, uint64_t revision, void *ctx);
 

@@ -539,6 +539,12 @@ static bool migration_is_at_work(const struct plan_pass *pass, const struct worl
 	return false;
 }
 
+/* A rollback to @revision keeps a version that converts its files, so their change is harmless. */
+static bool migration_is_kept(const struct world_service *service, uint64_t revision)
+{
+	return service->upgraded > revision && !service->has_schema;
+}
+
 /* A rollback takes back all services of the deployment, so any of them can forbid it. */
 struct migration_finding migration_find(const struct plan_pass *pass, uint64_t revision)
 {
@@ -550,6 +556,8 @@ struct migration_finding migration_find(const struct plan_pass *pass, uint64_t r
 	{
 		struct world_migration migration = migration_get(pass, service);
 
+		if (migration_is_kept(service, revision))
+			continue;
 		if (migration.changed > revision && migration.change)
 			return (struct migration_finding){
 				true, jaco_arena_printf(pass->plan->arena, "%s of %s has changed",
@@ -633,7 +641,8 @@ bool migration_pins_replica(const struct plan_pass *pass, const struct world_rep
 			   migration_is_in_state(seen, JACO_REPLICA_RUNNING);
 
 	if (!replica->old.generation || own->is_job || migration_is_rollback(own, replica) ||
-	    (pass_is_current(pass, &replica->old) && !content_is_new(replica, seen)))
+	    (pass_is_current(pass, &replica->old) && !content_is_new(replica, seen)) ||
+	    migration_is_kept(own, replica->old.revision))
 		return false;
 	if (migration_get_last(pass, own) > replica->old.revision ||
 	    ((was_healthy || pass->migration.ran > replica->old.revision) &&

@@ -190,6 +190,14 @@ static bool replace_keep(struct plan_pass *pass, size_t i, enum verdict_action a
 	return true;
 }
 
+/* Rule 3 of rules/rollback.h.  Its node may not report a start before it goes down. */
+static bool replace_has_converted(const struct plan_pass *pass, const struct world_replica *replica)
+{
+	uint64_t upgraded = pass->service->upgraded;
+
+	return replica->old.revision < upgraded && replica->now.revision >= upgraded;
+}
+
 static void fail(struct plan_pass *pass, size_t i)
 {
 	const struct world_service *service = pass->service;
@@ -211,8 +219,9 @@ static void fail(struct plan_pass *pass, size_t i)
 	}
 	if (replace_keep(pass, i, action, reason))
 		return;
-	if (!is_old_up && (goes_on || action == VERDICT_LEAVE_AND_PAUSE ||
-			   !replica->old.generation || data_is_replaced(service, &replica->old))) {
+	if (!is_old_up &&
+	    (goes_on || action == VERDICT_LEAVE_AND_PAUSE || !replica->old.generation ||
+	     data_is_replaced(service, &replica->old) || replace_has_converted(pass, replica))) {
 		replica->old = (struct world_shape){.host = ""};
 		pass_enter(pass, i, WORLD_SETTLED, "failed, continuing");
 	} else if (is_old_up) {

@@ -172,7 +172,7 @@ static bool has_run(const struct plan_pass *pass)
 	for (size_t i = 0; i < pass->n_work; i++)
 		if (replica_is_running(pass, &pass->work[i]))
 			return true;
-	return pass->has_woken || routes_has_predecessor(pass) ||
+	return pass->has_woken || pass->service->is_retry || routes_has_predecessor(pass) ||
 	       (pass->service->n_routes > 0 && sleep && sleep->last.generation);
 }
 
@@ -208,8 +208,9 @@ static struct world_baseline rollout_baseline(const struct plan_pass *pass)
 static void begin_rollout(struct plan_pass *pass)
 {
 	const struct world_service *service = pass->service;
-	bool is_undo = service->is_undo && (is_change(pass) || service->n_routes > 0) &&
-		       pass->has_rollout && pass->rollout.state == JACO_ROLLOUT_ROLLED_BACK;
+	bool is_undo = (service->is_undo || service->is_retry) &&
+		       (is_change(pass) || service->n_routes > 0) && pass->has_rollout &&
+		       pass->rollout.state == JACO_ROLLOUT_ROLLED_BACK;
 	struct world_rollout rollout = {
 		.deployment = pass->deployment,
 		.service = pass->name,
@@ -438,6 +439,8 @@ static void rollout_complete(struct plan_pass *pass)
 	rollout->state = is_undo ? JACO_ROLLOUT_ROLLED_BACK : JACO_ROLLOUT_COMPLETED;
 	if (rollout->from_revision && !pass->service->is_job && !pass->service->restores)
 		migration_ask(pass);
+	if (is_undo) /* a retry has worked */
+		rollout->from_revision = 0;
 }
 
 void rollout_pass(struct plan_pass *pass)

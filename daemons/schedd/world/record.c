@@ -132,7 +132,9 @@ struct world_service record_service(const struct wire_deployment *deployment,
 		.previous_revision = deployment->with_data  ? 0
 				     : deployment->rejected ? deployment->rejected
 							    : deployment->previous,
-		.is_undo = deployment->undoes != 0,
+		.is_undo = deployment->undoes && !deployment->retries,
+		.is_retry = deployment->undoes && deployment->retries,
+		.upgraded = service->upgraded,
 		.restores = deployment->restores,
 		.spec_hash = service->spec_hash,
 		.image = text(service->image),

@@ -153,6 +153,8 @@ struct world_service {
 	bool has_schema, is_inspectable; /* as in its record */
 	uint64_t previous_revision;      /* to which a failure returns; 0 none */
 	bool is_undo;               /* the revision takes a failed one back */
+	bool is_retry;     /* instead: with values that have yet to work, so it can fail too */
+	uint64_t upgraded; /* the revision whose version converts its files; 0: none */
 	uint64_t restores;          /* by a rollback, of either kind; 0: a forward release */
 	struct world_route *routes; /* those that are pending */
 	size_t n_routes;

@@ -31,6 +31,7 @@ struct initial {
 	const char *client;          /* the command that opens a session */
 	struct jaco_buf *statements; /* to enter there, each after a space */
 	const char *note;
+	struct jaco_initial_change change;
 };
 
 /* --- values --- */
@@ -105,6 +106,14 @@ static bool initial_note_change(struct initial *initial, struct initial_setting 
 	return true;
 }
 
+static void initial_add_login(struct initial *initial, const char *user,
+			      struct initial_setting password)
+{
+	if (user && password.before.text && password.after.text)
+		initial->change.logins[initial->change.n_logins++] = (struct jaco_initial_login){
+			user, password.before.text, password.after.text};
+}
+
 /* @placeholder stands for a name that is secret, unknown, or would need quoting. */
 static const char *initial_name(struct initial_value value, const char *placeholder)
 {
@@ -140,6 +149,7 @@ static void initial_check_postgres(struct initial *initial)
 	if (initial_note_change(initial, database)) {
 		const char *old = initial_name(database.before, "OLD_DATABASE");
 
+		initial->change.has_new_database = true;
 		jaco_buf_printf(
 			initial->statements,
 			" SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE datname = "
@@ -148,8 +158,10 @@ static void initial_check_postgres(struct initial *initial)
 	}
 	if (is_new_user)
 		jaco_buf_printf(initial->statements, " CREATE ROLE \"%s\" SUPERUSER LOGIN;", role);
-	if ((password.before.variable && initial_note_change(initial, password)) || is_new_user)
+	if ((password.before.variable && initial_note_change(initial, password)) || is_new_user) {
 		jaco_buf_printf(initial->statements, " \\password \"%s\"", role);
+		initial_add_login(initial, user.after.text, password);
+	}
 }
 
 /* A custom image is recognized by its volume, which is the same for both servers. */
@@ -174,12 +186,13 @@ static void initial_check_mysql_root(struct initial *initial)
 	struct initial_setting empty = initial_get(initial, "MARIADB_ALLOW_EMPTY_ROOT_PASSWORD",
 						   "MYSQL_ALLOW_EMPTY_PASSWORD");
 
-	if ((password.before.variable || empty.before.variable) &&
-	    initial_note_change(initial, password))
-		jaco_buf_printf(
-			initial->statements,
+	if (!(password.before.variable || empty.before.variable) ||
+	    !initial_note_change(initial, password))
+		return;
+	jaco_buf_printf(initial->statements,
 			" ALTER USER IF EXISTS 'root'@'localhost' IDENTIFIED BY "
 			"'NEW_ROOT_PASSWORD', 'root'@'%%' IDENTIFIED BY 'NEW_ROOT_PASSWORD';");
+	initial_add_login(initial, "root", password);
 }
 
 static void initial_check_mysql_names(struct initial *initial, struct initial_setting user)
@@ -191,6 +204,7 @@ static void initial_check_mysql_names(struct initial *initial, struct initial_se
 	bool is_new_database = initial_note_change(initial, database);
 	bool is_first_user = is_new_user && !user.before.variable;
 
+	initial->change.has_new_database = is_new_database;
 	if (is_first_user)
 		jaco_buf_printf(initial->statements,
 				" CREATE USER '%s'@'%%' IDENTIFIED BY 'NEW_PASSWORD';", account);
@@ -226,6 +240,10 @@ static void initial_check_mysql(struct initial *initial)
 		jaco_buf_printf(initial->statements, " SET PASSWORD FOR '%s'@'%%' = %s;", account,
 				is_mariadb ? "PASSWORD('NEW_PASSWORD')" : "'NEW_PASSWORD'");
 	}
+	if (user.before.variable && user.after.variable && password.before.variable &&
+	    !(jaco_str_eq(user.before.text, user.after.text) &&
+	      jaco_str_eq(password.before.text, password.after.text)))
+		initial_add_login(initial, user.after.text, password);
 	initial->client = jaco_arena_printf(initial->arena, "%s -u %s -p",
 					    is_mariadb ? "mariadb" : "mysql", login);
 }
@@ -249,6 +267,8 @@ static void initial_check_mongo(struct initial *initial)
 		jaco_buf_printf(initial->statements,
 				" db.changeUserPassword('%s', passwordPrompt())", account);
 	}
+	if (initial->statements->n > 0)
+		initial_add_login(initial, user.after.text, password);
 	initial->client = user.before.variable ? jaco_arena_printf(initial->arena,
 								   "mongosh admin -u %s -p", login)
 					       : "mongosh admin";
@@ -293,50 +313,49 @@ static bool initial_keeps_data(const struct jaco_service *before, const struct j
 	return !has_any;
 }
 
-static void initial_add_warning(const struct initial *initial, const char *deployment,
-				struct jaco_findings *findings)
+struct jaco_initial_change jaco_initial_compare(const char *deployment,
+						const struct jaco_service *before,
+						const struct jaco_service *after,
+						struct jaco_arena *arena)
 {
-	const struct jaco_service *service = initial->after;
+	initial_check_fn *check = initial_find_check(after);
+	jaco_auto(jaco_buf) struct jaco_buf statements = JACO_BUF_INIT;
+	struct initial initial = {.arena = arena,
+				  .before = before,
+				  .after = after,
+				  .variables = "",
+				  .statements = &statements,
+				  .note = ""};
+
+	if (check && before && initial_keeps_data(before, after))
+		check(&initial);
+	if (statements.n == 0)
+		return (struct jaco_initial_change){.variables = NULL};
+	initial.change.variables = initial.variables;
+	initial.change.steps = jaco_arena_printf(
+		arena, "run `jaco exec %s/%s -- %s` and enter `%s`%s", deployment, after->name,
+		initial.client, jaco_buf_str(&statements) + 1, initial.note);
+	return initial.change;
+}
+
+void jaco_initial_warn(const struct jaco_service *service, const struct jaco_initial_change *change,
+		       enum jaco_code code, struct jaco_findings *findings)
+{
+	struct jaco_arena *arena = findings->arena;
 
 	jaco_findings_add(
 		findings,
 		&(struct jaco_finding){
 			.severity = JACO_SEVERITY_WARNING,
+			.code = code,
 			.pos = service->pos,
-			.path = jaco_arena_printf(initial->arena, "services.%s.environment",
-						  service->name),
+			.path = jaco_arena_printf(arena, "services.%s.environment", service->name),
 			.message = jaco_arena_printf(
-				initial->arena,
+				arena,
 				"the image reads %s only for an empty volume, so this release does "
-				"not change the database",
-				initial->variables),
-			.remedy = jaco_arena_printf(
-				initial->arena,
-				"to change it, run `jaco exec %s/%s -- %s` and enter `%s`%s",
-				deployment, service->name, initial->client,
-				jaco_buf_str(initial->statements) + 1, initial->note),
+				"not change the database%s",
+				change->variables, code ? ", and needs --yes until then" : ""),
+			.remedy = jaco_arena_printf(arena, "to change it, %s", change->steps),
 			.detail_key = JACO_DETAIL_DATABASE,
 			.detail_value = service->name});
-}
-
-void jaco_initial_warn(const struct jaco_manifest *before, const struct jaco_manifest *after,
-		       struct jaco_findings *findings)
-{
-	for (size_t i = 0; before && i < after->n_services; i++) {
-		const struct jaco_service *service = &after->services[i];
-		initial_check_fn *check = initial_find_check(service);
-		jaco_auto(jaco_buf) struct jaco_buf statements = JACO_BUF_INIT;
-		struct initial initial = {.arena = findings->arena,
-					  .before = jaco_manifest_service(before, service->name),
-					  .after = service,
-					  .variables = "",
-					  .statements = &statements,
-					  .note = ""};
-
-		if (!check || !initial.before || !initial_keeps_data(initial.before, service))
-			continue;
-		check(&initial);
-		if (statements.n > 0)
-			initial_add_warning(&initial, after->deployment, findings);
-	}
 }

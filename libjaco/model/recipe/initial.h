@@ -12,7 +12,27 @@
 /* Is @service a database whose image has such variables? */
 bool jaco_initial_applies(const struct jaco_service *service);
 
-/* Warn of each database that keeps its data from @before to @after, but gets other values.  The
- * remedy changes them in the database, before or after the release, and contains no secret. */
-void jaco_initial_warn(const struct jaco_manifest *before, const struct jaco_manifest *after,
-		       struct jaco_findings *findings);
+/* An account with a new name or password. */
+struct jaco_initial_login {
+	const char *user;           /* in the later revision */
+	const char *before, *after; /* its password; "": none */
+};
+
+struct jaco_initial_change {
+	const char *variables; /* that have changed, separated by commas; NULL: none has */
+	const char *steps; /* change the database, before or after the release; contain no secret */
+	struct jaco_initial_login logins[2];
+	size_t n_logins;
+	bool has_new_database; /* its name has changed, which no login shows */
+};
+
+/* What the database @after of @deployment gets that it does not read, since it keeps the data of
+ * @before.  That may be NULL. */
+struct jaco_initial_change jaco_initial_compare(const char *deployment,
+						const struct jaco_service *before,
+						const struct jaco_service *after,
+						struct jaco_arena *arena);
+
+/* Warn of @change of @service.  @code: of the refusal that a dry run announces, or OK. */
+void jaco_initial_warn(const struct jaco_service *service, const struct jaco_initial_change *change,
+		       enum jaco_code code, struct jaco_findings *findings);

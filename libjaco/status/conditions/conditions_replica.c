@@ -11,6 +11,7 @@
 #include "libjaco/status/conditions/conditions.h"
 #include "libjaco/status/explain/explain_chain.h"
 #include "libjaco/status/report/report.h"
+#include "libjaco/status/report/report_rollback.h"
 #include "libjaco/wire/pins.h"
 #include "libjaco/wire/records.h"
 
@@ -202,7 +203,7 @@ static void replica_add_slow(struct jaco_conditions *list, const struct wire_dep
 		list->view,
 		jaco_arena_printf(list->arena, "%s/%s", record->name, replica->service));
 	const char *remedy = "`jaco logs {replica}` shows what it is doing";
-	const char *rollback = jaco_report_rollback(record, list->arena);
+	const char *rollback = jaco_report_rollback(list->view, record, list->arena);
 	char limit[JACO_DURATION_TEXT_BYTES] = "";
 	struct jaco_conditions_item *one;
 	bool is_new;
@@ -235,7 +236,8 @@ static void replica_add_slow(struct jaco_conditions *list, const struct wire_dep
 static void replica_add_suspect(struct jaco_conditions *list, const struct wire_rollout *rollout)
 {
 	const char *rollback = jaco_report_rollback(
-		jaco_keys_find_deployment(list->view, rollout->deployment), list->arena);
+		list->view, jaco_keys_find_deployment(list->view, rollout->deployment),
+		list->arena);
 	struct jaco_conditions_item *one;
 
 	if (rollout->state != JACO_ROLLOUT_IN_PROGRESS || !rollout->reason ||

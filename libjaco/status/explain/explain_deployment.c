@@ -10,6 +10,7 @@
 #include "libjaco/rules/standby.h"
 #include "libjaco/status/explain/explain_chain.h"
 #include "libjaco/status/legacy.h"
+#include "libjaco/status/report/report_rollback.h"
 
 /* Explain a stopped rollout, or with @is_undone one that was rolled back.  False: none. */
 static bool chain_failed_rollout(struct chain *chain, const struct wire_deployment *deployment,
@@ -20,7 +21,7 @@ static bool chain_failed_rollout(struct chain *chain, const struct wire_deployme
 
 	if (!rollout || (rollout->state == JACO_ROLLOUT_ROLLED_BACK) != is_undone)
 		return false;
-	text = jaco_report_rollout(deployment, rollout, &remedy, chain->arena);
+	text = jaco_report_rollout(chain->view, deployment, rollout, &remedy, chain->arena);
 	chain_add(chain, rollout->updated, "%s", text);
 	chain->output = jaco_legacy_output(text);
 	chain_remedy(chain,

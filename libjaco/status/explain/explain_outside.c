@@ -8,6 +8,7 @@
 #include "libjaco/rules/liveness.h"
 #include "libjaco/rules/neighbours.h"
 #include "libjaco/status/explain/needs.h"
+#include "libjaco/status/report/report_rollback.h"
 
 /* These causes are likely but not proven, so the remedy ends with the replica's log. */
 static void outside_offer_logs(struct chain *chain, const struct wire_replica_row *row)
@@ -133,11 +134,13 @@ static bool outside_explain_service(struct chain *chain, const struct wire_repli
 		chain_remedy(chain, "neighbour_down", "if that is the cause, run `jaco explain %s`",
 			     name);
 	} else if (released > own->updated) {
+		const char *rollback = jaco_report_rollback(chain->view, need.owner, chain->arena);
+
 		chain_add(chain, released, "%s %s %s, whose revision %llu was just released",
 			  row->id, how, name, (unsigned long long)need.owner->revision);
 		chain_remedy(chain, "neighbour_released", "if that is the cause, run `%s`",
-			     chain_is_new_release(chain->view, need.owner)
-				     ? jaco_report_rollback(need.owner, chain->arena)
+			     rollback && chain_is_new_release(chain->view, need.owner)
+				     ? rollback
 				     : jaco_arena_printf(chain->arena, "jaco logs %s", name));
 	} else {
 		return false;

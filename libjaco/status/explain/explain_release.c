@@ -6,6 +6,7 @@
 #include "libjaco/daemon/keys.h"
 #include "libjaco/rules/migrated.h"
 #include "libjaco/status/explain/explain_chain.h"
+#include "libjaco/status/report/report_rollback.h"
 
 #define TRIAL_MS   (INT64_C(5) * 60 * 1000)
 #define OFFERED_MS (INT64_C(60) * 60 * 1000) /* an alarm may be read long after it began */
@@ -71,21 +72,19 @@ static struct release release_find_restored(const struct wire_deployment *record
 		       : (struct release){.number = 0};
 }
 
-/* The rollback of @release, and what it does to migrated data, as the end of a sentence. */
+/* The ways back from @release, as the end of a sentence; NULL: there is none. */
 static const char *release_describe_rollback(const struct jaco_view *view,
 					     const struct wire_deployment *record,
 					     struct release release, struct jaco_arena *arena)
 {
-	struct jaco_migrated found = jaco_migrated_find(view, record, release.previous);
-	const char *restore = jaco_report_restore(record, release.previous, arena);
+	struct jaco_report_ways ways = jaco_report_ways(view, record, release.previous, arena);
+	const char *plain = ways.plain;
 
-	if (found.is_found && restore)
-		return jaco_arena_printf(arena, "%s%s", restore,
-					 found.change ? ", as {change} has changed" : "");
-	return jaco_arena_printf(arena, "`jaco rollback %s --to %llu`%s%s", record->name,
-				 (unsigned long long)release.previous,
-				 found.is_found ? ", which undoes no migration" : "",
-				 found.change ? ", although {change} has changed" : "");
+	if (plain && jaco_migrated_find(view, record, release.previous).change)
+		plain = jaco_arena_printf(arena, "%s, although {change} has changed", plain);
+	if (plain && ways.with_data)
+		return jaco_arena_printf(arena, "%s; if that fails, run %s", plain, ways.with_data);
+	return plain ? plain : ways.with_data;
 }
 
 bool chain_is_new_release(const struct jaco_view *view, const struct wire_deployment *record)
@@ -128,18 +127,19 @@ void chain_add_rollback(struct jaco_remedy *remedy, const struct jaco_view *view
 			struct jaco_arena *arena)
 {
 	struct release release;
+	const char *ways;
 
 	if (!record || record->stopped || !remedy->text || release_is_offered(remedy))
 		return;
 	release = record->undoes ? release_find_restored(record)
 				 : release_find(view, record, service, OFFERED_MS);
-	if (!release.number)
+	ways = release.number ? release_describe_rollback(view, record, release, arena) : NULL;
+	if (!ways)
 		return;
 	jaco_remedy_add(
 		remedy, &(struct jaco_remedy_scope){.arena = arena},
 		jaco_arena_printf(arena, "; if revision %llu is the cause, run %s",
-				  (unsigned long long)release.number,
-				  release_describe_rollback(view, record, release, arena)),
+				  (unsigned long long)release.number, ways),
 		JACO_VALUES("change", jaco_migrated_find(view, record, release.previous).change));
 }
 

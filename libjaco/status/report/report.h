@@ -60,21 +60,6 @@ int64_t jaco_report_deadline_ms(const struct wire_service *service,
 /* Has the replica completed, or is it running and healthy? */
 bool jaco_report_is_ready(const struct wire_replica_row *row);
 
-/* The command that rolls @deployment back.  It names its target, so a repetition changes nothing.
- * NULL: there is no revision to return to, or that one has failed. */
-const char *jaco_report_rollback(const struct wire_deployment *deployment,
-				 struct jaco_arena *arena);
-
-/* Advice after a migration: the command that returns code and data to @revision, and what that
- * costs.  NULL: @deployment has no backups. */
-const char *jaco_report_restore(const struct wire_deployment *deployment, uint64_t revision,
-				struct jaco_arena *arena);
-
-/* Describe a rollout that did not complete, and why.  @out_remedy gets the remedy. */
-const char *jaco_report_rollout(const struct wire_deployment *deployment,
-				const struct wire_rollout *rollout, const char **out_remedy,
-				struct jaco_arena *arena);
-
 /* "8080", or "10000-20000" when @last is not 0. */
 const char *jaco_report_port_number(uint32_t port, uint32_t last, struct jaco_arena *arena);
 

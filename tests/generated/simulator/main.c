@@ -12,6 +12,7 @@
  *   ["store", KEY, RECORD]    writes to the store, as an earlier release did; null deletes
  *   ["push"]                  every tag of the registry moves to a new version
  *   ["images", NODE]          the status is 1 if it has pulled any
+ *   ["prune", NODE]           it loses the images that it has pulled
  *   ["input", PATH]           the next commands read that file as their standard input
  *   ["off", NODE], ["on", NODE]
  *   ["cut", NODE], ["connect", NODE]
@@ -171,6 +172,8 @@ static bool sim_change_running(const char *verb, struct sim_node *node)
 		network_set_cut(node, jaco_str_eq(verb, "cut"));
 	else if (jaco_str_eq(verb, "fill") || jaco_str_eq(verb, "free"))
 		disk_set_full(node, jaco_str_eq(verb, "fill"));
+	else if (jaco_str_eq(verb, "prune"))
+		json_object_clear(node->images);
 	else if (jaco_str_eq(verb, "low"))
 		disk_report_low(node);
 	else if (jaco_str_eq(verb, "stall") || jaco_str_eq(verb, "flow"))

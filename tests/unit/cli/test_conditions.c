@@ -333,22 +333,6 @@ JT_CASE(a_start_is_noted_after_a_minute_with_the_way_to_end_it)
 	end(&world);
 }
 
-JT_CASE(a_paused_migration_offers_the_backup_from_before_it)
-{
-	struct wire_service job = {.name = "backup-db", .job = &(struct wire_job){.backup = true}};
-	struct wire_deployment shop = {.name = "shop", .previous = 1, .services = {&job, 1}};
-	struct wire_rollout rollout = {
-		.service = "web", .state = JACO_ROLLOUT_PAUSED, .to_revision = 2, .migrated = true};
-	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
-	const char *remedy;
-
-	(void)jaco_report_rollout(&shop, &rollout, &remedy, &arena);
-	JT_TRUE(strstr(remedy, "`jaco rollback shop --to 1 --with-data`") != NULL);
-	job.job = NULL;
-	(void)jaco_report_rollout(&shop, &rollout, &remedy, &arena);
-	JT_TRUE(strstr(remedy, "`jaco rollback shop --to 1`") && !strstr(remedy, "with-data"));
-}
-
 /* The backup of shop runs, while @service is down as @seen says. */
 static bool is_excused_by_backup(const char *service, struct wire_obs_gen seen)
 {
@@ -479,7 +463,7 @@ JT_MAIN(JT_RUN(a_backup_excuses_only_what_needs_the_stopped_service),
 	JT_RUN(a_job_that_fails_every_other_run_is_a_fault_between_its_failures),
 	JT_RUN(a_fault_without_a_remedy_needs_action),
 	JT_RUN(a_start_is_noted_after_a_minute_with_the_way_to_end_it),
-	JT_RUN(a_paused_migration_offers_the_backup_from_before_it),
+
 	JT_RUN(firewall_rules_that_never_load_are_a_fault),
 	JT_RUN(every_condition_has_an_effect_a_cause_and_commands_that_exist),
 	JT_RUN(a_remedy_names_a_command), JT_RUN(nodes_that_are_still_to_be_upgraded_are_named),

@@ -252,7 +252,8 @@ JT_CASE(failures_after_a_release_suggest_a_rollback)
 	    &(struct wire_counter){
 		    .migrated = 2, .looked = 2, .changed = 2, .change = "the file /a"});
 	expect(&shop, "requests_failing",
-	       "--to 1`, which undoes no migration, although the file /a has changed");
+	       "--to 1`, which loses no data and undoes no migration, although the file /a has "
+	       "changed");
 	end(&shop.world);
 }
 

@@ -31,8 +31,12 @@ static const struct jaco_manifest *load(const char *image, const char *variables
 static const char *warn(const struct jaco_manifest *before, const struct jaco_manifest *after)
 {
 	struct jaco_findings findings = JACO_FINDINGS_INIT(&arena);
+	const struct jaco_service *db = &after->services[0];
+	struct jaco_initial_change found =
+		jaco_initial_compare("d", before ? &before->services[0] : NULL, db, &arena);
 
-	jaco_initial_warn(before, after, &findings);
+	if (found.variables)
+		jaco_initial_warn(db, &found, JACO_OK, &findings);
 	return findings.n ? jaco_finding_text(&findings, &findings.items[0]) : "";
 }
 
