@@ -78,11 +78,19 @@ static bool update_is_pulled(const struct jaco_service *service)
 
 bool update_pulls(const struct apply *apply)
 {
-	for (size_t i = 0; i < apply->manifest->n_services; i++)
-		if (update_has_new_image(apply, &apply->manifest->services[i]) &&
-		    update_is_pulled(&apply->manifest->services[i]))
+	bool changes_built = false;
+
+	for (size_t i = 0; i < apply->manifest->n_services; i++) {
+		const struct jaco_service *service = &apply->manifest->services[i];
+		const struct jaco_service *old =
+			jaco_manifest_service(apply->old_manifest, service->name);
+
+		if (update_is_pulled(service) && update_has_new_image(apply, service))
 			return true;
-	return false;
+		changes_built |= !update_is_pulled(service) &&
+				 !(old && jaco_str_eq(old->spec_hash, service->spec_hash));
+	}
+	return !changes_built && apply->diff.n > 0;
 }
 
 /* An earlier image converts nothing, but a rollback can also take back another one. */

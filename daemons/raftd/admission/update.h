@@ -34,5 +34,5 @@ bool update_writes_files(const struct jaco_manifest *manifest, const struct jaco
 /* Can the saved log of @backup restore the present? */
 bool update_has_log(const struct apply *apply, const struct jaco_backup *backup);
 
-/* Does a service get a new image that was not built from the project? */
+/* May the release migrate with a pulled image?  It has a new one, or changes no built service. */
 bool update_pulls(const struct apply *apply);
