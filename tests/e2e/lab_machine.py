@@ -13,11 +13,14 @@ from lab import BUILD, JACO, TOP, Refused, clean, kill, sh, sweep, wait_for
 from lab_disk import Disk
 
 HERE = os.path.dirname(os.path.abspath(__file__))
-with open("/proc/self/cgroup") as own:  # only cgroup v1 has a hierarchy for the CPU alone
-    OWN_CPU_GROUP = ["/sys/fs/cgroup/cpu" + path for path in re.findall(r"[:,]cpu(?:,\w+)*:(.*)", own.read())]
+with open("/proc/self/cgroup") as own:  # only cgroup v1 has a hierarchy for each controller
+    OWN_GROUPS = ["/sys/fs/cgroup/%s%s" % pair
+                  for pair in re.findall(r"[:,](cpu|cpuacct|blkio|devices|memory|pids)(?:,\w+)*:(.*)", own.read())]
+OWN_CPU_GROUP = [path for path in OWN_GROUPS if path.startswith("/sys/fs/cgroup/cpu/")]
 # Each machine has a group below each of these.  If machines shared those in which systemd tracks its services, they
-# would stop each other's daemons.  If they shared a CPU group, a busy one would starve the others.
-HIERARCHIES = [path for path in ("/sys/fs/cgroup/systemd", "/sys/fs/cgroup/unified", "/sys/fs/cgroup", *OWN_CPU_GROUP)
+# would stop each other's daemons.  If they shared a CPU group, a busy one would starve the others.  In the others,
+# systemd removes each empty group that it sees, such as that of a container which another test is starting.
+HIERARCHIES = [path for path in ("/sys/fs/cgroup/systemd", "/sys/fs/cgroup/unified", "/sys/fs/cgroup", *OWN_GROUPS)
                if os.path.exists(path + "/cgroup.procs")]
 
 
