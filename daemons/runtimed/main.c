@@ -10,6 +10,7 @@
  *            configs and secrets that are bound: in memory, with their owners   needs CAP_CHOWN
  *   reads    whether mounted paths and anonymous volumes have files   needs CAP_DAC_READ_SEARCH
  *            the free space of the disks, and the sizes of log files
+ *   starts   jaco-files, to read the schema of an SQLite database
  *   keeps    verdicts and restart counts in its cache: an adopted container stays in service
  *            which images are flushed, and files of removed containers, in its state directory
  *   decides  in decide/, and create/ says it to the engine      start reading at decide/plan.h
@@ -38,7 +39,7 @@ static const struct jaco_daemon_spec runtimed_spec = {
 	.trim = agenda_trim,
 	.debounce_ms = DEBOUNCE_MS,
 	.caps = JACO_CAP_CHOWN | JACO_CAP_DAC_READ_SEARCH,
-	.sandbox = JACO_SANDBOX_PLAIN,
+	.sandbox = JACO_SANDBOX_EXEC,
 	.metrics = runtimed_metrics,
 	.reloaded = runtimed_reloaded,
 	.facts = runtimed_facts,

@@ -39,7 +39,7 @@
 /* What seccomp(2) leaves besides the calls every daemon needs. */
 enum {
 	JACO_SANDBOX_PLAIN = 0,
-	JACO_SANDBOX_EXEC = 1, /* may start a child (meshd) */
+	JACO_SANDBOX_EXEC = 1, /* may start a child */
 };
 
 /* Capabilities, capabilities(7). */

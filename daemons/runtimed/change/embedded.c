@@ -45,17 +45,37 @@ static int embedded_open_directory(const char *root, const char *inner)
 	return fd;
 }
 
+/* Opening a device can have an effect, so only a regular file is opened. */
+static int embedded_open_file(int directory, const char *name, const char *suffix)
+{
+	char path[NAME_MAX + sizeof("-wal")];
+	struct stat st;
+
+	(void)jaco_str_format(path, sizeof(path), "%s%s", name, suffix);
+	if (fstatat(directory, path, &st, AT_SYMLINK_NOFOLLOW) < 0 || !S_ISREG(st.st_mode))
+		return -1;
+	return openat(directory, path, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
+}
+
+/* The program does not inherit the capability to open these files. */
 static bool embedded_read_once(const char *program, const struct embedded_database *database,
 			       struct listing *out)
 {
+	const char *name = jaco_path_name(database->inner), *argv[] = {program, "schema", NULL};
 	jaco_auto(jaco_fd) int directory = embedded_open_directory(database->root, database->inner);
+	jaco_auto(jaco_fd) int file = embedded_open_file(directory, name, "");
+	jaco_auto(jaco_fd) int wal = embedded_open_file(directory, name, "-wal");
 	jaco_auto(jaco_fd) int null = open("/dev/null", O_WRONLY | O_CLOEXEC);
 	jaco_auto(jaco_buf) struct jaco_buf text = {.max = LISTING_MAX};
-	const char *argv[] = {program, "schema", jaco_path_name(database->inner), NULL};
-	struct jaco_proc_options options = {.argv = argv, .in_fd = directory, .err_fd = null};
+	struct jaco_proc_options options = {.argv = argv,
+					    .in_fd = file,
+					    .err_fd = null,
+					    .fds = &wal,
+					    .n_fds = wal > STDERR_FILENO,
+					    .fd_names = "wal"};
 	struct jaco_err err = JACO_ERR_INIT;
 
-	if (directory <= 0 || null < 0 || jaco_proc_run(&options, &text, &err) != 0)
+	if (file <= 0 || null < 0 || jaco_proc_run(&options, &text, &err) != 0)
 		return false;
 	for (const char *at = jaco_buf_str(&text), *end; (end = strchr(at, '\n')); at = end + 1)
 		listing_add(out, at, (size_t)(end - at));
@@ -94,13 +114,9 @@ static bool embedded_has_usual_name(const char *name)
 
 static bool embedded_is_database(int directory, const char *name)
 {
-	jaco_auto(jaco_fd) int fd = -1;
+	jaco_auto(jaco_fd) int fd = embedded_open_file(directory, name, "");
 	char header[sizeof(MAGIC)];
-	struct stat st;
 
-	if (fstatat(directory, name, &st, AT_SYMLINK_NOFOLLOW) < 0 || !S_ISREG(st.st_mode))
-		return false;
-	fd = openat(directory, name, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
 	return fd >= 0 && read(fd, header, sizeof(header)) == sizeof(header) &&
 	       memcmp(header, MAGIC, sizeof(MAGIC)) == 0;
 }

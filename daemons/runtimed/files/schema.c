@@ -3,13 +3,12 @@
  * schema.c - see schema.h.
  *
  * A hostile container has written the database, and this process may use the engine's socket.  So
- * it opens the two files itself, and gives up all other system calls before SQLite reads them. */
+ * it gives up almost all system calls before SQLite reads its two descriptors. */
 #include "daemons/runtimed/files/schema.h"
 
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
-#include <limits.h>
 #include <linux/audit.h>
 #include <linux/filter.h>
 #include <linux/seccomp.h>
@@ -27,6 +26,7 @@
 
 #define SECONDS_MAX 2
 #define HEAP_MAX    (64 << 20)
+#define WAL_FD      3
 #define PATH        "/db" /* the name that SQLite is given */
 
 #if defined(__x86_64__)
@@ -59,20 +59,6 @@ static const char parts[] =
 static int database_fd = -1, wal_fd = -1;
 
 /* --- the files, as SQLite sees them --- */
-
-static int schema_open_file(const char *name, const char *suffix)
-{
-	char path[NAME_MAX + sizeof("-wal")];
-	struct stat st;
-	int fd;
-
-	(void)jaco_str_format(path, sizeof(path), "%s%s", name, suffix);
-	fd = openat(STDIN_FILENO, path, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
-	if (fd < 0 || (fstat(fd, &st) == 0 && S_ISREG(st.st_mode) && st.st_size > 0))
-		return fd;
-	(void)close(fd);
-	return -1;
-}
 
 static int schema_on_open(const char *path, int flags, int mode)
 {
@@ -233,13 +219,13 @@ static int schema_list_tables(sqlite3 *db)
 }
 
 /* The database is never closed, which would try a checkpoint. */
-int schema_run(const char *name, struct jaco_err *err)
+int schema_run(struct jaco_err *err)
 {
 	sqlite3 *db = NULL;
+	struct stat st;
 
-	database_fd = schema_open_file(name, "");
-	wal_fd = schema_open_file(name, "-wal");
-	(void)close(STDIN_FILENO);
+	wal_fd = fstat(WAL_FD, &st) == 0 && st.st_size > 0 ? WAL_FD : -1;
+	database_fd = dup(STDIN_FILENO); /* SQLite refuses the three standard descriptors */
 	if (schema_confine(err) < 0)
 		return jaco_err_pass(err);
 	if (schema_open(&db) || schema_list_parts(db) || schema_list_tables(db))

@@ -8,6 +8,6 @@
 
 #include "libjaco/base/err.h"
 
-/* Print the lines of change/listing.h for the file @name in the directory that is standard input.
- * The process can open no file afterwards. */
-int schema_run(const char *name, struct jaco_err *err);
+/* Print the lines of change/listing.h for the database that is standard input.  Descriptor 3 is its
+ * WAL, if it has one.  The process can open no file afterwards. */
+int schema_run(struct jaco_err *err);

@@ -8,6 +8,7 @@ import subprocess
 import pytest
 
 import lab
+import lab_databases
 
 COMPOSE = """services:
   web:
@@ -79,6 +80,26 @@ def test_release_that_listens_on_localhost_is_rolled_back_without_traffic(alone)
     assert (details["rolled_back"], details["serving"]) == ("2", "3")
     lab.wait_for("the old release", lambda: alone.http("quiet.localhost", PATH)[0] == 200)
     alone.delete("quiet")
+
+
+def test_release_that_has_written_to_sqlite_is_judged_by_the_schema(alone):
+    """The database belongs to the container's user, so only runtimed's capability can open it."""
+    def write(number, statement, end):
+        lab.sh("docker", "-H", "unix://" + alone.socket, "commit", container, "notes:%d" % number)
+        script = "sqlite3 /srv/notes.db '%s'; chown 7 /srv/*; chmod 600 /srv/*; %s" % (statement, end)
+        web = {"image": "notes:%d" % number, "entrypoint": ["sh", "-c", script], "volumes": ["data:/srv"],
+               "restart": "no", "stop_grace_period": "0s",
+               "healthcheck": {"test": ["CMD", "sh", "-c", "test -e /tmp/ready"], "interval": "1s"}}
+        return lab.write_manifest(alone, "notes", json.dumps({"services": {"web": web}, "volumes": {"data": {}}}),
+                                  "deployment: notes\nservices: [{name: web, rollout: {monitor: 0s}}]\n")
+    lab_databases.make_image(alone.socket, "sqlite")
+    container = lab.sh("docker", "-H", "unix://" + alone.socket, "create", "sqlite:test").strip()
+    alone.apply(write(1, "pragma journal_mode = wal; create table if not exists notes(t)", ": >/tmp/ready; sleep 999"))
+    r = alone.try_apply(write(2, "insert into notes values (1)", "exit 1"))
+    assert "revision 2 was rolled back" in r.stderr, r
+    r = alone.try_apply(write(3, "alter table notes rename t to text", "exit 1"))
+    assert "the schema (table notes) has changed" in r.stderr, r
+    alone.delete("notes")
 
 
 def test_release_that_answers_its_check_with_500_is_rolled_back_long_before_the_timeout(alone):
