@@ -5,6 +5,7 @@
 
 /* A connection and the write that it made may show in successive samples. */
 #define NEAR_MS (2 * ACTIVITY_SAMPLE_MS + 1000)
+#define TICK_MS 20 /* the times of files come from a coarse clock */
 
 static void activity_keep(struct activity *activity, enum activity_kind kind, int64_t until_ms)
 {
@@ -19,6 +20,29 @@ void activity_note(struct activity *activity, enum activity_kind kind, int64_t a
 void activity_note_check(struct activity *activity, int64_t took_ms)
 {
 	activity->checks_ms += (uint64_t)JACO_MIN(took_ms, (int64_t)ACTIVITY_CHECK_MS);
+}
+
+void activity_begin_check(struct activity_checks *checks, int64_t wall_ms)
+{
+	size_t at = checks->n++ % JACO_ARRAY_SIZE(checks->spans);
+
+	checks->spans[at].from_ms = wall_ms - TICK_MS;
+	checks->spans[at].until_ms = wall_ms + ACTIVITY_CHECK_MS;
+}
+
+void activity_end_check(struct activity_checks *checks, int64_t wall_ms)
+{
+	size_t at = (checks->n - 1) % JACO_ARRAY_SIZE(checks->spans);
+
+	checks->spans[at].until_ms = wall_ms <= checks->spans[at].until_ms ? wall_ms : 0;
+}
+
+bool activity_is_of_check(const struct activity_checks *checks, int64_t wall_ms)
+{
+	for (size_t i = 0; i < JACO_ARRAY_SIZE(checks->spans); i++)
+		if (checks->spans[i].from_ms <= wall_ms && wall_ms <= checks->spans[i].until_ms)
+			return true;
+	return false;
 }
 
 /* The total falls when a process ends that its parent does not wait for. */

@@ -36,6 +36,14 @@ struct activity {
 	uint64_t checks_ms; /* since the last sample */
 };
 
+/* When its latest checks ran, in wall time as that of files.  Starts zeroed. */
+struct activity_checks {
+	struct {
+		int64_t from_ms, until_ms;
+	} spans[32];
+	size_t n;
+};
+
 /* The container's use of one database.  Starts zeroed. */
 struct activity_database {
 	int64_t connected_ms; /* when it last had a connection; 0: never */
@@ -55,6 +63,12 @@ void activity_note(struct activity *activity, enum activity_kind kind, int64_t a
 
 /* A check was answered after @took_ms, which the program may have spent on it. */
 void activity_note_check(struct activity *activity, int64_t took_ms);
+
+void activity_begin_check(struct activity_checks *checks, int64_t wall_ms);
+void activity_end_check(struct activity_checks *checks, int64_t wall_ms);
+
+/* Was a file that has changed at @wall_ms probably changed by a check? */
+bool activity_is_of_check(const struct activity_checks *checks, int64_t wall_ms);
 
 /* Its processes have used @total_ms since they started.  Call every ACTIVITY_SAMPLE_MS. */
 void activity_note_cpu(struct activity *activity, uint64_t total_ms, int64_t now_ms);

@@ -26,6 +26,7 @@ struct vitals_search {
 	char **paths; /* the last is NULL */
 	size_t n_paths;
 	int64_t since_ms, until_ms;
+	struct activity_checks checks;
 	struct vitals_files found;
 };
 
@@ -88,7 +89,8 @@ static void vitals_check_entry(struct vitals_search *search, const FTSENT *entry
 	changed_ms = vitals_convert_time(st.stx_ctime);
 	is_new = (st.stx_mask & STATX_BTIME) &&
 		 vitals_convert_time(st.stx_btime) >= search->since_ms;
-	if (changed_ms < search->since_ms || !(S_ISDIR(st.stx_mode) || S_ISREG(st.stx_mode)))
+	if (changed_ms < search->since_ms || activity_is_of_check(&search->checks, changed_ms) ||
+	    !(S_ISDIR(st.stx_mode) || S_ISREG(st.stx_mode)))
 		return;
 	if (is_new || S_ISDIR(st.stx_mode))
 		found->created_ms = JACO_MAX(found->created_ms, changed_ms);
@@ -134,11 +136,12 @@ static void *vitals_run_search(void *ctx)
 }
 
 struct vitals_search *vitals_begin_search(const struct slot *slot, const struct jaco_pairs *places,
-					  int64_t since_ms)
+					  int64_t since_ms, const struct activity_checks *checks)
 {
 	struct vitals_search *search = jaco_alloc(sizeof(*search));
 
 	search->since_ms = since_ms;
+	search->checks = *checks;
 	search->until_ms = jaco_time_wall_ms() + SEARCH_MS;
 	for (size_t i = 0; i <= places->n; i++)
 		*JACO_ARENA_APPEND(&search->arena, search->paths, search->n_paths) =

@@ -4,6 +4,7 @@
  * files last changed.  The simulator replaces these functions. */
 #pragma once
 
+#include "daemons/runtimed/change/activity.h"
 #include "daemons/runtimed/slot/slot.h"
 
 struct vitals_search;
@@ -19,9 +20,9 @@ struct vitals_files {
  * they do not count.  False: its processes cannot be seen. */
 bool vitals_read_cpu(const struct slot *slot, uint64_t *out_ms);
 
-/* Search @places, as in a walk_request, for changes since the wall time @since_ms.  Uses a thread. */
+/* Search @places, as in a walk_request, for changes since the wall time @since_ms, except during @checks.  Uses a thread. */
 struct vitals_search *vitals_begin_search(const struct slot *slot, const struct jaco_pairs *places,
-					  int64_t since_ms);
+					  int64_t since_ms, const struct activity_checks *checks);
 
 /* False: it has not ended yet. */
 bool vitals_read_search(const struct vitals_search *search, struct vitals_files *out);

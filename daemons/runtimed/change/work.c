@@ -40,6 +40,7 @@ struct work {
 	int64_t run_ms; /* the start of the run that it watches */
 	int64_t due_ms;
 	struct activity activity;
+	struct activity_checks checks;
 	struct wire_work report;
 	bool has_data;
 	bool misses_cpu, misses_files; /* in the last sample */
@@ -263,7 +264,8 @@ static void work_sample_files(struct work *work)
 	if (!work->search && places.n > 0)
 		work->search = vitals_begin_search(
 			slot, &places,
-			JACO_MAX(jaco_time_wall_ms() - ACTIVITY_WINDOW_MS, slot->c.started_ms));
+			JACO_MAX(jaco_time_wall_ms() - ACTIVITY_WINDOW_MS, slot->c.started_ms),
+			&work->checks);
 }
 
 /* --- the watch --- */
@@ -305,12 +307,14 @@ static bool work_may_write(const struct wire_work *report)
 static void work_before_check(struct slot *slot)
 {
 	work_sample_connections(work_of(slot), false, runtimed_now(slot->rt));
+	activity_begin_check(&work_of(slot)->checks, jaco_time_wall_ms());
 }
 
 static void work_after_check(struct slot *slot, int64_t took_ms, bool is_late)
 {
 	struct work *work = work_of(slot);
 
+	activity_end_check(&work->checks, jaco_time_wall_ms());
 	if (!is_late)
 		activity_note_check(&work->activity, took_ms);
 	work_sample_connections(work, took_ms <= ACTIVITY_CHECK_MS, runtimed_now(slot->rt));
@@ -374,12 +378,14 @@ static bool work_may_be_starting(const struct slot *slot, int64_t now_ms)
 	       (slot->r.state == JACO_REPLICA_RUNNING && slot->rule.is_inferred);
 }
 
-static bool work_is_suspect(const struct slot *slot)
+static bool work_is_suspect(const struct slot *slot, enum work_role role)
 {
 	const struct jaco_view *view = slot->rt->view;
 	struct jaco_requests_replica seen =
 		jaco_requests_of_replica(view, slot->id, slot->generation);
 
+	if (role == WORK_IS_ADDED) /* no rollout judges its responses */
+		return seen.closed_port != 0;
 	return seen.has_failed || seen.closed_port || seen.hung ||
 	       (!slot->service->is_routed && jaco_requests_suspect(view, slot->deployment, NULL));
 }
@@ -400,7 +406,7 @@ int64_t work_check(struct slot *slot, int64_t now_ms)
 	if (!slot->watcher && slot->r.state == JACO_REPLICA_STARTING &&
 	    now_ms < slot->r.health.started_ms + START_MS)
 		return slot->r.health.started_ms + START_MS;
-	if (!slot->watcher && slot->r.state == JACO_REPLICA_RUNNING && !work_is_suspect(slot))
+	if (!slot->watcher && slot->r.state == JACO_REPLICA_RUNNING && !work_is_suspect(slot, role))
 		return INT64_MAX; /* a report of failed requests wakes it */
 	if (!slot->watcher)
 		work_begin(slot, record, now_ms);

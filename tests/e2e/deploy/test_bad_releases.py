@@ -119,6 +119,20 @@ def test_release_that_answers_its_check_with_500_is_rolled_back_long_before_the_
     alone.delete("check")
 
 
+def test_release_that_converts_its_files_may_answer_500_for_longer(alone):
+    def write(start):
+        script = (SERVE % (500, "0.0.0.0")).replace("exec busybox httpd -f", "busybox httpd")
+        script += "; %s; sed -i s/500/200/ /tmp/cgi-bin/x; exec sleep 9999" % start
+        overlay = (OVERLAY % ("slow", "slow", "")).replace(
+            "name: web, ", "name: web, health: {http: %s, port: 8080}, " % PATH)
+        volumes = "    volumes: [files:/data]\nvolumes: {files: {}}\n"
+        return lab.write_manifest(alone, "slow", COMPOSE % ("exit 0", script) + volumes, overlay)
+    alone.apply(write("echo 1 >/data/rows"))
+    r = alone.try_apply(write("for i in 1 2 3 4 5; do echo 2 >>/data/rows; sleep 10; done"))
+    assert r.returncode == 0 and "may be at work (deadline: 10m)" in r.stdout + r.stderr, r
+    alone.delete("slow")
+
+
 def test_apply_fails_when_a_later_apply_replaces_its_revision(alone):
     alone.apply(release(alone, "two"))
     with concurrent.futures.ThreadPoolExecutor() as pool:

@@ -109,7 +109,7 @@ struct vitals_search {
 };
 
 struct vitals_search *vitals_begin_search(const struct slot *slot, const struct jaco_pairs *places,
-					  int64_t since_ms)
+					  int64_t since_ms, const struct activity_checks *checks)
 {
 	struct vitals_search *search = jaco_alloc(sizeof(*search));
 

@@ -89,11 +89,13 @@ static void run_script(const char *directory, const char *script)
 	JT_EQ(system(line), 0);
 }
 
+static struct activity_checks checks;
+
 static struct vitals_files search_files(const char *path, int64_t since_ms)
 {
 	struct jaco_pair place = {"/data", path};
-	struct vitals_search *search =
-		vitals_begin_search(NULL, &(struct jaco_pairs){.items = &place, .n = 1}, since_ms);
+	struct vitals_search *search = vitals_begin_search(
+		NULL, &(struct jaco_pairs){.items = &place, .n = 1}, since_ms, &checks);
 	struct vitals_files files;
 
 	while (!vitals_read_search(search, &files))
@@ -133,7 +135,21 @@ JT_CASE(changes_of_real_files_are_found_except_in_logs)
 	JT_FALSE(search_files("", 0).is_known);
 }
 
-JT_MAIN(JT_RUN(cpu_time_counts_for_30_seconds_and_not_that_of_checks),
+JT_CASE(changes_during_a_short_check_are_those_of_the_check)
+{
+	char directory[] = "/tmp/jaco-vitals-XXXXXX";
+	int64_t began_ms = jaco_time_wall_ms();
+
+	JT_NOT_NULL(mkdtemp(directory));
+	activity_begin_check(&checks, began_ms);
+	JT_EQ(search_files(directory, 1).created_ms, 0);
+	activity_end_check(&checks, began_ms + ACTIVITY_CHECK_MS + 1);
+	JT_TRUE(search_files(directory, 1).created_ms != 0);
+	JT_EQ(rmdir(directory), 0);
+}
+
+JT_MAIN(JT_RUN(changes_during_a_short_check_are_those_of_the_check),
+	JT_RUN(cpu_time_counts_for_30_seconds_and_not_that_of_checks),
 	JT_RUN(a_transaction_counts_longer_if_it_is_seen_twice),
 	JT_RUN(writes_to_a_database_count_by_who_may_have_made_them),
 	JT_RUN(a_database_that_does_not_answer_leaves_a_doubt_only_if_it_is_used),
