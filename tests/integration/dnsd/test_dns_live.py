@@ -200,6 +200,7 @@ def test_the_ipv6_range_of_the_cluster_is_ours(node):
     {"/obs/replica/shop-web-1@n2": seen(1, "n2", "10.128.1.2", state="degraded")},
     {"/obs/replica/shop-web-1@n2": seen(1, "n2", "10.128.1.2", state="draining")},
     {"/replica/shop/web/1": replica(1, "n2", intent="drain")},
+    {"/replica/shop/web/1": {**replica(1, "n2"), "fails": 1}},
     {"/replica/shop/web/1": None},
     {"/replica/shop/web/1": replica(1, "n1")},
     {"/obs/node/n2/liveness": {"state": "unreachable"}},

@@ -46,7 +46,7 @@ class Node:
 
 
 def put_replica(store, index, port_ip, state="running", healthy=True, intent="run", generation=1, service="web",
-                drain_s=10, **gen):
+                drain_s=10, fails=0, **gen):
     """What is observed has no revision: it comes first, and whoever has the replica's has both."""
     rid = "shop-%s-%d" % (service, index)
     store.put("/obs/replica/%s@n1" % rid, {
@@ -55,6 +55,7 @@ def put_replica(store, index, port_ip, state="running", healthy=True, intent="ru
              "addresses": [{"network": "default", "address": port_ip}]}]})
     store.put("/replica/shop/%s/%d" % (service, index), {
         **({"phase": "leaving"} if intent == "drain" else {}),
+        **({"fails": fails} if fails else {}),
         "id": rid, "deployment": "shop", "service": service, "index": index, "since": 1000, "generations": [
             {"generation": generation, "host": "n1", "revision": 1, "spec_hash": "x", "intent": intent,
              **({"drain_until": 1000 + drain_s * 1000} if intent == "drain" else {}), **gen}]})
@@ -240,6 +241,9 @@ def test_a_share_of_the_clients_goes_to_the_canary(node, lab):
     assert before == sides() and 40 <= before.count(b"new") <= 80
     assert before == sides("127.0.9.9")  # a trusted proxy is not the client of all
     assert len(set(sides("127.0.9.8"))) == 1
+    put_replica(store, 0, "127.0.0.1", service="next", fails=1)
+    node.daemon.wait(lambda: set(sides()) == {b"old"}, LIMIT, "the canary that fails requests has no clients")
+    put_replica(store, 0, "127.0.0.1", service="next")
     put_replica(store, 0, "127.0.0.1", healthy=False)
     node.daemon.wait(lambda: set(sides()) == {b"new"}, LIMIT, "the canary, which is well, serves all")
     put_replica(store, 0, "127.0.0.1", intent="drain")
