@@ -102,7 +102,8 @@ def test_idle_release_that_does_not_serve_is_rolled_back_within_a_minute(gen, fa
 def test_release_at_work_may_finish(gen, work, overlay):
     """With requests, a write may be theirs: the rollout pauses, and the container finishes all the same."""
     is_doubted = work == "WRITES_MS" and overlay == ROUTE
-    said, _ = release(gen, overlay, int(is_doubted), ["files:/data"], overlay == ROUTE, ERRS_MS=150000, **{work: 150000})
+    said, _ = release(gen, overlay, int(is_doubted), ["files:/data"], overlay == ROUTE,
+                      **{"ERRS_MS": 150000, work: 150000})
     assert ("may be changing data" if is_doubted else "may be at work (deadline: 10m)") in said, said
     gen.cluster.settle(300, None)
     assert gen.releases("web") == [2] and len(gen.events("start", "web")) == 2

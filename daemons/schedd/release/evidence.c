@@ -392,13 +392,15 @@ bool evidence_old_works(const struct world_requests *old, const struct world_req
 			   2 * percent < evidence_percent(evidence_failures(own->ok, own->failed)));
 }
 
+/* Only one kind of request may fail, such as an order.  Taking its clients away costs little. */
 bool evidence_fails_alone(const struct world_requests *own, const struct world_requests *others)
 {
 	struct share failures = evidence_failures(own->ok, own->failed);
 	struct share usual = evidence_failures(others->ok, others->failed);
 
 	return own->is_failing && evidence_keeps_failing(own) && evidence_old_works(others, own) &&
-	       evidence_percent(failures) >= evidence_percent(usual) + PERCENT_MIN &&
+	       (!others->failed ||
+		evidence_percent(failures) >= evidence_percent(usual) + PERCENT_MIN) &&
 	       evidence_is_significant(failures, usual) &&
 	       !evidence_fails_one_client(&(struct evidence_facts){.own = *own, .old = *others});
 }

@@ -408,7 +408,45 @@ JT_CASE(old_replica_works_despite_a_few_failures)
 	JT_FALSE(evidence_old_works(&(struct world_requests){.ok = 0}, &fails_all));
 }
 
-JT_MAIN(JT_RUN(no_good_release_is_undone),
+JT_CASE(failures_from_before_the_end_of_work_prove_nothing)
+{
+	struct evidence_facts facts = {.now_ms = 100000,
+				       .timeout = {600000},
+				       .start = JACO_DEADLINE_START,
+				       .is_watched = true,
+				       .own = {.failed = 50,
+					       .is_failing = true,
+					       .status = 500,
+					       .span_ms = 20000,
+					       .last_failed_ms = 99000,
+					       .sample = {.failed = 50, .regressed = 50}},
+				       .baseline = {.is_set = true, .ok = 100}};
+
+	JT_TRUE(evidence_judge(&facts).is_proven);
+	facts.own.last_failed_ms = 69000;
+	JT_FALSE(evidence_judge(&facts).is_proven);
+	facts.is_watched = false;
+	JT_TRUE(evidence_judge(&facts).is_proven);
+}
+
+JT_CASE(a_replica_fails_alone_only_if_others_serve_its_clients_better)
+{
+	struct world_requests own = {.ok = 200,
+				     .failed = 8,
+				     .is_failing = true,
+				     .span_ms = 30000,
+				     .sample = {.failed_clients = 3, .served_clients = 7}};
+
+	JT_TRUE(evidence_fails_alone(&own, &(struct world_requests){.ok = 600}));
+	JT_FALSE(evidence_fails_alone(&own, &(struct world_requests){.ok = 20}));
+	JT_FALSE(evidence_fails_alone(&own, &(struct world_requests){.ok = 6000, .failed = 9}));
+	own.sample.failed_clients = 1;
+	JT_FALSE(evidence_fails_alone(&own, &(struct world_requests){.ok = 600}));
+}
+
+JT_MAIN(JT_RUN(failures_from_before_the_end_of_work_prove_nothing),
+	JT_RUN(a_replica_fails_alone_only_if_others_serve_its_clients_better),
+	JT_RUN(no_good_release_is_undone),
 	JT_RUN(stranger_who_has_the_new_replica_alone_proves_nothing),
 	JT_RUN(unavailable_release_gets_one_minute_while_an_old_replica_serves),
 	JT_RUN(old_replica_works_despite_a_few_failures),
