@@ -295,3 +295,16 @@ def test_first_update_after_a_rollback_with_data_is_backed_up(gen):
     gen.run(*BACK)
     gen.settle()
     assert "warning" not in gen.apply(release(3), PROTECT)
+
+
+@pytest.mark.parametrize("role", ["crash", "server"])
+def test_rollback_that_fails_on_converted_data_is_not_followed_by_an_older_one(gen, role):
+    gen.apply(release(1, NOTE="older"), PROTECT)
+    before = install(gen, CONVERTS="/data")
+    gen.apply(release(2, role, CONVERTS="/data", MODE="loopback"), PROTECT, status=1)
+    gen.refuse("rollback", "gen", "--to", "2", "--wait")
+    gen.settle()
+    advice = [command for command in gen.advice("gen") if "rollback" in command]
+    assert advice == ["jaco rollback gen --to 2 --with-data"]
+    follow(gen, advice[0])
+    assert before <= read(gen) and gen.releases("web") == [1]

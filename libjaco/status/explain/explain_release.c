@@ -38,7 +38,7 @@ static struct release release_find(const struct jaco_view *view,
 				   int64_t limit_ms)
 {
 	struct release found = {record->release ? record->release : record->revision,
-				record->previous};
+				jaco_report_find_target(view, record)};
 	const struct wire_rollout *own =
 		subject ? jaco_view_getf(view, "/rollout/%s/%s", record->name, subject) : NULL;
 	bool is_suspect = false;

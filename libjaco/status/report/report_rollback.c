@@ -20,10 +20,28 @@ static const char *report_name_command(const struct wire_deployment *deployment,
 				 (unsigned long long)revision);
 }
 
+/* Has a rollback returned code that once worked to data that was migrated since?  If that fails,
+ * older code is no better. */
+static bool report_is_stranded(const struct jaco_view *view,
+			       const struct wire_deployment *deployment)
+{
+	return deployment->restores && !deployment->undoes &&
+	       jaco_migrated_find(view, deployment, deployment->restores).is_found;
+}
+
+uint64_t jaco_report_find_target(const struct jaco_view *view,
+				 const struct wire_deployment *deployment)
+{
+	if (report_is_stranded(view, deployment))
+		return deployment->restores;
+	return deployment->previous_failed ? 0 : deployment->previous;
+}
+
 const char *jaco_report_rollback(const struct jaco_view *view,
 				 const struct wire_deployment *deployment, struct jaco_arena *arena)
 {
 	if (!deployment || !deployment->previous || deployment->previous_failed ||
+	    report_is_stranded(view, deployment) ||
 	    jaco_way_back_read(view, deployment, deployment->previous, arena).is_futile)
 		return NULL;
 	return report_name_command(deployment, deployment->previous, arena);
@@ -68,7 +86,7 @@ struct jaco_report_ways jaco_report_ways(const struct jaco_view *view,
 	const char *command = report_name_command(deployment, revision, arena);
 	struct jaco_report_ways ways = {.plain = NULL};
 
-	if (!rollback.is_futile)
+	if (!rollback.is_futile && !report_is_stranded(view, deployment))
 		ways.plain = jaco_arena_printf(
 			arena, "`%s`%s", command,
 			report_describe_plain(view, deployment, revision, &rollback, arena));
@@ -136,6 +154,7 @@ static const char *report_advise(const struct jaco_view *view,
 				 const struct wire_deployment *deployment,
 				 const struct wire_rollout *rollout, struct jaco_arena *arena)
 {
+	uint64_t target = jaco_report_find_target(view, deployment);
 	struct jaco_report_ways ways = {.plain = NULL};
 
 	if (rollout->state == JACO_ROLLOUT_ROLLED_BACK) {
@@ -143,8 +162,8 @@ static const char *report_advise(const struct jaco_view *view,
 			return APPLY "; the previous revision keeps running";
 		ways.with_data =
 			jaco_report_ways(view, deployment, deployment->restores, arena).with_data;
-	} else if (deployment->previous && !deployment->previous_failed) {
-		ways = jaco_report_ways(view, deployment, deployment->previous, arena);
+	} else if (target) {
+		ways = jaco_report_ways(view, deployment, target, arena);
 	}
 	return report_list_choices(ways, rollout->overdue, arena);
 }

@@ -36,3 +36,8 @@ const char *jaco_report_rollout(const struct jaco_view *view,
 				const struct wire_deployment *deployment,
 				const struct wire_rollout *rollout, const char **out_remedy,
 				struct jaco_arena *arena);
+
+/* The revision to which the ways back lead; 0: none.  After a rollback onto migrated data, that is
+ * its own target, and only the way with the data is left. */
+uint64_t jaco_report_find_target(const struct jaco_view *view,
+				 const struct wire_deployment *deployment);
