@@ -390,3 +390,12 @@ def test_password_of_a_preview_replaces_the_variable_that_its_original_has(shop)
     set_password(shop, "gen-a")
     change(shop, "apply", "--preview", "a")
     assert logins(shop, "gen-a.pr.localhost") == ["ops"]
+
+
+def test_kept_value_is_restored_from_the_oldest_revision(shop):
+    change(shop, "env", "set", "gen", "KEY=new")
+    for number in range(2, 10):
+        shop.apply(project(number), ROUTE)
+    said = change(shop, "rollback", "gen", "--to", "1")[0]
+    change(shop, *re.search(r"jaco (env set gen KEY --from 1)", said)[1].split())
+    assert value(shop, "web", "KEY") == "old"

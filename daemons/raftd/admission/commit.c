@@ -61,7 +61,7 @@ static void put_revision(struct draft *txn, const struct apply *apply,
 	}
 	draft_put(txn, deploy_revision_key(txn->arena, now->name, now->revision),
 		  &wire_revision_desc, &revision);
-	revision_prune(txn, apply->facts, now);
+	revision_prune(txn, apply->facts, now, apply->cause->restored);
 }
 
 /* Names of services that needed the right to be privileged, for the audit record. */

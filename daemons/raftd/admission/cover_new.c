@@ -258,7 +258,7 @@ int cover_put(struct draft *txn, const struct api_facts *facts, const char *name
 		if (cover_update_services(facts, &now, &next, err) < 0)
 			return jaco_err_pass(err);
 		deploy_continue(txn, facts, &now, next, "raftd", why);
-		revision_prune(txn, facts, &now);
+		revision_prune(txn, facts, &now, NULL);
 		draft_audit_at(txn, facts->now_ms, JACO_AUDIT_APPLY, "raftd",
 			       (const char *const[]){"deployment", name, "revision", number,
 						     "message", why, NULL});

@@ -333,11 +333,12 @@ static bool revision_is_kept(const struct api_facts *facts, const struct wire_de
 }
 
 void revision_prune(struct draft *txn, const struct api_facts *facts,
-		    const struct wire_deployment *now)
+		    const struct wire_deployment *now, const struct wire_revision *restored)
 {
 	const char *prefix = revision_prefix(facts, now->name);
 
 	JACO_VIEW_FOREACH_RECORD(facts->view, prefix, wire_revision, one)
-		if (!revision_is_kept(facts, now, one))
+		if (!revision_is_kept(facts, now, one) &&
+		    !(restored && restored->number == one->number))
 			draft_delete(txn, deploy_revision_key(txn->arena, now->name, one->number));
 }

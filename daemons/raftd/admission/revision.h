@@ -17,9 +17,10 @@ void revision_skipped(const struct api_facts *facts, const struct wire_deploymen
 		      struct wire_rolled_back *out);
 
 /* Delete the revisions that drop out of the history when @now is committed.  Only releases count,
- * not switches of data.  The rollback target stays, however many revisions have failed since. */
+ * not switches of data.  The rollback target stays, however many revisions have failed since.  So
+ * does @restored, which may be NULL: the command that restores a kept value names it. */
 void revision_prune(struct draft *txn, const struct api_facts *facts,
-		    const struct wire_deployment *now);
+		    const struct wire_deployment *now, const struct wire_revision *restored);
 
 /* The newest switch of data that continues @release, or else @release. */
 uint64_t revision_find_last(const struct api_facts *facts, const char *deployment,
