@@ -18,11 +18,12 @@ await() {
 }
 
 # Only real tables are read, without a cast: a view or a cast could run the application's code as superuser.  After a
-# restore, the server may print a definition with other casts and parentheses.
+# restore, the server may print a definition with other casts and parentheses.  The query stops waiting for a lock
+# before the server looks for deadlocks, which could end a migration instead.
 list_postgres_database() {
 	[ "$PGDATABASE" != template1 ] || return 0
 	sql -F ' ' <<-EOF
-		set search_path = ''; set statement_timeout = '5s'; set lock_timeout = '2s'; set time zone 0;
+		set search_path = ''; set statement_timeout = '5s'; set lock_timeout = 900; set time zone 0;
 		with spaces as (
 			select oid, case nspname when 'public' then '' else nspname || '.' end as prefix from pg_namespace
 			where nspname !~ '^(pg_|_timescaledb|information_schema\$)'
