@@ -46,6 +46,41 @@ def test_new_table_pauses_the_release_and_is_named(gen):
     assert "the schema (table t1) has changed" in gen.run("rollback", "gen", "--wait")
 
 
+def with_built_image(release, web="server", **migration):
+    services = with_database(release, web, **migration)
+    return {name: keys if name == "db" else {**keys, "image": "jaco.local/gen/web:%d" % release}
+            for name, keys in services.items()}
+
+
+def test_new_table_of_a_built_image_stays_after_the_rollback(gen):
+    gen.apply(with_built_image(1), ROUTE)
+    said = gen.apply(with_built_image(2, "crash", NEW_TABLE=1), ROUTE, status=1)
+    assert "rolled back: the migration stays, since it only adds to the schema (table t1) of db" in said, said
+    assert gen.releases("web") == [1] and len(gen.events("start", "migrate")) == 2
+
+
+def test_new_constraint_of_a_built_image_pauses_the_release(gen):
+    gen.apply(with_built_image(1), ROUTE)
+    said = gen.apply(with_built_image(2, "crash", NEW_TABLE=1, NEW_CONSTRAINT=1), ROUTE, status=1)
+    assert "the schema (table t0, table t1) of db has changed" in said and gen.rollouts()["web"] == "paused"
+
+
+def test_crashes_on_trial_go_back_over_a_new_table_of_a_built_image(gen):
+    gen.apply(with_built_image(1), ROUTE)
+    services = with_built_image(2, NEW_TABLE=1)
+    gen.apply({**services, "web": given(services["web"], EXIT_AFTER_MS=20000)}, ROUTE)
+    gen.cluster.settle(TRIAL_S, None)
+    assert get_revision(gen) == 3 and "the migration stays" in str(gen.get("get", "rollouts", "gen"))
+
+
+def test_hash_of_an_older_version_is_no_change_of_the_schema(gen):
+    for release in 1, 2:
+        gen.apply(with_database(release), ROUTE)
+    gen.cluster.ask("store", "/counter/gen/db", {"next": 1, "schema": 7, "schema_since": 1})
+    gen.settle()
+    assert "warning" not in gen.run("rollback", "gen", "--wait")
+
+
 def test_paused_release_says_first_that_the_site_is_down(gen):
     gen.apply(with_database(1), ROUTE + "services: [{name: web, rollout: {order: stop-first}}]\n")
     said = gen.apply(with_database(2, "crash", NEW_TABLE=1),

@@ -8,6 +8,7 @@
  *   ["env", NAME, VALUE]      for later commands; null removes it
  *   ["wait", SECONDS]
  *   ["write"]                 every running container writes a mark
+ *   ["password", "gen/db", VARIABLE, VALUE]   the database accepts another password
  *   ["visitors", true or false]   they send requests to every route, which write marks
  *   ["store", KEY, RECORD]    writes to the store, as an earlier release did; null deletes
  *   ["push"]                  every tag of the registry moves to a new version
