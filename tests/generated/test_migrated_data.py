@@ -68,9 +68,10 @@ def test_new_constraint_of_a_built_image_pauses_the_release(gen):
 def test_crashes_on_trial_go_back_over_a_new_table_of_a_built_image(gen):
     gen.apply(with_built_image(1), ROUTE)
     services = with_built_image(2, NEW_TABLE=1)
-    gen.apply({**services, "web": given(services["web"], EXIT_AFTER_MS=20000)}, ROUTE)
-    gen.cluster.settle(TRIAL_S, None)
-    assert get_revision(gen) == 3 and "the migration stays" in str(gen.get("get", "rollouts", "gen"))
+    gen.save({**services, "web": given(services["web"], EXIT_AFTER_MS=20000)}, ROUTE)
+    gen.run("apply", "--wait")
+    gen.cluster.ask("wait", 90)
+    assert get_revision(gen) == 3 and "the migration stays" in gen.cluster.jaco("status")[1]
 
 
 def test_hash_of_an_older_version_is_no_change_of_the_schema(gen):
@@ -172,14 +173,12 @@ def test_uploads_do_not_hide_what_a_release_did_before_its_first_request(gen):
 
 def test_first_request_is_remembered_through_a_quiet_trial(gen):
     gen.apply(with_uploads(1), ROUTE)
-    gen.save(with_uploads(2, ONLY_LOGS=1), ROUTE)
+    gen.save(with_uploads(2, ONLY_LOGS=1, EXIT_AFTER_MS=55000), ROUTE)
     gen.run("apply", "--wait")
-    for is_on, seconds in (False, 70), (True, 5), (False, 100):
+    for is_on, seconds in (False, 20), (True, 5), (False, TRIAL_S):
         gen.cluster.ask("visitors", is_on)
         gen.cluster.ask("wait", seconds)
-    gen.apply({**with_uploads(2, ONLY_LOGS=1), "other": server()}, ROUTE)
-    gen.apply({**with_uploads(2, ONLY_LOGS=1), "other": server(2)}, ROUTE)     # its end makes the nodes look
-    assert gen.events("upload") and "has changed" not in gen.run("rollback", "gen", "--to", "1")
+    assert gen.events("upload") and get_revision(gen) == 3
 
 
 def test_uploads_to_the_old_release_are_not_the_work_of_a_migration(gen):

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "daemons/schedd/pass.h"
+#include "libjaco/base/str.h"
 
 bool progress_is_active(const struct plan_pass *pass)
 {
@@ -61,6 +62,10 @@ bool progress_wait(struct plan_pass *pass, const char *held, const char *message
 	bool was_held = progress_is_active(pass) && strcmp(rollout->code, held) == 0;
 
 	if (!progress_is_active(pass) || (!was_held && !message))
+		return false;
+	/* An undo keeps the reason for which its release was rolled back. */
+	if (pass->service->is_undo && jaco_str_eq(rollout->code, "health_gate_failed") &&
+	    rollout->n_failed == 0 && jaco_str_eq(held, "depends_on_unmet"))
 		return false;
 	rollout->code = message ? held : "";
 	rollout->message = message ? plan_text(pass->plan, message) : "";
