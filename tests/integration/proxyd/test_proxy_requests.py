@@ -44,11 +44,15 @@ def test_only_server_errors_count_as_failures(node, lab):  # noqa: F811
     put_replica(store, 0, "127.0.0.1", generation=3)
     route(store, "a.test", lab.replica(by_path))
     settle(store)
+    store.wait(lambda: entry(store, "replicas").get("connects"), WAIT_S, why="the check succeeds")
+    assert "first" not in entry(store, "replicas")      # a check is no client
     for status in (200, 404, 501, 500, 503):
         assert node.ask(request("/%d" % status))[0] == status
     wait_for_counts(store, "routes", {"domain": "a.test", "deployment": "shop"}, ok=3, failed=2, status=503)
     wait_for_counts(store, "replicas", {"replica": "shop-web-0", "generation": 3, "connects": True}, ok=3, failed=2)
     assert not entry(store, "routes")["counts"].get("recovered")
+    replica = entry(store, "replicas")
+    assert replica["first"] <= replica["first_ok"] <= replica["counts"]["first_failed"]
     put_replica(store, 0, "127.0.0.1", generation=4)
     wait_for_counts(store, "routes", {"domain": "a.test"}, failed=2, recovered=True)
 
