@@ -20,7 +20,8 @@ struct vitals_files {
  * they do not count.  False: its processes cannot be seen. */
 bool vitals_read_cpu(const struct slot *slot, uint64_t *out_ms);
 
-/* Search @places, as in a walk_request, for changes since the wall time @since_ms, except during @checks.  Uses a thread. */
+/* Search @places, as in a walk_request, for changes since the wall time @since_ms, except
+ * during @checks.  Uses a thread. */
 struct vitals_search *vitals_begin_search(const struct slot *slot, const struct jaco_pairs *places,
 					  int64_t since_ms, const struct activity_checks *checks);
 
