@@ -520,10 +520,20 @@ static void fill_books(struct world *world, const struct jaco_view *view, struct
 	}
 }
 
+bool fill_has_storage(const struct jaco_view *view)
+{
+	const struct wire_deployment *record =
+		jaco_keys_find_deployment(view, JACO_BACKUP_DEPLOYMENT);
+
+	return record && jaco_records_service(record, JACO_BACKUP_JOB "state");
+}
+
 void fill_world(struct world *world, const struct jaco_view *view, const char *self, int64_t now_ms,
 		int64_t reschedule_after_ms, struct jaco_arena *arena)
 {
-	*world = (struct world){.now_ms = now_ms, .reschedule_after_ms = reschedule_after_ms};
+	*world = (struct world){.now_ms = now_ms,
+				.reschedule_after_ms = reschedule_after_ms,
+				.has_storage = fill_has_storage(view)};
 	fill_nodes(world, view, self, arena);
 	if (!reschedule_after_ms)
 		world->reschedule_after_ms = RESCHEDULE_MS;

@@ -14,3 +14,6 @@ extern const char *const fill_prefixes[];
  * @arena and is sorted. */
 void fill_world(struct world *world, const struct jaco_view *view, const char *self,
 		int64_t now_ms, int64_t reschedule_after_ms, struct jaco_arena *arena);
+
+/* Has jaco backup setup given the cluster a storage? */
+bool fill_has_storage(const struct jaco_view *view);

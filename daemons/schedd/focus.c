@@ -153,6 +153,7 @@ static bool focus_plan_some(struct focus *focus, const struct jaco_view *view,
 	    !jaco_subview_select(&focus->subview, view, &focus->due, arena))
 		return false;
 	focus_fill(focus, &focus->subview, in, world, arena);
+	world->has_storage = fill_has_storage(view);
 	if (in->clock->future_sum || focus_is_entangled(focus, world))
 		return false;
 	focus_drop_other_restarts(world);

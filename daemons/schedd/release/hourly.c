@@ -17,8 +17,7 @@ bool hourly_is_run(const struct world_cron *cron, const char *replica)
 /* A backup of data that has started empty would end the offer to restore it. */
 static bool hourly_can_save(const struct world *world, const struct world_service *job)
 {
-	return !job->lacks_data && !job->offers_backup &&
-	       world_service(world, JACO_BACKUP_DEPLOYMENT, JACO_BACKUP_JOB "state");
+	return world->has_storage && !job->lacks_data && !job->offers_backup;
 }
 
 bool hourly_plan(const struct world *world, const struct world_service *job,

@@ -499,6 +499,7 @@ struct world {
 	int64_t reschedule_after_ms; /* < 0: off */
 	int64_t changed_ms;          /* of the last change of a deployment that this leader saw */
 	bool needs_neighbours;       /* a verdict may depend on other deployments */
+	bool has_storage;            /* for backups; also known in a world of some deployments */
 	int64_t connected_ms;        /* no former member was reachable after this time */
 	struct world_node *nodes;    /* by name */
 	size_t n_nodes;

@@ -189,6 +189,7 @@ static size_t plan_once(bool is_written)
 	plan_render(&expected, &all);
 	JT_STR(jaco_buf_str(&some), jaco_buf_str(&all));
 	JT_TRUE(plan.next_ms <= expected.next_ms);
+	JT_EQ(world.has_storage, whole.has_storage);
 	sim.wake_ms = plan.next_ms;
 	sim.n_plans++;
 	if (is_written)
@@ -288,9 +289,16 @@ JT_CASE(a_plan_for_what_changed_equals_the_plan_for_all)
 
 JT_CASE(a_report_plans_only_its_own_deployment)
 {
+	struct wire_job job = {.schedule = "0 0 29 2 *", .timezone = "UTC", .backup = true};
+	struct wire_service state = {.name = "backup-state", .spec_hash = "s", .job = &job};
 	uint64_t n_full, n_services;
 
 	sim_begin(30, 1);
+	put("/deployment/jaco-backup", &wire_deployment_desc,
+	    &(struct wire_deployment){
+		    .name = "jaco-backup", .revision = 1, .services = {&state, 1}});
+	while (plan_once(true) > 0)
+		continue;
 	n_full = sim.focus.n_full;
 	n_services = sim.focus.n_services;
 	confirm("n1");

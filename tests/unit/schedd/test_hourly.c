@@ -10,8 +10,7 @@
 
 static int64_t plan_next(int64_t next_ms, bool has_storage, bool lacks_data)
 {
-	struct world_service state = {.deployment = "jaco-backup", .name = "backup-state"};
-	struct world world = {.now_ms = NOW, .services = &state, .n_services = has_storage};
+	struct world world = {.now_ms = NOW, .has_storage = has_storage};
 	struct world_service job = {.job = &(struct world_job){.is_hourly = true},
 				    .lacks_data = lacks_data};
 	struct world_hourly hourly = {.next_ms = next_ms};
