@@ -10,6 +10,7 @@
 #include "daemons/schedd/world/record.h"
 #include "daemons/schedd/world/requests.h"
 #include "libjaco/base/str.h"
+#include "libjaco/daemon/keys.h"
 #include "libjaco/rules/group.h"
 #include "libjaco/rules/needs.h"
 #include "libjaco/rules/older_data.h"
