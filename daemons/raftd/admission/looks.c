@@ -186,6 +186,6 @@ bool looks_find_image(const struct apply *apply, const struct jaco_service *serv
 				       .platform = service->platform};
 	bool has_id = pin && pin->id && looks_lists_image(apply, pin->id);
 
-	return looks_lists_image(apply, pull.image) || has_id ||
-	       (pull.node && looks_has_image(apply, pull.image, &wire_runtimed_image_pull, &pull));
+	return looks_lists_image(apply, pull.image) || has_id || !pull.node ||
+	       looks_has_image(apply, pull.image, &wire_runtimed_image_pull, &pull);
 }

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""A release changes what a database image reads only for an empty volume: apply warns, and its command helps."""
+"""A release changes what a database image reads only for an empty volume: apply refuses or warns, and its command helps."""
 import json
 import re
 import shlex
@@ -34,9 +34,9 @@ def inside(host, script):
 
 
 def open_session(host, said):
-    """Runs the command of the warning.  Returns its terminal, and what to enter."""
+    """Runs the printed command.  Returns its terminal, and what to enter."""
     assert not re.search("first|second|third", said)
-    command, statements = re.search(r"warning: shop/db: .* run `jaco ([^`]*)` and enter `([^`]*)`", said).groups()
+    command, statements = re.search(r"shop/db:? .* run `jaco ([^`]*)` and enter `([^`]*)`", said).groups()
     return Terminal(host, *shlex.split(command)), statements
 
 
@@ -61,16 +61,18 @@ def test_postgres(host):
                                                  "'dbname=shop password=first'"))
 
     path = write(host, "postgres", {"POSTGRES_USER": "shop", "POSTGRES_PASSWORD": "second", "PAGER": "cat"})
-    terminal = Terminal(host, "apply", path)
-    said = terminal.expect(r"(?s).*\[y/N\]").group()
-    terminal.type("n\n")
-    assert terminal.exit_status() != 0 and host.jaco("apply", path, "--strict").returncode != 0
+    refused = host.jaco("apply", path)
+    assert refused.returncode != 0 and "rejects the new login" in refused.stderr, refused
     assert len(host.get("history", "shop")) == 1
-    follow(said, "second")
+    follow(refused.stderr, "second")
     assert query("shop", "second", "shop") == "7" and not query("shop", "first", "shop")
 
-    done = host.jaco("apply", "--wait", write(host, "postgres", {"POSTGRES_USER": "My-Store", "PAGER": "cat",
-                                                                 "POSTGRES_PASSWORD": "third"}))
+    host.apply(path)
+    assert "no longer accepts the earlier password" in host.jaco("rollback", "shop", "--wait").stderr
+    assert inside(host, "echo $POSTGRES_PASSWORD") == "second"
+
+    done = host.jaco("apply", "--wait", "--yes", write(host, "postgres", {"POSTGRES_USER": "My-Store", "PAGER": "cat",
+                                                                          "POSTGRES_PASSWORD": "third"}))
     assert done.returncode == 0 and done.stderr.count("warning: shop/db") == 1, done
     follow(done.stderr, "third")
     assert query("My-Store", "third", "My-Store") == "7"

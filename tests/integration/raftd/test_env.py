@@ -109,7 +109,7 @@ def test_missing_file_blanks_nothing_that_an_older_version_applied(node, hire):
     bob = hire("bob")
     pathlib.Path(bob.home, "compose.yaml").write_text("services: {web: {image: x, environment: {KEY: '${KEY}'}}}")
     bob.fails("validation_failed", 65, "jaco env set shop KEY", "apply")
-    bob.ok("env", "set", "shop", "KEY", stdin="new")
+    bob.ok("env", "set", "shop", "KEY", "--yes", stdin="new")
     bob.ok("apply")
     assert "KEY: new" in compose_for_nodes(node)
 
