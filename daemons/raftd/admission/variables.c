@@ -421,9 +421,10 @@ static int variables_refuse_blank(const struct filling *filling, const char *nam
 	return jaco_err_set(
 		err, JACO_VALIDATION_FAILED,
 		"%.100s is not set, so %.63s would lose its value. Apply with the "
-		"whole .env, or run: jaco env set %s %.100s. To empty it, add --set %.100s=",
+		"whole .env, or run: jaco env set %s %.100s%s. To empty it, add --set %.100s=",
 		name, jaco_variables_get_part(path, 1, filling->arena),
-		filling->apply->files.deployment, name, name);
+		filling->apply->files.deployment, name,
+		filling->apply->old_variables.complete ? "" : " --yes", name);
 }
 
 static bool variables_is_secret(const char *name)

@@ -108,7 +108,7 @@ def test_missing_file_blanks_nothing_that_an_older_version_applied(node, hire):
                     compose=b"services: {web: {image: x, environment: {KEY: old}}}")
     bob = hire("bob")
     pathlib.Path(bob.home, "compose.yaml").write_text("services: {web: {image: x, environment: {KEY: '${KEY}'}}}")
-    bob.fails("validation_failed", 65, "jaco env set shop KEY", "apply")
+    bob.fails("validation_failed", 65, "jaco env set shop KEY --yes", "apply")
     bob.ok("env", "set", "shop", "KEY", "--yes", stdin="new")
     bob.ok("apply")
     assert "KEY: new" in compose_for_nodes(node)
