@@ -6,7 +6,8 @@ import shlex
 
 import pytest
 
-from generated_deployment import after, server, task
+from generated_deployment import Deployment, after, server, task
+from test_hourly import site  # noqa: F401 - the fixture
 from test_release_order import gen  # noqa: F401 - the fixture
 from test_variables import ENV, ROUTE, change, given, project, shop, value, write_env  # noqa: F401 - shop is a fixture
 
@@ -151,6 +152,23 @@ def test_password_changes_only_after_its_database_and_then_never_returns(gen, wa
     assert get_passwords(gen) == ("second", "second")
 
 
+def test_password_and_version_stay_on_restored_data(site):
+    def release(version, password):
+        db = given(server(image="mysql:" + version, volumes=["db:/var/lib/mysql"]), MYSQL_ROOT_PASSWORD=password)
+        gen.apply({"db": db}, "backup: {drill: off, volumes: [db], databases: []}\n")
+    gen = Deployment(site.cluster)
+    release("8.0", "first")
+    gen.cluster.write()
+    gen.run("backup", "run", "gen")
+    release("8.0.1", "first")
+    gen.run("backup", "restore", "gen/db", "--yes")
+    gen.cluster.ask("password", "gen/db", "MYSQL_ROOT_PASSWORD", "second")
+    release("8.0.1", "second")
+    assert "the rollback keeps MYSQL_ROOT_PASSWORD" in gen.run("rollback", "gen", "--to", "1", "--wait")
+    release("8.4", "second")
+    assert "keeps mysql:8.4" in gen.run("rollback", "gen", "--to", "1", "--wait")
+
+
 def test_password_that_was_forced_returns(gen):
     write_env(gen, "PASSWORD=first\n")
     gen.apply(with_password("${PASSWORD}"), ROUTE)
@@ -243,6 +261,39 @@ def test_database_whose_new_version_never_started_goes_back(gen):
     gen.refuse("apply", "--wait")
     assert "keeps" not in change(gen, "rollback", "gen", "--to", "1")[0]
     assert list_starts(gen) == ["80"] and {one["image"] for one in gen.replicas("gen/db")} == {"mysql:8.0"}
+
+
+def test_version_that_never_started_does_not_hide_an_earlier_conversion(gen):
+    for version in "5.7", "8.0":
+        gen.apply(with_database("mysql:" + version), ROUTE)
+    services = {**with_database("mysql:8.4"), "check": task(role="crash")}
+    services["db"]["depends_on"] = after("check")
+    gen.save(services, ROUTE)
+    gen.refuse("apply", "--wait")
+    assert "First run: jaco rollback gen --to 2" in gen.refuse("rollback", "gen", "--to", "1")
+    change(gen, "rollback", "gen", "--to", "2")
+    assert "keeps mysql:8.0" in change(gen, "rollback", "gen", "--to", "1")[0]
+    assert list_starts(gen) == ["57", "80"]
+
+
+@pytest.mark.parametrize("depends_on", [after("check"), ["check"]])
+def test_converted_database_does_not_wait_for_a_service_that_the_rollback_removes(gen, depends_on):
+    gen.apply(with_database("mysql:8.0"), ROUTE)
+    services = {**with_database("mysql:8.4", web=(2, "server")), "check": task()}
+    services["db"]["depends_on"] = depends_on
+    gen.apply(services, ROUTE)
+    change(gen, "rollback", "gen")
+    assert (gen.releases("db"), gen.releases("web")) == ([84], [1])
+
+
+def test_version_that_came_with_another_volume_goes_back(gen):
+    gen.apply(with_database("mysql:8.0"), ROUTE)
+    services = with_database("mysql:8.4")
+    services["db"]["volumes"] = ["new:/var/lib/mysql"]
+    gen.save(services, ROUTE)
+    change(gen, "apply", "--no-adopt")
+    assert "keeps" not in change(gen, "rollback", "gen", "--no-adopt")[0]
+    assert list_starts(gen) == ["80", "84", "80"]
 
 
 def test_version_that_a_database_shares_with_another_service_cannot_return(gen):

@@ -10,6 +10,7 @@
 #include "daemons/raftd/request/deployment.h"
 #include "libjaco/base/str.h"
 #include "libjaco/model/imageref.h"
+#include "libjaco/model/recipe/initial.h"
 #include "libjaco/model/recipe/major.h"
 #include "libjaco/rules/operation.h"
 #include "libjaco/rules/provenance.h"
@@ -38,7 +39,8 @@ static uint64_t inherit_upgrade(const struct apply *apply, const struct wire_ser
 	const struct jaco_service *after = jaco_manifest_service(apply->manifest, old->name);
 
 	if (jaco_major_find_one_way(before, after, apply->arena))
-		return apply->old.revision + 1;
+		return jaco_initial_keeps_data(before, after) ? apply->old.revision + 1
+							      : old->upgraded;
 	return jaco_major_find_one_way(after, before, apply->arena) ? 0 : old->upgraded;
 }
 

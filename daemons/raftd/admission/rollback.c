@@ -6,6 +6,7 @@
 
 #include "daemons/raftd/admission/looks.h"
 #include "daemons/raftd/admission/rollback_keep.h"
+#include "daemons/raftd/admission/secret.h"
 #include "daemons/raftd/admission/update.h"
 #include "libjaco/base/str.h"
 #include "libjaco/model/imageref.h"
@@ -144,11 +145,39 @@ static bool rollback_is_untouched(const struct apply *apply, const char *service
 	return has_any;
 }
 
-static uint64_t rollback_find_upgrade(const struct apply *apply, const char *service)
+/* The database @name as revision @number has it; NULL: that is no longer known. */
+static const struct jaco_service *rollback_find_earlier(const struct apply *apply, const char *name,
+							uint64_t number)
 {
-	const struct wire_service *record = deploy_service(&apply->old, service);
+	const struct wire_revision *revision =
+		deploy_find_revision(apply->facts, apply->old.name, number);
+	const struct jaco_manifest *manifest =
+		revision ? secret_read_revision(apply->facts->seal_key, revision, apply->arena,
+						&JACO_ERR_INIT)
+			 : NULL;
 
-	return record && record->upgraded ? record->upgraded : apply->cause->restored->number + 1;
+	return manifest ? jaco_manifest_service(manifest, name) : NULL;
+}
+
+/* If the latest version has never started, one between the two may have.  A version that came with
+ * another volume has left the target's files alone. */
+static bool rollback_is_converted(const struct apply *apply, const struct jaco_service *then,
+				  const struct jaco_service *now)
+{
+	const struct wire_service *record = deploy_service(&apply->old, now->name);
+	uint64_t target = apply->cause->restored->number, upgraded = record ? record->upgraded : 0;
+	const struct jaco_service *before;
+
+	if (!jaco_major_find_one_way(then, now, apply->arena) ||
+	    (upgraded <= target && !jaco_initial_keeps_data(then, now)))
+		return false;
+	if (!rollback_is_untouched(apply, now->name, upgraded ? upgraded : target + 1))
+		return true;
+	if (upgraded <= target + 1)
+		return false;
+	before = rollback_find_earlier(apply, now->name, upgraded - 1);
+	return !before || (jaco_major_find_one_way(then, before, apply->arena) &&
+			   !rollback_is_untouched(apply, now->name, target + 1));
 }
 
 /* Does the rollback return its dump, or a volume or directory with its data? */
@@ -170,6 +199,25 @@ static bool rollback_replaces(const struct apply *apply, const struct jaco_servi
 				return true;
 	}
 	return false;
+}
+
+/* Does it return to the data from before a major upgrade, which has the password of @then? */
+static bool rollback_has_old_login(const struct apply *apply, const struct jaco_service *then)
+{
+	const struct wire_upgraded *upgrade =
+		jaco_view_getf(apply->facts->view, "/upgraded/%s/%s", apply->old.name, then->name);
+	const struct jaco_service *last;
+	struct jaco_service same = *then;
+
+	if (!upgrade || upgrade->created != apply->old.created || !upgrade->previous ||
+	    upgrade->previous != jaco_major_of_postgres(then))
+		return false;
+	last = rollback_find_earlier(apply, then->name, upgrade->revision);
+	if (!last)
+		return true;
+	same.mounts = last->mounts;
+	same.n_mounts = last->n_mounts;
+	return jaco_initial_compare(apply->old.name, last, &same, apply->arena).n_logins == 0;
 }
 
 /* As a whole word, since a password may be as short as "db". */
@@ -257,11 +305,9 @@ static void rollback_read_database(struct returning *back, const struct wire_var
 
 	back->databases[at] = (struct returning_database){then, now};
 	*facts = (struct jaco_rollback_database){
-		now->name,
-		.is_converted = jaco_major_find_one_way(then, now, back->arena) &&
-				!rollback_is_untouched(apply, now->name,
-						       rollback_find_upgrade(apply, now->name)),
-		.is_replaced = rollback_replaces(apply, now), .login = JACO_LOGIN_ACCEPTED,
+		now->name, .is_converted = rollback_is_converted(apply, then, now),
+		.is_replaced = rollback_replaces(apply, now) || rollback_has_old_login(apply, then),
+		.login = JACO_LOGIN_ACCEPTED,
 		.has_new_password = apply->old.accepted > apply->cause->restored->number};
 	for (size_t i = 0; facts->is_converted && i < names.n; i++)
 		rollback_get_value(back, names.v[i])->version_of = facts;
@@ -445,6 +491,27 @@ static int rollback_refuse_futile(const struct jaco_rollback *result, struct jac
 			    "the database no longer accepts the earlier password");
 }
 
+/* Keeping a version that has never started would convert the files once more. */
+static int rollback_check_started(const struct returning *back, struct jaco_err *err)
+{
+	const struct apply *apply = back->apply;
+
+	for (size_t i = 0; i < back->facts.n_databases; i++) {
+		const char *name = back->facts.databases[i].service;
+		const struct wire_service *record = deploy_service(&apply->old, name);
+
+		if (back->facts.databases[i].keeps_image && record && record->upgraded &&
+		    rollback_is_untouched(apply, name, record->upgraded) &&
+		    deploy_find_revision(apply->facts, apply->old.name, record->upgraded - 1))
+			return jaco_err_set(err, JACO_VALIDATION_FAILED,
+					    "%s must keep the version that it runs, which has "
+					    "converted its files. First run: jaco rollback %s "
+					    "--to %" PRIu64,
+					    name, apply->old.name, record->upgraded - 1);
+	}
+	return 0;
+}
+
 int rollback_decide(struct apply *apply, struct jaco_yaml_node *then,
 		    const struct wire_variables *table, const struct wire_variables *uses,
 		    struct jaco_err *err)
@@ -470,10 +537,14 @@ int rollback_decide(struct apply *apply, struct jaco_yaml_node *then,
 	files.compose_tree = then;
 	if (documents_resolve(&files, &findings, &back.manifest, &JACO_ERR_INIT) < 0)
 		back.manifest = NULL;
+	else /* a restore has given its data another volume */
+		deploy_resolve(apply->facts->view, &apply->old, back.manifest, arena);
 	rollback_read_values(&back, table);
 	rollback_read_databases(&back, table);
 	back.facts.has_other_changes = rollback_has_other_changes(&back);
 	result = jaco_rollback_decide(&back.facts);
+	if (rollback_check_started(&back, err) < 0)
+		return jaco_err_pass(err);
 	if (result.is_futile && cause->undoes && !looks_are_pending(apply))
 		return rollback_refuse_futile(&result, err);
 	apply->rollback = (struct apply_rollback){.target = back.manifest,

@@ -51,10 +51,29 @@ const char *rollback_keep_scalar(struct apply *apply, const char *path)
 		       : jaco_arena_printf(arena, "the %s of %s", key, name);
 }
 
+/* The rollback removes the services that only the revision in force has. */
+static void rollback_keep_drop_dependencies(struct apply *apply, const char *name)
+{
+	const struct jaco_yaml_node *services =
+		jaco_yaml_get(apply->files.compose_tree, "services");
+	struct jaco_yaml_node *all = jaco_yaml_get(jaco_yaml_get(services, name), "depends_on");
+	size_t n = 0;
+
+	for (size_t i = 0; all && i < all->n; i++) {
+		const struct jaco_yaml_entry *one = &all->entries[i];
+
+		if (jaco_yaml_get(services, one->key ? one->key : one->value->text))
+			all->entries[n++] = *one;
+	}
+	if (all)
+		all->n = n;
+}
+
 /* Its configuration may be for the new version.  Secrets follow the rule for passwords. */
 void rollback_keep_service(struct apply *apply, const struct jaco_service *service)
 {
 	rollback_keep_entry(apply, "services", service->name, true);
+	rollback_keep_drop_dependencies(apply, service->name);
 	for (size_t i = 0; i < service->n_mounts; i++)
 		if (service->mounts[i].type == JACO_MOUNT_VOLUME)
 			rollback_keep_entry(apply, "volumes", service->mounts[i].source, false);

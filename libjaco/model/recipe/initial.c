@@ -295,7 +295,7 @@ bool jaco_initial_applies(const struct jaco_service *service)
 }
 
 /* Without a mount for it, the data is in the image's volume, which the next container inherits. */
-static bool initial_keeps_data(const struct jaco_service *before, const struct jaco_service *after)
+bool jaco_initial_keeps_data(const struct jaco_service *before, const struct jaco_service *after)
 {
 	bool has_any = false;
 
@@ -327,7 +327,7 @@ struct jaco_initial_change jaco_initial_compare(const char *deployment,
 				  .statements = &statements,
 				  .note = ""};
 
-	if (check && before && initial_keeps_data(before, after))
+	if (check && before && jaco_initial_keeps_data(before, after))
 		check(&initial);
 	if (statements.n == 0)
 		return (struct jaco_initial_change){.variables = NULL};

@@ -12,6 +12,9 @@
 /* Is @service a database whose image has such variables? */
 bool jaco_initial_applies(const struct jaco_service *service);
 
+/* Does the database @after start on the files of @before? */
+bool jaco_initial_keeps_data(const struct jaco_service *before, const struct jaco_service *after);
+
 /* An account with a new name or password. */
 struct jaco_initial_login {
 	const char *user;           /* in the later revision */

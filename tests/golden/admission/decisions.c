@@ -8,6 +8,7 @@
  *     jaco.yaml:           the indented lines that follow are that file; also compose.yaml:
  *     apply [JSON]         JSON: further fields of the request
  *     caller WHO           root, or a token without privileges: * or its deployment
+ *     password TEXT        from now on nodes are asked, and each database accepts only this
  *     rollback N [discard]
  *     switch ID NODE       the upgrade ID has converted its data on NODE
  *
@@ -35,6 +36,7 @@ static struct {
 	struct jaco_buf jaco, compose;
 	const char *deployment; /* of the last apply */
 	const char *token;      /* its deployment, or "*"; NULL: the caller is root */
+	const char *password;
 	struct wire_pin *tags;
 	size_t n_tags;
 	struct jaco_err err;
@@ -117,6 +119,18 @@ static void answer_tag(struct admission_tag *tag)
 	}
 }
 
+static void answer_look(struct admission_look *look)
+{
+	struct wire_database_state *state = jaco_arena_alloc(&world.arena, sizeof(*state));
+	const struct wire_database_query *query = look->req;
+
+	if (look->method != &wire_runtimed_database_check)
+		return;
+	state->accepted = jaco_str_eq(query->password, world.password);
+	state->refused = !state->accepted;
+	*JACO_ARENA_APPEND(&world.arena, look->rows, look->n_rows) = state;
+}
+
 static void print_plan(const struct wire_applied *plan)
 {
 	jaco_auto(jaco_buf) struct jaco_buf text = JACO_BUF_INIT;
@@ -151,12 +165,14 @@ static void decide(const struct wire_apply *req, const struct deploy_cause *caus
 				   .identity = "local:root",
 				   .allow_privileged = !world.token};
 	struct wire_strs scope = {.v = &world.token, .n = 1}, networks = {.n = 0};
+	struct admission_looks looks = {.n = 0};
 	struct admission_request request = {
 		.files = documents_parse(req->jaco, req->compose, &world.arena),
 		.options = req,
 		.cause = cause,
 		.caller = &caller,
-		.tags = &(struct admission_tags){.n = 0}};
+		.tags = &(struct admission_tags){.n = 0},
+		.looks = world.password ? &looks : NULL};
 	struct draft txn = {.arena = &world.arena};
 	struct jaco_err refusal = JACO_ERR_INIT;
 	struct wire_applied plan;
@@ -172,6 +188,8 @@ static void decide(const struct wire_apply *req, const struct deploy_cause *caus
 	       ADMISSION_INQUIRE) {
 		for (size_t i = 0; i < request.tags->n; i++)
 			answer_tag(&request.tags->v[i]);
+		while (looks.n_answered < looks.n)
+			answer_look(&looks.v[looks.n_answered++]);
 		request.tags->is_answered = true;
 		request.files = documents_parse(req->jaco, req->compose, &world.arena);
 	}
@@ -262,6 +280,8 @@ static struct jaco_buf *play(char *line)
 		play_apply(first);
 	else if (jaco_str_eq(verb, "caller"))
 		world.token = jaco_str_eq(first, "root") ? NULL : first;
+	else if (jaco_str_eq(verb, "password"))
+		world.password = first;
 	else if (jaco_str_eq(verb, "rollback"))
 		play_rollback(strtoull(first, NULL, 10), jaco_str_eq(line, "discard"));
 	else if (jaco_str_eq(verb, "switch"))
