@@ -215,7 +215,8 @@ class Notes(Application):
 
     def post(self, browser, entry, files=None):
         field = "body" if 'name="body"' in browser.open("/new/") else "text"
-        require(entry in browser.submit("/new/", files, **{field: "about " + entry}), "the new note is not shown")
+        page = browser.submit("/new/", files, **{field: "about " + entry})
+        require(entry + ": " in page, "the new note is not shown")      # a rejected form has the text too
 
     def download(self, directory, entries):
         """Those of @entries whose picture the site serves from @directory."""

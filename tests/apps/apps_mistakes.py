@@ -23,7 +23,7 @@ MISTAKES = {        # a command, or changes of files: the name, the good text an
     "late crash": [FAULTS["late crash"]],
     "syntax error in the settings": [("notes/settings.py", "MEDIA_ROOT =", "MEDIA_ROOT")],
     "invalid migration": [(COLUMN, None, MIGRATION % ("0001_initial", 100, " nul"))],
-    "forgotten migration": [("notes/models.py", "    words =", "    title = models.TextField(null=True)\n    words =")],
+    "forgotten migration": [("notes/models.py", "    words =", "    tag = models.TextField(blank=True)\n    words =")],
     "misspelled template": [("notes/urls.py", '"page.html", {"notes"', '"pages.html", {"notes"')],
     "misspelled program": [("Dockerfile", '["gunicorn"', '["gunicron"')],
     "misspelled command of the worker": [("compose.yaml", "rq worker", "rq wroker")],
@@ -94,14 +94,15 @@ def survive(application, name):
             application.jaco(command + " --wait")
     application.use()
     require(not command or "--with-data" not in command, "the first advice gives up writes: %s" % command)
-    return "%-42s %3d s, %3d failed visits, %s" % (
-        name, time.monotonic() - begin, len(errors), "after jaco " + command if command else "by itself")
+    cluster.say("%s: serves %s, after %d s and %d failed visits" % (
+        name, "after jaco " + command if command else "by itself", time.monotonic() - begin, len(errors)))
 
 
 def make_mistakes(application):
     wait_for_standbys(application)
-    rows = [survive(application, name) for name in MISTAKES]
-    application.cluster.say("%d notes, none lost\n" % len(application.entries) + "\n".join(rows))
+    for name in MISTAKES:
+        survive(application, name)
+    application.cluster.say("%d notes, none lost" % len(application.entries))
 
 
 def make_twenty_mistakes(cluster, applications):
