@@ -354,7 +354,7 @@ static enum work_role work_find_role(const struct slot *slot, const struct wire_
 	const struct wire_replica_gen *newest;
 
 	slot_format_key(slot, key);
-	replica = jaco_view_getf(slot->rt->view, "%s", key);
+	replica = jaco_view_get(slot->rt->view, key);
 	if (!replica || replica->generations.n == 0 || record->revision < 2)
 		return WORK_SETTLED;
 	newest = &replica->generations.v[replica->generations.n - 1];
