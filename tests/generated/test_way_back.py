@@ -169,6 +169,29 @@ def test_password_and_version_stay_on_restored_data(site):
     assert "keeps mysql:8.4" in gen.run("rollback", "gen", "--to", "1", "--wait")
 
 
+def with_url(gen, password, encoded):
+    write_env(gen, "PASSWORD=%s\nURL=postgres://me:%s@db/shop\n" % (password, encoded))
+    gen.apply({"db": given(server(**POSTGRES), POSTGRES_PASSWORD="${PASSWORD}"),
+               "web": given(server(), URL="${URL}")}, ROUTE)
+
+
+def test_password_stays_where_it_is_percent_encoded(gen):
+    with_url(gen, "fi+r/st", "fi%2Br%2fst")
+    alter_password(gen, "se@cond%")
+    change(gen, "env", "set", "gen", "PASSWORD=se@cond%", "URL=postgres://me:se%40cond%25@db/shop")
+    assert "keeps PASSWORD, URL" in change(gen, "rollback", "gen")[0]
+    assert value(gen, "web", "URL") == "postgres://me:se%40cond%25@db/shop"
+
+
+@pytest.mark.parametrize("accepted, remains", [("second", "second"), ("first", "first"), ("third", "first")])
+def test_password_that_changed_only_in_a_url_stays_if_only_that_works(gen, accepted, remains):
+    with_url(gen, "first", "first")
+    alter_password(gen, accepted)
+    change(gen, "env", "set", "gen", "URL=postgres://me:second@db:5432/shop")
+    assert ("keeps URL" in change(gen, "rollback", "gen")[0]) == (remains == "second")
+    assert get_passwords(gen) == ("first", remains)
+
+
 def test_password_that_was_forced_returns(gen):
     write_env(gen, "PASSWORD=first\n")
     gen.apply(with_password("${PASSWORD}"), ROUTE)

@@ -6,6 +6,7 @@
 
 #include "daemons/raftd/admission/looks.h"
 #include "daemons/raftd/admission/rollback_keep.h"
+#include "daemons/raftd/admission/rollback_url.h"
 #include "daemons/raftd/admission/secret.h"
 #include "daemons/raftd/admission/update.h"
 #include "libjaco/base/str.h"
@@ -18,6 +19,7 @@
 #include "libjaco/wire/pins.h"
 
 #define NAMES_MAX 1024 /* of each list in rolled_back */
+#define URLS_MAX  8    /* logins of clients that are tried */
 
 /* A database of both revisions, beside its facts. */
 struct returning_database {
@@ -220,17 +222,6 @@ static bool rollback_has_old_login(const struct apply *apply, const struct jaco_
 	return jaco_initial_compare(apply->old.name, last, &same, apply->arena).n_logins == 0;
 }
 
-/* As a whole word, since a password may be as short as "db". */
-static bool rollback_has_password(const char *text, const char *password)
-{
-	size_t n = strlen(password);
-
-	for (const char *at = text; at && n && (at = strstr(at, password)); at++)
-		if ((at == text || !jaco_ascii_is_alnum(at[-1])) && !jaco_ascii_is_alnum(at[n]))
-			return true;
-	return false;
-}
-
 /* Note those of @names whose own value in @table has @password. */
 static void rollback_find_password(struct returning *back, struct jaco_values *values,
 				   const struct wire_variables *table, struct wire_strs names,
@@ -240,7 +231,8 @@ static void rollback_find_password(struct returning *back, struct jaco_values *v
 		const struct wire_variable *one = &table->list.v[i];
 
 		if (wire_strs_has(&names, one->name) && one->text &&
-		    rollback_has_password(jaco_variables_evaluate(values, one).text, password))
+		    rollback_url_has_password(jaco_variables_evaluate(values, one).text, password,
+					      back->arena))
 			rollback_get_value(back, one->name)->password_of =
 				&back->facts.databases[at];
 	}
@@ -259,8 +251,8 @@ static void rollback_read_password(struct returning *back, const struct wire_var
 
 		if (!now || jaco_str_eq(now->text, then->node->text) ||
 		    rollback_is_image(then->path, back->arena) ||
-		    !rollback_has_password(then->node->text, login->after) ||
-		    !rollback_has_password(now->text, login->before))
+		    !rollback_url_has_password(then->node->text, login->after, back->arena) ||
+		    !rollback_url_has_password(now->text, login->before, back->arena))
 			continue;
 		wire_strs_add(&back->databases[at].scalars, then->path, back->arena);
 		rollback_find_password(back, &back->then, table,
@@ -314,14 +306,74 @@ static void rollback_read_database(struct returning *back, const struct wire_var
 	rollback_read_logins(back, table, at);
 }
 
+static bool rollback_is_password(const struct returning *back, const char *path)
+{
+	for (size_t i = 0; i < back->facts.n_databases; i++)
+		if (wire_strs_has(&back->databases[i].scalars, path))
+			return true;
+	return false;
+}
+
+/* A client's @login that the variables of the database @at do not show gets its own entry.  Its URL
+ * may simply be wrong, so a refusal counts only if the present password works. */
+static void rollback_read_client(struct returning *back, const struct wire_variables *table,
+				 const struct jaco_initial_login *login, size_t at)
+{
+	struct jaco_rollback_database facts = {
+		back->facts.databases[at].service, .login = JACO_LOGIN_REFUSED,
+		.is_replaced = back->facts.databases[at].is_replaced};
+	size_t own = back->facts.n_databases;
+
+	if (!facts.is_replaced) {
+		enum jaco_login then =
+			looks_try_login(back->apply, facts.service, login->user, login->after);
+		enum jaco_login now =
+			looks_try_login(back->apply, facts.service, login->user, login->before);
+
+		if (then != JACO_LOGIN_REFUSED || now != JACO_LOGIN_ACCEPTED)
+			return;
+	}
+	back->databases[own] =
+		(struct returning_database){back->databases[at].then, back->databases[at].now};
+	back->facts.databases[back->facts.n_databases++] = facts;
+	rollback_read_password(back, table, login, own);
+}
+
+static void rollback_read_clients(struct returning *back, const struct wire_variables *table)
+{
+	size_t n_databases = back->facts.n_databases, n_tried = 0;
+
+	for (size_t i = 0; i < back->then_scalars.n; i++) {
+		const struct jaco_scalar *then = &back->then_scalars.v[i];
+		const struct jaco_yaml_node *now =
+			jaco_variables_find_scalar(&back->now_scalars, then->path);
+
+		if (!now || jaco_str_eq(now->text, then->node->text) || !strstr(now->text, "://"))
+			continue;
+		for (size_t at = 0; at < n_databases && n_tried < URLS_MAX; at++) {
+			struct jaco_initial_login login =
+				rollback_url_compare(back->facts.databases[at].service, now->text,
+						     then->node->text, back->arena);
+
+			if (!login.user || !jaco_initial_applies(back->databases[at].then) ||
+			    !jaco_initial_keeps_data(back->databases[at].now,
+						     back->databases[at].then) ||
+			    rollback_is_password(back, then->path))
+				continue;
+			n_tried++;
+			rollback_read_client(back, table, &login, at);
+		}
+	}
+}
+
 static void rollback_read_databases(struct returning *back, const struct wire_variables *table)
 {
 	const struct jaco_manifest *old = back->apply->old_manifest;
 	size_t n = old && back->manifest ? old->n_services : 0;
 
-	back->databases = jaco_arena_alloc_n(back->arena, n + 1, sizeof(*back->databases));
+	back->databases = jaco_arena_alloc_n(back->arena, n + URLS_MAX, sizeof(*back->databases));
 	back->facts.databases =
-		jaco_arena_alloc_n(back->arena, n + 1, sizeof(*back->facts.databases));
+		jaco_arena_alloc_n(back->arena, n + URLS_MAX, sizeof(*back->facts.databases));
 	for (size_t i = 0; i < n; i++) {
 		const struct jaco_service *now = &old->services[i];
 		const struct jaco_service *then = jaco_manifest_service(back->manifest, now->name);
@@ -330,6 +382,7 @@ static void rollback_read_databases(struct returning *back, const struct wire_va
 		    (jaco_initial_applies(then) || jaco_major_find_one_way(then, now, back->arena)))
 			rollback_read_database(back, table, then, now);
 	}
+	rollback_read_clients(back, table);
 }
 
 /* Does the scalar at @path belong to a converted database, or have a password that is in doubt? */
