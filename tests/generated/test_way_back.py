@@ -60,6 +60,22 @@ def test_from_takes_names_of_a_kept_revision(shop):
     assert value(shop, "web", "KEY") == "old"
 
 
+def test_from_lets_files_decide_again_that_still_have_the_value(gen):
+    for name in "web", "worker":
+        write_env(gen, "KEY=of-%s\n" % name, name + ".env")
+    gen.apply({name: server(env_file=name + ".env") for name in ("web", "worker")}, ROUTE)
+    change(gen, "env", "set", "gen", "KEY=new")
+    change(gen, "env", "set", "gen", "KEY", "--from", "1")
+    assert [value(gen, name, "KEY") for name in ("web", "worker")] == ["of-web", "of-worker"]
+
+
+def test_from_sets_a_value_that_the_files_have_lost(shop):
+    write_env(shop, ENV.replace("old", "edited"))
+    change(shop, "apply")
+    change(shop, "env", "set", "gen", "KEY", "--from", "1")
+    assert value(shop, "web", "KEY") == "old"
+
+
 def test_variable_that_chooses_an_image_returns_with_the_code(gen):
     write_env(gen, "TAG=1\n")
     gen.apply({"web": server(image="example/app:${TAG}")}, ROUTE)

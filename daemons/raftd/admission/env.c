@@ -114,22 +114,45 @@ static const char *env_find_earlier(struct jaco_values *then, const struct wire_
 	return one && one->text ? jaco_variables_evaluate(then, one).text : NULL;
 }
 
+/* Do @those have each entry for @name that the files of @table have? */
+static bool env_has_own(const struct wire_variables *table, const struct jaco_values *those,
+			const char *name)
+{
+	for (size_t i = 0; i < table->list.n; i++) {
+		const struct wire_variable *one = &table->list.v[i], *other;
+
+		if (one->origin == JACO_ORIGIN_SET || !jaco_str_eq(one->name, name))
+			continue;
+		other = jaco_variables_find(those, one);
+		if (!other || !jaco_str_eq(one->text, other->text))
+			return false;
+	}
+	return true;
+}
+
+/* If the files still have the earlier value, they decide again.  Each env_file may have its own. */
 int env_restore(const struct api_facts *facts, const struct wire_variables *table,
-		struct wire_env_set *req, struct jaco_err *err)
+		const struct wire_variables *current, struct wire_env_set *req,
+		struct jaco_err *err)
 {
 	jaco_auto(jaco_values) struct jaco_values then = jaco_variables_open(table, facts->arena);
+	jaco_auto(jaco_values) struct jaco_values now = jaco_variables_open(current, facts->arena);
 	struct env env;
 
 	if (env_read(facts, req->deployment, &env, err) < 0)
 		return jaco_err_pass(err);
 	for (size_t i = 0; i < req->restore.n; i++) {
 		const char *name = req->restore.v[i], *value = env_find_earlier(&then, table, name);
+		bool is_set = JACO_FIND(env.record.list.v, env.record.list.n, .name, name);
 
 		if (jaco_variables_check(name, NULL, err) < 0)
 			return jaco_err_pass(err);
-		if (value && !wire_dict_get(&req->set, name))
+		if (!jaco_variables_find_set(&then, name) && env_has_own(table, &now, name) &&
+		    env_has_own(current, &then, name) && value)
+			wire_strs_add(&req->unset, name, facts->arena);
+		else if (value && !wire_dict_get(&req->set, name))
 			wire_dict_add(&req->set, name, value, facts->arena);
-		else if (!value && JACO_FIND(env.record.list.v, env.record.list.n, .name, name))
+		else if (!value && is_set)
 			wire_strs_add(&req->unset, name, facts->arena);
 		else if (!value)
 			return jaco_err_set(

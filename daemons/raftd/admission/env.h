@@ -29,10 +29,12 @@ void env_replace(struct env *env, const char *name, const struct wire_variable *
 int env_change(struct env *env, const struct api_facts *facts, const struct wire_env_set *req,
 	       const char *person, struct jaco_err *err);
 
-/* Turn @req->restore into set and unset, by the @table of the revision @req->from.
+/* Turn @req->restore into set and unset, by the @table of the revision @req->from and that of the
+ * @current one.
  * Errors: VALIDATION_FAILED - a name has no value there, nor one that was set since. */
 int env_restore(const struct api_facts *facts, const struct wire_variables *table,
-		struct wire_env_set *req, struct jaco_err *err);
+		const struct wire_variables *current, struct wire_env_set *req,
+		struct jaco_err *err);
 
 /* The names that @req sets or unsets. */
 struct wire_strs env_list_names(const struct wire_env_set *req, struct jaco_arena *arena);

@@ -90,11 +90,11 @@ static int env_api_override(struct raftd *raftd, struct jaco_call *call,
 }
 
 /* The names of @req->restore get the values that they had in the revision @req->from, or none. */
-static int env_api_restore(const struct api_facts *facts, struct wire_env_set *req,
-			   struct jaco_err *err)
+static int env_api_restore(const struct api_facts *facts, const struct wire_revision *current,
+			   struct wire_env_set *req, struct jaco_err *err)
 {
 	struct wire_revision revision;
-	struct wire_variables table;
+	struct wire_variables table, now;
 
 	if (req->set.n + req->unset.n > 0 || req->pushed.data)
 		return jaco_err_set(err, JACO_VALIDATION_FAILED,
@@ -105,9 +105,12 @@ static int env_api_restore(const struct api_facts *facts, struct wire_env_set *r
 				 revision_find_last(facts, req->deployment, req->from), &revision,
 				 err) < 0 ||
 	    masked_open(facts->seal_key, req->deployment, &wire_variables_desc, revision.variables,
-			facts->arena, &table, err) < 0)
+			facts->arena, &table, err) < 0 ||
+	    masked_open(facts->seal_key, req->deployment, &wire_variables_desc,
+			current ? current->variables : (struct wire_bin){.n = 0}, facts->arena,
+			&now, err) < 0)
 		return jaco_err_pass(err);
-	return env_restore(facts, &table, req, err);
+	return env_restore(facts, &table, &now, req, err);
 }
 
 int raftd_on_env_set(struct raftd *raftd, struct jaco_call *call, const struct wire_env_set *req,
@@ -124,7 +127,7 @@ int raftd_on_env_set(struct raftd *raftd, struct jaco_call *call, const struct w
 	if (req->restore.n > 0) {
 		struct wire_env_set *own = jaco_arena_memdup(call->arena, req, sizeof(*req));
 
-		if (env_api_restore(facts, own, err) < 0)
+		if (env_api_restore(facts, current, own, err) < 0)
 			return jaco_err_pass(err);
 		req = own;
 	}
