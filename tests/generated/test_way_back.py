@@ -208,6 +208,17 @@ def test_password_that_changed_only_in_a_url_stays_if_only_that_works(gen, accep
     assert get_passwords(gen) == ("first", remains)
 
 
+def test_refusal_prints_all_statements(gen):
+    def release(name):
+        return {"db": given(server(image="mysql:8.4", volumes=["db:/var/lib/mysql"]), MYSQL_ROOT_PASSWORD=name,
+                            MYSQL_USER=name, MYSQL_PASSWORD=name + "!", MYSQL_DATABASE=name + "_production")}
+    gen.apply(release("webshop"))
+    gen.save(release("storefront"))
+    said = gen.refuse("apply")
+    assert "GRANT ALL ON" in said and "SET PASSWORD FOR 'storefront'@'%' = 'NEW_PASSWORD';\n" in said, said
+    assert "add --yes" in said
+
+
 def test_password_that_was_forced_returns(gen):
     write_env(gen, "PASSWORD=first\n")
     gen.apply(with_password("${PASSWORD}"), ROUTE)

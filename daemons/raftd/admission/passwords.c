@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "daemons/raftd/admission/passwords.h"
 
+#include <string.h>
+
 #include "daemons/raftd/admission/looks.h"
 #include "libjaco/base/str.h"
 #include "libjaco/model/manifest/data/mounts.h"
@@ -55,17 +57,40 @@ static bool passwords_may_refuse(const struct apply *apply, const struct jaco_se
 	return cause->is_by_user || cause->env || cause->secret;
 }
 
+static void passwords_list_statements(const char *text, struct jaco_err *err)
+{
+	char key[24];
+
+	for (unsigned i = 2; *text; i++) {
+		const char *end = strstr(text, "; ");
+		size_t n = end ? (size_t)(end - text) + 1 : strlen(text);
+
+		(void)jaco_str_format(key, sizeof(key), "finding_%u", i);
+		jaco_err_detail(err, key, "%.*s", (int)n, text);
+		text += end ? n + 1 : n;
+	}
+}
+
+/* Statements that do not fit in the text get a line each. */
 static int passwords_refuse(const struct apply *apply, const struct jaco_service *service,
 			    const struct jaco_initial_change *change, enum jaco_login login,
 			    struct jaco_err *err)
 {
-	jaco_err_set(
-		err, JACO_VALIDATION_FAILED,
-		"nothing was changed: %s/%s reads %s only for an empty volume, and %s. First %s",
+	const char *why = jaco_arena_printf(
+		apply->arena,
+		"nothing was changed: %s/%s reads %s only for an empty volume, and %s",
 		apply->old.name, service->name, change->variables,
 		login == JACO_LOGIN_REFUSED ? "rejects the new login"
-					    : "could not be asked about the new login",
-		change->steps);
+					    : "could not be asked about the new login");
+
+	if (strlen(why) + strlen(". First ") + strlen(change->steps) < sizeof(err->text)) {
+		jaco_err_set(err, JACO_VALIDATION_FAILED, "%s. First %s", why, change->steps);
+	} else {
+		jaco_err_set(err, JACO_VALIDATION_FAILED,
+			     "%s%s. First run `%s` and enter these lines:", why, change->note,
+			     change->client);
+		passwords_list_statements(change->statements, err);
+	}
 	jaco_err_detail(err, "hint",
 			"then repeat this command. To change the database afterwards, add --yes");
 	return jaco_err_pass(err);

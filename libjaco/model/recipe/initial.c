@@ -332,9 +332,13 @@ struct jaco_initial_change jaco_initial_compare(const char *deployment,
 	if (statements.n == 0)
 		return (struct jaco_initial_change){.variables = NULL};
 	initial.change.variables = initial.variables;
-	initial.change.steps = jaco_arena_printf(
-		arena, "run `jaco exec %s/%s -- %s` and enter `%s`%s", deployment, after->name,
-		initial.client, jaco_buf_str(&statements) + 1, initial.note);
+	initial.change.client = jaco_arena_printf(arena, "jaco exec %s/%s -- %s", deployment,
+						  after->name, initial.client);
+	initial.change.statements = jaco_arena_strdup(arena, jaco_buf_str(&statements) + 1);
+	initial.change.note = initial.note;
+	initial.change.steps =
+		jaco_arena_printf(arena, "run `%s` and enter `%s`%s", initial.change.client,
+				  initial.change.statements, initial.note);
 	return initial.change;
 }
 

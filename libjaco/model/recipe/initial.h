@@ -24,6 +24,7 @@ struct jaco_initial_login {
 struct jaco_initial_change {
 	const char *variables; /* that have changed, separated by commas; NULL: none has */
 	const char *steps; /* change the database, before or after the release; contain no secret */
+	const char *client, *statements, *note; /* the parts of @steps */
 	struct jaco_initial_login logins[2];
 	size_t n_logins;
 	bool has_new_database; /* its name has changed, which no login shows */
