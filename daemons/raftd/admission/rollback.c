@@ -206,8 +206,9 @@ static bool rollback_replaces(const struct apply *apply, const struct jaco_servi
 /* Does it return to the data from before a major upgrade, which has the password of @then? */
 static bool rollback_has_old_login(const struct apply *apply, const struct jaco_service *then)
 {
+	const char *ref = jaco_arena_printf(apply->arena, "%s/%s", apply->old.name, then->name);
 	const struct wire_upgraded *upgrade =
-		jaco_view_getf(apply->facts->view, "/upgraded/%s/%s", apply->old.name, then->name);
+		jaco_view_get(apply->facts->view, jaco_keys_upgraded(apply->arena, ref));
 	const struct jaco_service *last;
 	struct jaco_service same = *then;
 
