@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 """Which values, passwords and databases a rollback returns, and what a new variable restarts; in the simulator."""
 import itertools
+import json
+import pathlib
 import re
 import shlex
 
@@ -219,6 +221,21 @@ def test_refusal_prints_all_statements(gen):
     assert "add --yes" in said
 
 
+def test_password_in_a_secret_changes_only_after_its_database_and_then_never_returns(gen):
+    db = given(server(**POSTGRES, secrets=["password"]), POSTGRES_PASSWORD_FILE="/run/secrets/password")
+    for word in "first", "second":
+        write_env(gen, word + "\n", word)
+    gen.save({"db": db, "web": server(secrets=["password"])}, ROUTE)
+    path = pathlib.Path(gen.cluster.directory, "compose.yaml")
+    path.write_text(json.dumps({**json.loads(path.read_text()), "secrets": {"password": {"file": "./first"}}}))
+    change(gen, "apply")
+    assert "rejects the new login" in gen.refuse("secret", "set", "gen/password", "second")
+    alter_password(gen, "second")
+    change(gen, "secret", "set", "gen/password", "second")
+    said, started = change(gen, "rollback", "gen")
+    assert "the rollback keeps password" in said and not started
+
+
 def test_password_that_was_forced_returns(gen):
     write_env(gen, "PASSWORD=first\n")
     gen.apply(with_password("${PASSWORD}"), ROUTE)
@@ -381,6 +398,14 @@ def test_database_restarts_only_if_it_may_read_the_variable(gen, keys, restarts)
     write_env(gen, "echo $KEY\n", "reader.sh")
     gen.apply({"web": server(env_file=".env"), "db": server(**{**POSTGRES, **keys}, env_file=".env")}, ROUTE)
     assert change(gen, "env", "set", "gen", "KEY=new")[1] == ({"web", "db"} if restarts else {"web"})
+
+
+def test_database_restarts_for_a_variable_of_its_own_dump_command(gen):
+    write_env(gen, ENV)
+    gen.apply({"web": server(env_file=".env"), "db": server(**POSTGRES, env_file=".env")},
+              ROUTE + "backup: {databases: [{service: db, dump: 'PGPASSWORD=$$KEY pg_dump shop'}]}\n")
+    assert change(gen, "env", "set", "gen", "OTHER=1")[1] == {"web"}
+    assert change(gen, "env", "set", "gen", "KEY=new")[1] == {"web", "db"}
 
 
 def test_spared_database_gets_the_value_with_its_next_container(gen):

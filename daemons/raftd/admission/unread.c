@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "daemons/raftd/admission/unread.h"
 
+#include <string.h>
+
 #include "libjaco/base/str.h"
 #include "libjaco/model/manifest/yaml/read.h"
 #include "libjaco/model/recipe/reads.h"
@@ -23,6 +25,20 @@ static bool unread_is_shared(const struct apply *apply, const char *service, con
 	       !unread_is_set_for(now, own) && !unread_is_set_for(old, own);
 }
 
+/* A dump runs in the container of its database, with the environment of that. */
+static bool unread_is_in_dump(const struct jaco_manifest *manifest, const char *service,
+			      const char *name)
+{
+	for (size_t i = 0; i < manifest->n_services; i++) {
+		const struct jaco_backup *backup = manifest->services[i].backup;
+
+		if (backup && backup->dump && !backup->recipe &&
+		    jaco_str_eq(backup->service, service) && strstr(backup->dump, name))
+			return true;
+	}
+	return false;
+}
+
 /* May @service read a variable of @these that has another value in @those? */
 static bool unread_has_change(const struct apply *apply, const struct jaco_service *service,
 			      const struct jaco_pairs *these, const struct jaco_pairs *those)
@@ -32,6 +48,7 @@ static bool unread_has_change(const struct apply *apply, const struct jaco_servi
 
 		if (!jaco_str_eq(these->items[i].value, jaco_pairs_get(those, name)) &&
 		    (jaco_reads_variable(service, name, apply->arena) ||
+		     unread_is_in_dump(apply->manifest, service->name, name) ||
 		     !unread_is_shared(apply, service->name, name)))
 			return true;
 	}
