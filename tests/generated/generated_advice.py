@@ -6,22 +6,26 @@ from generated_project import NAME, part_name
 from generated_rules import Violation
 
 READS = "explain", "status", "history", "logs"
+UNMODELLED = ("loss", "open"), ("loss", "export")   # they copy real files
 CHORES = ("volume", "remove"), ("loss", "dismiss"), ("rebalance",)
 RECOVERIES = ("promote",), ("backup", "restore", "--missing"), ("start",)    # those that keep more data come first
 
 
 def list_advice(life, output):
-    """Each text that offers to give up writes names their span, and the plain rollback first."""
+    """Each text that offers to give up writes names their span, and the plain rollback first, unless that is
+    in force."""
     found = []
     for text in output, life.cluster.jaco("status")[1], life.cluster.jaco("explain", NAME)[1]:
         advice = generated_output.read_advice(text)
         rollbacks = [one for one in advice if one.words[0] == "rollback"]
         if any("--with-data" in one.words and one.since is None for one in rollbacks):
             raise Violation("span", "this advice does not say which writes it gives up: " + text)
-        if rollbacks and "--with-data" in rollbacks[0].words and text is not output:
+        if rollbacks and "--with-data" in rollbacks[0].words and text is not output \
+                and not life.get("get", "deployment", NAME).get("restores"):
             raise Violation("advice", "it begins with the rollback that gives up writes: " + text)
         found += advice
-    return [advice for advice in dict.fromkeys(found) if advice.words[0] not in READS]
+    return [advice for advice in dict.fromkeys(found) if advice.words[0] not in READS
+            and advice.words[:2] not in UNMODELLED]
 
 
 def run_with_data(life, words, since):

@@ -10,6 +10,7 @@ import generated_commands
 import generated_data
 import generated_failures
 import generated_project
+import generated_way_back
 from generated_life import Impossible, Life
 from generated_overlaps import fail_meanwhile
 from generated_rules import Violation
@@ -21,8 +22,11 @@ WEIGHTS = {**generated_commands.WEIGHTS, **generated_failures.WEIGHTS}
 # The chances of the steps that need data.  They are put between the others.
 DATA_STEPS = {generated_data.restore: 0.2, generated_data.share: 0.25, generated_failures.stall_standby: 0.1,
               generated_data.import_archive: 0.15}
+# The steps that end some histories.  The others change no files.
+LAST_WEIGHTS = {**generated_way_back.WEIGHTS, generated_commands.move: 0.5, generated_commands.promote: 0.5,
+                generated_failures.reboot: 0.5, generated_data.restore: 0.7, generated_data.import_archive: 0.7}
 ADVISING = "move", "promote", "restore", "import_archive", "lose", "partition"
-STEPS = {step.__name__: step for step in (*WEIGHTS, *DATA_STEPS, generated_commands.move_tags,
+STEPS = {step.__name__: step for step in (*WEIGHTS, *DATA_STEPS, *LAST_WEIGHTS, generated_commands.move_tags,
                                           generated_failures.join, generated_commands.restart_after_pause,
                                           fail_meanwhile, generated_advice.follow_advice)}
 
@@ -39,6 +43,9 @@ def generate(seed, data_steps=DATA_STEPS):
     for step, chance in data_steps.items():
         if dice.random() < chance and project.parts:
             steps.insert(dice.randint(names[0] == "join", len(steps)), Step(step.__name__, dice.randrange(1000)))
+    if data_steps and dice.random() < 0.4:
+        steps += [Step(step.__name__, dice.randrange(1000))
+                  for step in dice.choices(list(LAST_WEIGHTS), LAST_WEIGHTS.values(), k=dice.randint(2, 6))]
     for i in reversed(range(len(steps))):
         if data_steps and steps[i].name in ADVISING and dice.random() < 0.4:
             steps.insert(i + 1, Step("follow_advice", dice.randrange(1000)))

@@ -52,6 +52,10 @@ class Life:
         self.ended = {}             # the marks of the volumes that are no longer mounted
         self.saved = {}             # by part: the marks of its last backup
         self.guest = None           # the service of a second deployment
+        self.values = {}            # of jaco env set
+        self.states = {}            # by revision: its project and values
+        self.worked = []            # the revisions of the site that were healthy
+        self.undone = None          # the states before and after the last step, if that was one good change
         self.output = ""            # of the last command
         self.newest_version = 1     # of the tags in the registry
         self.failed_nodes = []      # once for each failure so far
@@ -247,6 +251,7 @@ class Life:
 
     def check_well(self):
         self.ledger.check_state(Project(self.project.services + (self.guest,) * bool(self.guest)))
+        self.ledger.check_values(self.project, self.values)
         status, output, _ = self.cluster.jaco("status", "--exit-code")
         if status != 0:
             alarms = self.list_alarms()

@@ -26,6 +26,17 @@ def read_advice(text):
     return [Advice(words, since if "--with-data" in words else None) for words in dict.fromkeys(found)]
 
 
+def has_blank(advice):
+    """Is a word in capitals left for the user to replace?  The names of variables are in capitals too."""
+    return any(word.rpartition("=")[2].isupper() for word in advice.words) and "--from" not in advice.words
+
+
+def read_kept(output):
+    """The variables that a rollback has kept, each with the command that restores it."""
+    return {name: advice for advice in read_advice(output) if advice.words[:2] == ("env", "set")
+            and "--from" in advice.words for name in advice.words[3:advice.words.index("--from")]}
+
+
 def read_returns(output):
     """By part: the time to which a rollback returns it."""
     return {part: read_time(text) for part, text in re.findall(r"(?m)^\w+/(\S+) returns to " + TIME, output)}

@@ -22,6 +22,7 @@ SETTINGS, REAL_SETTINGS = "/etc/opt/gen", "/srv/gen-settings"     # the hosts of
 # Where a named volume is mounted, relative to the volume of the image.
 OWN_TARGETS = {"named": "/data/own", "above": "/data", "below": "/data/own/inner"}
 LATE_CRASHES = {"crash after %d s" % seconds: seconds for seconds in (3, 20, 60)}
+MODES = "errors", "loopback"    # see simulator/program.c
 CONDITIONS = {"short": None, "started": "service_started", "healthy": "service_healthy",
               "completed": "service_completed_successfully"}
 
@@ -44,7 +45,7 @@ class Service:
     port: str = ""
     standby: str = ""
     replicas: int = 1
-    fault: str = ""         # "crash", a key of LATE_CRASHES, or "route": its route names another port
+    fault: str = ""         # "crash", a key of LATE_CRASHES, one of MODES, or "route": its route names another port
     image: str = ""         # "tag": its tag moves in the registry; "always": and each apply pulls it
     has_device: bool = False
     is_slow: bool = False
@@ -52,6 +53,10 @@ class Service:
     former_name: str = ""   # its domain survives a new name
     is_shared: bool = False     # start-first: both releases, and all replicas, write to its volumes at once
     is_quiet: bool = False      # it writes only logs, like a migration that has nothing to do
+    has_keys: bool = False      # it reads the variables KEY and NOTE
+    version: int = 0            # of its image, unless the variable TAG is set; with one, it also reads MODE
+    is_built: bool = False      # with a version: its image has the name of one that JACO has built
+    converts: str = ""          # a piece that older versions cannot read afterwards
 
     @property
     def pieces(self):
@@ -96,6 +101,11 @@ class Project:
     is_protected: bool = False
     has_backups: bool = False
     is_visited: bool = False    # visitors write to it in every step
+
+    @property
+    def site(self):
+        """The service of generated_way_back.py, or None."""
+        return next((s for s in self.services if s.version), None)
 
     @property
     def parts(self):
@@ -310,6 +320,9 @@ def write_mounts(project, s, judge):
 
 
 def image_name(s, judge=None):
+    if s.version:
+        return "%s/%s:${TAG:-%d}" % ("jaco.local/" + NAME if s.is_built else "example", "volume" if s.own else "plain",
+                                     s.version)
     if s.image and not judge:
         return "registry.test/%s:stable" % ("volume" if s.own else "plain")
     return "jaco/judged:" + ("volume" if s.own else "1")
@@ -322,6 +335,9 @@ def write_service(project, s, files, judge):
     timers = {"START_DELAY_MS": s.start_s, "EXIT_AFTER_MS": LATE_CRASHES.get(s.fault)}
     env.update((key, 1000 * seconds) for key, seconds in timers.items() if seconds)
     env.update({key: 1 for key, is_set in (("SHARES", s.is_shared), ("ONLY_LOGS", s.is_quiet)) if is_set})
+    env.update({name: "${%s:-}" % name for name in ("KEY", "NOTE") if s.has_keys})
+    env.update({"MODE": "${MODE:-%s}" % (s.fault if s.fault in MODES else "")} if s.version else {})
+    env.update({"CONVERTS": "/data/" + s.converts} if s.converts else {})
     deploy = {"replicas": s.replicas > 1 and s.replicas, "update_config": s.is_shared and {"order": "start-first"}}
     variable, source = "RELEASE_" + s.name.upper(), s.variable if judge or "argument" not in s.variable else "plain"
     if source in ("dotenv", "passed", "passed_argument"):

@@ -6,6 +6,7 @@ import shutil
 import subprocess
 import time
 
+import generated_way_back
 import lab
 import lab_cluster
 from generated_project import ABSOLUTE, BOUND, REAL_SETTINGS, write_files
@@ -58,7 +59,7 @@ class Reference:
 class Real:
     # These steps are left out.
     lacks = ("move_tags", "fill_standby", "stall_standby", "boot_without_disk", "rename_host", "restore", "share",
-             "import_archive", "follow_advice")
+             "import_archive", "follow_advice", *(step.__name__ for step in generated_way_back.WEIGHTS))
 
     def __init__(self):
         with contextlib.ExitStack() as stack:

@@ -71,14 +71,12 @@ class Ledger:
         times = {mark: self.marks[piece].get(mark, 0) for mark in marks}
         self.expected[piece] = Replacement(times, times, False)
 
-    def recall(self, piece, time):
-        """The marks that it had then."""
-        marks = next((marks for ended, marks in self.former[piece] if ended > time), self.marks[piece])
-        return {mark: written for mark, written in marks.items() if mark != LAST and written < time}
-
     def expect_time(self, piece, time):
         """A rollback has printed that the data returns to @time, in whole seconds."""
-        self.expected[piece] = Replacement(self.recall(piece, time), self.recall(piece, time + 1), True)
+        marks = next((marks for ended, marks in self.former[piece] if ended >= time), self.marks[piece])
+        least, most = ({mark: written for mark, written in marks.items() if mark != LAST and written < until}
+                       for until in (time, time + 1))
+        self.expected[piece] = Replacement(least, most, True)
 
     def expect_former(self, piece):
         """The last replacement is taken back."""
@@ -148,13 +146,20 @@ class Ledger:
                     raise Violation("writers", "%s on %s and %s on %s write to %s" % (
                         service, event["node"], other["env"]["SERVICE"], other["node"], piece), piece=piece)
 
+    def take_upload(self, event):
+        """A container that drains still writes to the copy that was replaced."""
+        start = self.running[event["id"]]
+        for piece in written(event):
+            later = [marks for ended, marks in self.former[piece] if ended >= start["time"]]
+            for marks in [self.marks[piece]] if piece in written(start) else later[:1]:
+                marks[event["mark"]] = event["time"]
+
     def take(self, event):
         env, self.now = event["env"], event["time"]
         if event["event"] == "refusal":
             return
         if event["event"] == "upload":
-            for piece in written(self.running[event["id"]]):
-                self.marks[piece][event["mark"]] = event["time"]
+            self.take_upload(event)
             return
         if event["event"] in ("exit", "pause"):
             start = self.running.pop(event["id"], None)
@@ -190,6 +195,22 @@ class Ledger:
             if one.get("version") and versions.setdefault(service, one["version"]) != one["version"]:
                 raise Violation("image", "%s runs version %d on %s instead of %d" % (
                     service, one["version"], one["node"], versions[service]))
+
+    def list_newest(self, s):
+        """The containers of the service @s, without those that they replace."""
+        return [one for one in self.running.values() if one["env"]["SERVICE"] == s.name][-s.replicas:]
+
+    def check_values(self, project, values):
+        """@values: those of `jaco env set`."""
+        for s in project.active:
+            expected = {name: values.get(name, "") for name in ("KEY", "NOTE") if s.has_keys}
+            if s.version:
+                expected.update(TAG=values.get("TAG", str(s.version)), MODE="", RELEASE=str(s.release))
+            for one in self.list_newest(s):
+                env = {**one["env"], "TAG": one.get("image_name", "").rpartition(":")[2]}
+                for name in sorted(name for name in expected if env.get(name) != expected[name]):
+                    raise Violation("promise", "%s has %s=%s instead of %r" % (
+                        s.name, name, env.get(name), expected[name]))
 
     def check_state(self, project):
         """Whatever came before, the same files give the same containers."""

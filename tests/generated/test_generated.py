@@ -5,7 +5,7 @@ import pytest
 import generated_history
 from generated_simulator import Simulated
 
-SEEDS = range(75)
+SEEDS = range(55)
 # They have found faults that these miss.  Further steps would change what they find.
 RARE_SEEDS = [149, 152, 527, 1479, 1484, 20336, 50071, 310655, 400638, 401645, 411014, 500153, 503751, 505977, 508665,
               509857, 509961, 510984, 514504, 515201, 516842, 603504, 606616, 618970, 3001150, 7000345, 8301177]

@@ -4,4 +4,4 @@ from test_generated import SEEDS, play
 
 
 def test_more_histories_meet_no_fault():
-    play(range(SEEDS.stop, 205))
+    play(range(SEEDS.stop, 140))

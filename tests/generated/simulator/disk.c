@@ -155,6 +155,11 @@ void disk_copy_files(json_t *copy, const json_t *original)
 	json_object_set_new(copy, "format", json_string(sim_text(original, "format")));
 }
 
+static int64_t disk_count_marks(const json_t *entry)
+{
+	return (int64_t)json_array_size(json_object_get(entry, "marks"));
+}
+
 static bool disk_can_copy(const char *from, const struct sim_node *to)
 {
 	return network_reaches(node_find(from)) && network_reaches(to) && !to->is_full &&
@@ -169,9 +174,12 @@ static bool disk_copy(const struct wire_operation_volume *volumes, size_t n, con
 	if (!disk_can_copy(from, to))
 		return false;
 	program_flush_all(source);
-	for (size_t i = 0; i < n; i++)
-		disk_copy_files(disk_ensure(to, volumes[i].to, NULL),
-				disk_find(source, volumes[i].from));
+	for (size_t i = 0; i < n; i++) {
+		json_t *original = disk_find(source, volumes[i].from);
+
+		disk_copy_files(disk_ensure(to, volumes[i].to, NULL), original);
+		sim_set(original, "marks_copied", disk_count_marks(original));
+	}
 	return true;
 }
 
@@ -211,7 +219,8 @@ struct copier *directories_begin(struct runtimed *rt, const struct wire_operatio
 	return NULL; /* there is nothing to wait for */
 }
 
-/* A copy differs if it has a write from after the standby's last pass. */
+/* A copy differs if it has a write from after the standby's last pass.  A mark may follow that
+ * within the same millisecond. */
 void comparison_begin(struct comparison *comparison, struct runtimed *rt,
 		      const struct wire_operation *takeover, const char *node,
 		      const struct copier_ops *ops, void *ctx)
@@ -224,8 +233,9 @@ void comparison_begin(struct comparison *comparison, struct runtimed *rt,
 			disk_find(node_of(rt), jaco_former_find(rt->view, takeover, i, &arena));
 		double until_s = json_real_value(json_object_get(old, "until"));
 
-		n += (sim_now_s() - until_s) * 1000 <=
-		     (double)(jaco_time_wall_ms() - (int64_t)takeover->copied) - 1.5;
+		n += disk_count_marks(old) > sim_number(old, "marks_copied") ||
+		     (sim_now_s() - until_s) * 1000 <=
+			     (double)(jaco_time_wall_ms() - (int64_t)takeover->copied) - 1.5;
 	}
 	ops->on_line(ctx, jaco_arena_printf(&arena, "compared 0 %u 0", n));
 }
