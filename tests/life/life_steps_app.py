@@ -137,11 +137,16 @@ def rollback(act):
     company = act.company
     before = act.expect("answers of the shop", company.serving)
     is_done = act.attempt("jaco rollback shop" + WAIT, may_fail=company.was_rolled_back_in_trouble)
+    while is_done and "LEVEL has the value" in act.output:  # each change of set_variable is undone first
+        is_done = act.attempt("jaco rollback shop" + WAIT, may_fail=company.was_rolled_back_in_trouble)
     assert is_done or act.is_disturbed or "no_previous_revision" in act.output, act.output
     company.was_rolled_back_in_trouble |= act.is_disturbed  # no rollback returns to a release that had an alarm
-    if is_done and "nothing to roll back" not in act.output:  # as after a change of variables alone
+    if is_done and "nothing to roll back" not in act.output:
         act.expect("a change from %s" % before, lambda: not company.serving() & before)
         expect_own_site(act)
+    elif is_done:  # the history may end at a revision with a value
+        for target in "shop", "shop/front":
+            act.attempt("jaco env unset %s LEVEL%s" % (target, WAIT))
 
 
 @step(applies=is_running)
@@ -156,12 +161,20 @@ def set_secret(act):
 def set_variable(act):
     def expect_level(level):
         act.expect("LEVEL=" + level, lambda: act.company.do("exec shop/front -- sh -c 'echo $LEVEL'").strip() == level)
+
+    def unset():
+        is_done = act.attempt("jaco env unset %s LEVEL%s" % (target, WAIT))
+        if is_done:
+            expect_level("none")
+        return is_done
     value = "level%d" % next(act.company.release_numbers)
     target = "shop/front" if act.is_other_form() else "shop"
     if act.attempt("jaco env set %s LEVEL=%s%s" % (target, value, WAIT)):
         expect_level(value)
-        if act.attempt("jaco env unset %s LEVEL%s" % (target, WAIT)):
-            expect_level("none")
+        record = act.expect("the revision", lambda: act.company.get("get deployment shop"))
+        if unset() and record and act.attempt("jaco env set %s LEVEL --from %d%s" % (target, record["revision"], WAIT)):
+            expect_level(value)
+            unset()
 
 
 @step(applies=is_running, has_choice=True)
