@@ -3,11 +3,17 @@ project('jaco', 'c',
     version: '0.3.0',
     license: 'Apache-2.0',
     meson_version: '>= 1.0.0',
-    default_options: ['prefix=/usr', 'c_std=gnu17', 'warning_level=2', 'werror=true', 'buildtype=debugoptimized',
-                      'b_ndebug=false'])
+    default_options: ['prefix=/usr', 'warning_level=2', 'werror=true', 'buildtype=debugoptimized', 'b_ndebug=false'])
 
 cc = meson.get_compiler('c')
 inc_root = include_directories('.')
+
+if not cc.version().version_compare(cc.get_id() == 'clang' ? '>= 19' : '>= 16')
+    error('JACO needs GCC 16 or Clang 19, and this is @0@ @1@. Install clang-19, and set CC=clang-19'.format(
+        cc.get_id(), cc.version()))
+endif
+# Debian 12's meson does not know this value of c_std.
+add_project_arguments('-std=gnu23', language: 'c')
 
 add_project_arguments(
     cc.get_supported_arguments('-Wshadow', '-Wswitch-enum', '-Wstrict-prototypes',
@@ -61,7 +67,7 @@ endif
 # option: fuzz - libFuzzer targets, clang only
 fuzz = get_option('fuzz')
 if fuzz and cc.get_id() != 'clang'
-    error('-Dfuzz=true needs clang: CC=clang meson setup ...')
+    error('-Dfuzz=true needs clang: CC=clang-22 meson setup ...')
 endif
 if fuzz
     add_project_arguments('-fsanitize=fuzzer-no-link', language: 'c')

@@ -37,8 +37,13 @@ struct jaco_kv {
 	int64_t number;
 };
 
+static inline const char *jaco_log_or_dash(const char *text)
+{
+	return text ? text : "-";
+}
+
 #define KV_STR(name, value)                                                                        \
-	((struct jaco_kv){.key = JACO_LOG_KEY_##name, .text = (value) ? (value) : "-"})
+	((struct jaco_kv){.key = JACO_LOG_KEY_##name, .text = jaco_log_or_dash(value)})
 #define KV_INT(name, value)                                                                        \
 	((struct jaco_kv){.key = JACO_LOG_KEY_##name, .number = (int64_t)(value)})
 

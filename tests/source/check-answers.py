@@ -23,7 +23,7 @@ verdict = source.Verdict()
 for message, statement, is_right in (("got", REPLY, True), ("nothing", REPLY, False),
                                      ("node_metrics", EVENT, True), ("nothing", EVENT, False)):
     verdict.checked += 1
-    got = subprocess.run([*sys.argv[1:], "-std=gnu17", "-D_GNU_SOURCE", "-fsyntax-only", f"-I{source.ROOT}", "-xc",
+    got = subprocess.run([*sys.argv[1:], "-std=gnu23", "-D_GNU_SOURCE", "-fsyntax-only", f"-I{source.ROOT}", "-xc",
                           "-"],
                          input=TEXT % (message, message, statement), capture_output=True, text=True, check=False)
     if (got.returncode == 0) != is_right:

@@ -39,7 +39,7 @@ def main():
             files.append(os.path.join(directory, name.replace("/", "_") + ".c"))
             with open(files[-1], "w", encoding="utf-8") as file:
                 file.write(f'#include "{name}"\n')
-        got = subprocess.run(sys.argv[1:] + ["-std=gnu17", "-D_GNU_SOURCE", "-w", "-fsyntax-only", f"-I{source.ROOT}",
+        got = subprocess.run(sys.argv[1:] + ["-std=gnu23", "-D_GNU_SOURCE", "-w", "-fsyntax-only", f"-I{source.ROOT}",
                                              *files], capture_output=True, text=True, check=False)
         if got.returncode:
             verdict.wrong("headers", got.stderr)

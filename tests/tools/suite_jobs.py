@@ -95,7 +95,7 @@ def list_build_jobs(build: str, sanitized: str) -> list[Job]:
     # Sanitizers end a program at its first error.  No fault points, as in a release.  Optimizing the instrumented code
     # would take far longer than all runs of it.  The precompiled header would hide missing includes.  A report
     # needs only line numbers, and gold links faster.
-    tools = 'CC="ccache clang" CFLAGS=-gline-tables-only LDFLAGS=-fuse-ld=gold'
+    tools = 'CC="ccache clang-22" CFLAGS=-gline-tables-only LDFLAGS=-fuse-ld=gold'
     options = "-Dfuzz=true -Dfaults=false -Doptimization=0 -Ddebug=false -Db_pch=false"
     fuzz = ["sh", "-c", SET_UP_AND_BUILD % (tools + ' meson setup "$0" ' + options), sanitized]
     return [Job("build", Kind.PREPARE, release),

@@ -7,7 +7,7 @@
 
 #include "libjaco/base/str.h"
 
-static const char v2_signature[12] = "\r\n\r\n\0\r\nQUIT\n";
+[[gnu::nonstring]] static const char v2_signature[12] = "\r\n\r\n\0\r\nQUIT\n";
 
 enum { V2_LOCAL = 0x20, V2_PROXY = 0x21, V2_TCP4 = 0x11, V2_TCP6 = 0x21 };
 

@@ -18,7 +18,7 @@
 #define SLOT_BYTES   4096
 #define RECORD_BYTES 40
 
-static const char magic[8] = "JACOHARD";
+[[gnu::nonstring]] static const char magic[8] = "JACOHARD";
 
 static bool read_slot(int fd, size_t slot, struct hard *hard)
 {

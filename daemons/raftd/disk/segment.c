@@ -9,7 +9,7 @@
 #include "libjaco/base/assert.h"
 #include "libjaco/base/le.h"
 
-static const char magic[8] = "JACOLOG1";
+[[gnu::nonstring]] static const char magic[8] = "JACOLOG1";
 
 void segment_header_pack(const struct segment_header *header,
 			 uint8_t out[static SEGMENT_HEADER_BYTES])

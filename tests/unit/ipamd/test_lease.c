@@ -121,7 +121,7 @@ JT_CASE(exhaustion_counts_leased_and_quarantined_and_says_the_wait)
 	struct lease_want w = want("shop-web-13", 1, "10.244.3.0/28");
 	struct jaco_err err = JACO_ERR_INIT;
 	struct told told = {0};
-	char replica[32], address[JACO_IPV4_TEXT_BYTES];
+	char replica[32], address[32];
 	uint32_t addr = 0;
 
 	for (int i = 0; i < 13; i++) {
