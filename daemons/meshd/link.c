@@ -194,7 +194,7 @@ bool link_monitor_drain(int fd, const char *name)
 {
 	unsigned index = if_nametoindex(name);
 	bool is_concerned = index == 0;
-	_Alignas(8) char buf[DUMP_BYTES];
+	alignas(8) char buf[DUMP_BYTES];
 
 	for (;;) {
 		ssize_t n = recv(fd, buf, sizeof(buf), 0);

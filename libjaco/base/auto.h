@@ -24,7 +24,7 @@
 #define JACO_PICK(a, op, b, n)  JACO_PICK_(a, op, b, n)
 #define JACO_PICK_(a, op, b, n)                                                                   \
 	__extension__({                                                                           \
-		__typeof__(1 ? (a) : (b)) jaco_a##n = (a);                                        \
-		__typeof__(1 ? (a) : (b)) jaco_b##n = (b);                                        \
+		typeof(1 ? (a) : (b)) jaco_a##n = (a);                                        \
+		typeof(1 ? (a) : (b)) jaco_b##n = (b);                                        \
 		jaco_a##n op jaco_b##n ? jaco_a##n : jaco_b##n;                                   \
 	})

@@ -69,7 +69,7 @@ void jaco_sort_by_text(void *items, size_t n, size_t bytes, size_t offset);
 
 /* The same for the text pointer @member of the structs in @items. */
 #define JACO_SORT(items, n, member)                                                                \
-	jaco_sort_by_text(items, n, sizeof(*(items)), offsetof(__typeof__(*(items)), member))
+	jaco_sort_by_text(items, n, sizeof(*(items)), offsetof(typeof(*(items)), member))
 
 /* In these macros, @member leads from one of the @n @items to its text: `.name`, `->name`, or
  * nothing.  The arguments are evaluated repeatedly. */

@@ -3,6 +3,7 @@
  * time.c - clocks, durations and RFC 3339. */
 #include "libjaco/base/time.h"
 
+#include <stdckdint.h>
 #include <stdio.h>
 #include <string.h>
 #include <time.h>
@@ -40,7 +41,7 @@ int64_t jaco_time_skew_ms(uint64_t theirs_ms)
 	int64_t skew;
 
 	if (theirs_ms > INT64_MAX ||
-	    __builtin_sub_overflow((int64_t)theirs_ms, jaco_time_wall_ms(), &skew))
+	    ckd_sub(&skew, (int64_t)theirs_ms, jaco_time_wall_ms()))
 		return INT64_MAX;
 	return skew;
 }

@@ -23,7 +23,7 @@
 
 #define LISTED_MAX 1000 /* of each list in obs_volumes; a full one may lack a volume */
 
-_Static_assert(JACO_NODES_MAX <= 64, "a set of members is a mask");
+static_assert(JACO_NODES_MAX <= 64, "a set of members is a mask");
 
 /* --- what the nodes report --- */
 

@@ -50,7 +50,7 @@
 		.fields = wire_##m##_fields,                                                       \
 		.n_fields = wire_##m##_n_,                                                         \
 	};                                                                                         \
-	_Static_assert(wire_##m##_n_ <= 64, "has-bits are one word");
+	static_assert(wire_##m##_n_ <= 64, "has-bits are one word");
 #define METHOD(d, m, name, in, out, r, f)
 #define KEYSPACE(n, p, d, r, w, doc)
 #define OBSSPACE(t, d, w, doc)

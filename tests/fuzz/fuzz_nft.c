@@ -40,7 +40,7 @@ static void walk(const struct ruleset *ruleset)
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	jaco_auto(ruleset) struct ruleset ruleset = RULESET_INIT;
-	static _Alignas(8) char room[1 << 16];
+	static alignas(8) char room[1 << 16];
 	const struct nlmsghdr *msg = (const struct nlmsghdr *)room;
 	struct watch_news news = {0};
 	struct trace_path path = {.end = TRACE_LOST};

@@ -61,7 +61,7 @@ static uint32_t handles[FDS_MAX]; /* of a descriptor; 0: not recorded */
 static bool is_sync[FDS_MAX];	  /* opened with O_DSYNC */
 static uint32_t last_handle;
 
-#define REAL(name) ((__typeof__(&name))dlsym(RTLD_NEXT, #name))
+#define REAL(name) ((typeof(&name))dlsym(RTLD_NEXT, #name))
 
 __attribute__((constructor)) static void begin(void)
 {

@@ -34,7 +34,7 @@
 /* A failed allocation inside libnftnl is treated like one of ours. */
 #define MUST(ptr)                                                                                  \
 	({                                                                                         \
-		__typeof__(ptr) must_ = (ptr);                                                     \
+		typeof(ptr) must_ = (ptr);                                                     \
 		JACO_ASSERT(must_);                                                                \
 		must_;                                                                             \
 	})

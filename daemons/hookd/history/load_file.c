@@ -26,8 +26,8 @@ static const struct load_ring {
 	uint64_t period_s, first_page, n_rows;
 } rings[] = {{60, 4, 1500}, {600, 1504, 1056}};
 
-_Static_assert(BLOCK_SERIES * sizeof(struct load_point) == PAGE_BYTES, "a row is a page");
-_Static_assert(BLOCK_SERIES * sizeof(struct load_name) / PAGE_BYTES < 4, "the names fit");
+static_assert(BLOCK_SERIES * sizeof(struct load_point) == PAGE_BYTES, "a row is a page");
+static_assert(BLOCK_SERIES * sizeof(struct load_name) / PAGE_BYTES < 4, "the names fit");
 
 static off_t load_file_page(size_t position, uint64_t page)
 {

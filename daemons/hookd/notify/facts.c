@@ -35,7 +35,7 @@ static struct decide_kin facts_convert_kin(struct jaco_kinship kinship)
 	struct decide_kin kin = {
 		.depth = kinship.depth, .is_grave = kinship.is_grave, .is_apart = kinship.is_apart};
 
-	_Static_assert(DECIDE_GROUPS == JACO_KINSHIP_GROUPS, "the same groups");
+	static_assert(DECIDE_GROUPS == JACO_KINSHIP_GROUPS, "the same groups");
 	memcpy(kin.groups, kinship.groups, sizeof(kin.groups));
 	return kin;
 }

@@ -108,7 +108,7 @@ static void dispatch_want_host_certificate(struct worker *w, const struct dispat
 
 const struct admit_verdict *dispatch_admit(struct worker *w, const struct dispatch_request *req)
 {
-	static _Thread_local struct admit_verdict verdict;
+	static thread_local struct admit_verdict verdict;
 	struct rate_ctx rate_ctx = {w, req};
 	struct admit_request admit_req = {
 		.table = w->table,

@@ -387,7 +387,7 @@ ssize_t tls_read(struct tls_conn *conn, char *out, size_t n)
 
 ssize_t tls_write(struct tls_conn *conn, const struct iovec *iov, int n)
 {
-	static _Thread_local char gather[GATHER_BYTES];
+	static thread_local char gather[GATHER_BYTES];
 	const char *from = iov[0].iov_base;
 	size_t bytes = iov[0].iov_len;
 	int rc;

@@ -19,7 +19,7 @@
 #define POLL_MS       15000
 #define FAILING_MS    300000
 
-_Static_assert(METHOD_MAX + 1 + SEGMENTS * (1 + WORD_MAX) + 3 <= PATHS_NAME_BYTES, "a name fits");
+static_assert(METHOD_MAX + 1 + SEGMENTS * (1 + WORD_MAX) + 3 <= PATHS_NAME_BYTES, "a name fits");
 
 static bool paths_is_word(const char *text, size_t n)
 {

@@ -34,7 +34,7 @@ static_assert(DATAGRAM_BYTES <= HTTP1_HEAD_MAX, "a worker's scratch holds any da
  * responses: IP_PKTINFO in ip(7), IPV6_PKTINFO in ipv6(7).  Routing alone might pick another. */
 struct pktinfo {
 	size_t n; /* 0: unknown, so routing picks the source */
-	_Alignas(struct cmsghdr) char bytes[CMSG_SPACE(sizeof(struct in6_pktinfo))];
+	alignas(struct cmsghdr) char bytes[CMSG_SPACE(sizeof(struct in6_pktinfo))];
 };
 
 /* One socket of the listener. */

@@ -96,7 +96,7 @@ static void section_print_start(struct jaco_section *section)
 /* A program writes its key before its first SET, and so before any text of a user. */
 static void section_follow_key(struct jaco_section *section, const char *line)
 {
-	__typeof__(section->postgres) *pg = &section->postgres;
+	typeof(section->postgres) *pg = &section->postgres;
 	const char *key = section_after(line, "\\restrict ");
 
 	if (key && pg->may_set_key) {
@@ -116,7 +116,7 @@ static void section_follow_key(struct jaco_section *section, const char *line)
 /* Returns where the line goes, or NULL. */
 static struct jaco_buf *section_route_postgres(struct jaco_section *section, const char *line)
 {
-	__typeof__(section->postgres) *pg = &section->postgres;
+	typeof(section->postgres) *pg = &section->postgres;
 	const char *rest;
 
 	pg->is_past_preamble |= !jaco_str_starts(line, PG_OWN);
@@ -159,7 +159,7 @@ static void section_set_delimiter(struct jaco_section *section, const char *text
 /* Stored code is written as it was typed, after the settings under which it was. */
 static void section_follow_modes(struct jaco_section *section, const char *line)
 {
-	__typeof__(section->mysql) *my = &section->mysql;
+	typeof(section->mysql) *my = &section->mysql;
 
 	if (jaco_str_starts(line, "/*!50003 SET sql_mode ")) {
 		my->has_no_escapes = strstr(line, "NO_BACKSLASH_ESCAPES") != NULL;
@@ -184,7 +184,7 @@ static bool section_has_scanned(const struct jaco_section *section, const char *
 
 static void section_scan_enclosed(struct jaco_section *section, char c)
 {
-	__typeof__(section->mysql) *my = &section->mysql;
+	typeof(section->mysql) *my = &section->mysql;
 	bool is_string = my->closer == '\'' || (my->closer == '"' && !my->has_ansi_quotes);
 
 	if (my->is_escaped) {
@@ -206,7 +206,7 @@ static bool section_has_opened_comment(const struct jaco_section *section, char 
 
 static void section_scan_code(struct jaco_section *section, char c)
 {
-	__typeof__(section->mysql) *my = &section->mysql;
+	typeof(section->mysql) *my = &section->mysql;
 	bool has_dashes = section_has_scanned(section, "--");
 
 	if (section_has_opened_comment(section, c)) {
@@ -231,7 +231,7 @@ static void section_scan_code(struct jaco_section *section, char c)
 
 static void section_scan(struct jaco_section *section, const char *data, size_t n)
 {
-	__typeof__(section->mysql) *my = &section->mysql;
+	typeof(section->mysql) *my = &section->mysql;
 
 	for (size_t i = 0; i < n; i++) {
 		/* It may be the second byte of a character. */
@@ -250,7 +250,7 @@ static void section_scan(struct jaco_section *section, const char *data, size_t 
  * session, but those for version 5.6.6 change the whole server. */
 static struct jaco_buf *section_route_mysql(struct jaco_section *section, const char *line)
 {
-	__typeof__(section->mysql) *my = &section->mysql;
+	typeof(section->mysql) *my = &section->mysql;
 	const char *created = section_after(line, MY_CREATE), *rest;
 	const char *used = jaco_str_starts(line, "USE `") ? line + strlen("USE ") : NULL;
 	bool is_between = !my->closer && !my->is_pending, is_left_out = false;

@@ -41,7 +41,7 @@ struct sim_node {
 /* --- main.c --- */
 
 extern const char *sim_directory;
-_Noreturn void sim_die(const char *format, ...) JACO_PRINTF(1, 2);
+[[noreturn]] void sim_die(const char *format, ...) JACO_PRINTF(1, 2);
 /* Report to the judge what @container has done, or with NULL the ingress. */
 void sim_record(const char *what, const json_t *container, json_t *take_details);
 void sim_begin_daemon(struct jaco_daemon *daemon, const char *root, const char *hostname);

@@ -36,7 +36,7 @@ extern struct scene scene;
 /* Take what @ptr points to out of @array, if it is not NULL; the last one comes into its place. */
 #define SCENE_DROP(array, n, ptr)                                                                  \
 	do {                                                                                       \
-		__typeof__(&(array)[0]) gone_ = (ptr);                                             \
+		typeof(&(array)[0]) gone_ = (ptr);                                             \
 		if (gone_)                                                                         \
 			*gone_ = (array)[--(n)];                                                   \
 	} while (0)

@@ -8,7 +8,7 @@
 
 #include "daemons/schedd/world/world.h"
 
-_Noreturn void words_die(const char *what, const char *text);
+[[noreturn]] void words_die(const char *what, const char *text);
 uint64_t words_number(const char *text);
 int64_t words_duration(const char *text); /* "10s" in ms */
 

@@ -89,7 +89,7 @@ JT_CASE(oversized_entry_is_sent_as_a_sealed_memfd)
 	char *text = calloc(1, LONG_BYTES + 1), *got = calloc(1, LONG_BYTES + 64);
 	struct sockaddr_un un;
 	int journal = listen_at(&un), fd = jaco_journal_open(), file = -1;
-	_Alignas(struct cmsghdr) char control[CMSG_SPACE(sizeof(int))];
+	alignas(struct cmsghdr) char control[CMSG_SPACE(sizeof(int))];
 	struct msghdr msg = {.msg_control = control, .msg_controllen = sizeof(control)};
 
 	memset(text, 'x', LONG_BYTES);
