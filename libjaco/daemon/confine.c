@@ -43,12 +43,13 @@ static const int never[] = {
 	SCMP_SYS(open_by_handle_at),
 	SCMP_SYS(sethostname),
 	SCMP_SYS(setdomainname),
-};
-
-static const int never_plain[] = {
-	SCMP_SYS(execve), SCMP_SYS(execveat), SCMP_SYS(mount), SCMP_SYS(umount2), SCMP_SYS(unshare),
+	SCMP_SYS(mount),
+	SCMP_SYS(umount2),
+	SCMP_SYS(unshare),
 	SCMP_SYS(setns),
 };
+
+static const int never_plain[] = {SCMP_SYS(execve), SCMP_SYS(execveat)};
 
 static int refuse(scmp_filter_ctx ctx, const int *calls, size_t n)
 {
