@@ -82,6 +82,14 @@ def test_hash_of_an_older_version_is_no_change_of_the_schema(gen):
     assert "warning" not in gen.run("rollback", "gen", "--wait")
 
 
+def test_failed_look_does_not_mix_the_migrations_of_two_releases(gen):
+    gen.apply(with_built_image(1), ROUTE)
+    gen.apply(with_built_image(2, NEW_CONSTRAINT=1), ROUTE)
+    gen.cluster.ask("lock")
+    said = gen.apply(with_built_image(3, "crash", NEW_TABLE=1), ROUTE, status=1)
+    assert "since it only adds to the schema (table t1) of db" in said, said
+
+
 def test_paused_release_says_first_that_the_site_is_down(gen):
     gen.apply(with_database(1), ROUTE + "services: [{name: web, rollout: {order: stop-first}}]\n")
     said = gen.apply(with_database(2, "crash", NEW_TABLE=1),

@@ -46,6 +46,7 @@ struct change {
 	bool is_database;
 	struct engine_call *call;
 	struct listing next, last, before; /* @before: what @schema compares with */
+	uint64_t listed;                   /* the revision of @last; later looks may have failed */
 };
 
 static struct change *change_find(const struct slot *slot)
@@ -331,13 +332,14 @@ static void change_take_listing(struct change *change)
 {
 	bool is_first = !change->last.lines;
 
-	if (change->begun.revision != change->look.revision || !change->before.lines) {
+	if (change->begun.revision != change->listed || !change->before.lines) {
 		listing_fini(&change->before);
 		change->before = change->last;
 	} else {
 		listing_fini(&change->last);
 	}
 	change->last = change->next;
+	change->listed = change->begun.revision;
 	change->next = (struct listing){.n = 0};
 	change->schema.text[0] = '\0';
 	if (!is_first && listing_hash(&change->before) != listing_hash(&change->last))

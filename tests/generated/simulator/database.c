@@ -16,6 +16,7 @@ static json_t *accounts; /* by deployment/service: the variables of its first st
 /* All databases have one schema.  Each start of a program with NEW_TABLE adds a table to it, and
  * with NEW_CONSTRAINT a constraint to its first table. */
 static unsigned n_tables, n_constraints;
+static bool is_locked; /* the next look at the schema fails */
 
 static const char *database_label(const json_t *container, const char *name)
 {
@@ -46,6 +47,11 @@ int database_set_password(const char *name, const char *variable, const char *pa
 {
 	return json_object_set_new(json_object_get(accounts, name), variable,
 				   json_string(password)) < 0;
+}
+
+void database_lock(void)
+{
+	is_locked = true;
 }
 
 static void database_print(struct request *request, const char *line)
@@ -119,6 +125,11 @@ static void database_on_exec(struct request *request)
 	bool is_login = json_object_get(env, "JACO_USER");
 
 	if (!is_login && !json_object_get(env, "JACO_CLIENTS")) {
+		if (is_locked) {
+			is_locked = false;
+			request_fail(request, JACO_CONTAINER_EXITED, "exited with status 1");
+			return;
+		}
 		database_list_schema(request);
 	} else if (!program_is_ready(container)) {
 		request_fail(request, JACO_CONTAINER_EXITED, "exited with status 1");

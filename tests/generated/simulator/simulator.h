@@ -167,6 +167,7 @@ void disk_copy_files(json_t *copy, const json_t *original);
 /* --- database.c --- */
 
 void database_note_start(const json_t *container);
+void database_lock(void);
 /* Change the password that @variable has given to the database @name, which is deployment/service.
  * Returns 1 if that has never started. */
 int database_set_password(const char *name, const char *variable, const char *password);
