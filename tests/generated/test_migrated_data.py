@@ -1,7 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
 """A bad release goes back unless the nodes find that it has migrated data, in the simulator."""
+import base64
 import pathlib
 
+import msgpack
 import pytest
 
 from generated_deployment import after, server, task
@@ -80,6 +82,21 @@ def test_hash_of_an_older_version_is_no_change_of_the_schema(gen):
     gen.cluster.ask("store", "/counter/gen/db", {"next": 1, "schema": 7, "schema_since": 1})
     gen.settle()
     assert "warning" not in gen.run("rollback", "gen", "--wait")
+
+
+def test_hash_that_an_older_leader_has_stored_can_be_compared(gen):
+    """That leader drops the format.  The program migrates when it starts, so no job raises a suspicion."""
+    def release(number, role, **environment):
+        return {"db": with_database(1)["db"], "web": given(server(number, role), **environment)}
+    gen.apply(release(1, "server"), ROUTE)
+    gen.apply(release(2, "server"), ROUTE)
+    entry = gen.get("rpc", "kv.get", '{"key": "/counter/gen/db"}')["entry"]
+    counter = msgpack.unpackb(base64.b64decode(entry["value"]["base64"]))
+    del counter["format"]
+    gen.cluster.ask("store", "/counter/gen/db", counter)
+    gen.settle()
+    said = gen.apply(release(3, "crash", NEW_CONSTRAINT=1), ROUTE, status=1)
+    assert "the schema (table t0) of db has changed" in said and gen.rollouts()["web"] == "paused", said
 
 
 def test_failed_look_does_not_mix_the_migrations_of_two_releases(gen):

@@ -381,8 +381,12 @@ static void migration_add_schema(const struct plan_pass *pass, const struct worl
 	const struct world_observed *seen = migration_find_server(pass->world, service);
 	uint64_t revision = service->revision;
 
-	if (!seen || !seen->look.schema || seen->look.schema == migration->schema)
+	if (!seen || !seen->look.schema)
 		return;
+	if (seen->look.schema == migration->schema) {
+		migration->format = seen->look.format; /* an older leader stores none */
+		return;
+	}
 	revision -= migration_is_before_release(pass);
 	if (!migration->schema || migration->format != seen->look.format)
 		migration->schema_since = revision;
