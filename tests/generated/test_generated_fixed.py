@@ -536,6 +536,17 @@ def test_advised_moves_of_data_on_three_nodes_come_to_an_end(life):
     assert not life.has_moved_data
 
 
+@pytest.mark.parametrize("third", [{"reads": ("absolute",)}, {"writes": ("bound",)}, {"own": "named"}],
+                         ids=["path", "bound", "volume"])
+def test_advised_moves_gather_the_data_of_several_services_on_one_node(life, third):
+    life.put_files()
+    readers = [Service(name, writes=(piece,), reads=("relative",)) for name, piece in (("cron", "v2"), ("admin", "v1"))]
+    mail = Service("mail", **third)
+    apply(life, readers[0], mail, readers[1])
+    assert len({node for name in ("cron", "mail", "admin") for node in life.ledger.nodes_of(name)}) == 3
+    apply(life, readers[0], replace(mail, writes=(*mail.writes, "relative")), readers[1])
+
+
 def test_rollback_that_drops_the_anonymous_volume_of_a_one_shot_ends_its_alarm(life):
     task, db = Service("init", role="task", reads=("v1",)), replace(DB, depends=(("init", "completed"),))
     apply_protected(life, task, db)

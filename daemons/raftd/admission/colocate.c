@@ -218,21 +218,6 @@ const char *colocate_describe_tie(const struct jaco_copies *copies,
 				 colocate_name_place(copies->deployment, site->tie.place));
 }
 
-/* The node of @other, unless only another one has the devices and paths of @service. */
-static const char *colocate_choose_target(const struct jaco_copies *copies,
-					  const struct wire_service *service,
-					  struct jaco_sites_tie other)
-{
-	const char *host = colocate_find_node(copies, NULL, other.nodes);
-
-	if (!host || !jaco_needs_find_unmet(copies, service, host))
-		return host;
-	for (size_t i = 0; i < copies->n_members; i++)
-		if (!jaco_needs_find_unmet(copies, service, copies->members[i].node->host))
-			return copies->members[i].node->host;
-	return host;
-}
-
 /* The name of the piece of @data if it can move to @host and leave nothing behind; else NULL. */
 static const char *colocate_plan_move(const struct apply *apply, struct jaco_sites_tie data,
 				      const char *host)
@@ -253,38 +238,116 @@ static const char *colocate_plan_move(const struct apply *apply, struct jaco_sit
 	return move.part;
 }
 
-/* Can all written data of @service reach @host?  Otherwise the next hint would move it back. */
-static bool colocate_can_gather(const struct apply *apply, const char *service, const char *host)
+static bool colocate_can_reach(const struct apply *apply, struct jaco_sites_tie data,
+			       const char *host)
 {
-	const struct jaco_copies *copies = &apply->copies;
-
-	for (const struct wire_copy *copy = copies->v; copy < copies->v + copies->n; copy++) {
-		const struct wire_piece *piece = jaco_records_piece(apply->after, copy->place);
-		struct jaco_sites_tie data = {copy->place,
-					      jaco_copies_locate(copies, service, copy->place)};
-		bool is_needed = piece ? jaco_records_is_user(piece, service) && !piece->disposable
-				       : jaco_copies_is_anonymous(copies, copy) &&
-						 wire_strs_has(&copy->users, service);
-
-		if (is_needed && copy->written && data.nodes &&
-		    !jaco_sites_has(copies, data.nodes, host) &&
-		    !colocate_plan_move(apply, data, host))
-			return false;
-	}
-	return true;
+	return jaco_sites_has(&apply->copies, data.nodes, host) ||
+	       colocate_plan_move(apply, data, host);
 }
 
-/* The command that brings @data closer to @other; or NULL. */
-static const char *colocate_find_move(const struct apply *apply, const struct wire_service *service,
-				      struct jaco_sites_tie data, struct jaco_sites_tie other)
+/* Does @host lack a device or files that @service needs, and that no move brings? */
+static bool colocate_is_unfit(const struct apply *apply, const struct wire_service *service,
+			      const char *host)
 {
-	const char *host = colocate_choose_target(&apply->copies, service, other);
-	const char *part = colocate_plan_move(apply, data, host);
+	const struct jaco_copies *copies = &apply->copies;
+	uint64_t all = (UINT64_C(1) << copies->n_members) - 1;
 
-	if (!part || !colocate_can_gather(apply, service->name, host))
+	for (size_t i = 0; i < service->needs.n; i++) {
+		const struct wire_need *need = &service->needs.v[i];
+		const struct wire_piece *piece =
+			need->kind == JACO_NEED_FILES && need->what
+				? jaco_records_piece(apply->after, need->what)
+				: NULL;
+		uint64_t nodes = all & ~jaco_needs_list_lacking(copies, need);
+
+		if (nodes && !jaco_sites_has(copies, nodes, host) &&
+		    !(piece && (piece->name || piece->writers.n > 0)))
+			return true;
+	}
+	return false;
+}
+
+/* How much written data of @service is on @host; -1: it cannot get all that it needs there. */
+static int colocate_count_data(const struct apply *apply, const struct wire_service *service,
+			       const char *host)
+{
+	const struct jaco_copies *copies = &apply->copies;
+	int n = 0;
+
+	if (colocate_is_unfit(apply, service, host))
+		return -1;
+	for (const struct wire_copy *copy = copies->v; copy < copies->v + copies->n; copy++) {
+		const struct wire_piece *piece = jaco_records_piece(apply->after, copy->place);
+		struct jaco_sites_tie data = {
+			copy->place, jaco_copies_locate(copies, service->name, copy->place)};
+		bool is_needed =
+			piece ? jaco_records_is_user(piece, service->name) && !piece->disposable
+			      : jaco_copies_is_anonymous(copies, copy) &&
+					wire_strs_has(&copy->users, service->name);
+
+		if (!is_needed || !copy->written || !data.nodes)
+			continue;
+		if (!colocate_can_reach(apply, data, host))
+			return -1;
+		n += jaco_sites_has(copies, data.nodes, host);
+	}
+	return n;
+}
+
+/* The same for all services that need one node with the service @own, which is an index. */
+static int colocate_count_group(const struct apply *apply, const struct jaco_site *sites,
+				size_t own, const char *host)
+{
+	int total = 0;
+
+	for (size_t i = 0; i < apply->after->services.n; i++) {
+		const struct wire_service *service = &apply->after->services.v[i];
+		bool is_tied = sites[own].group && jaco_str_eq(sites[i].group, sites[own].group) &&
+			       !service->job && !service->disposable &&
+			       jaco_records_fits_one_node(service);
+		int n = i == own || is_tied ? colocate_count_data(apply, service, host) : 0;
+
+		if (n < 0)
+			return -1;
+		total += n;
+	}
+	return total;
+}
+
+/* The command that ends or narrows the conflict of the service @own; or NULL.  Its target suits the
+ * whole group and has the most of its data, so the next hint has the same one. */
+static const char *colocate_find_move(const struct apply *apply, const struct jaco_site *sites,
+				      size_t own)
+{
+	const struct jaco_copies *copies = &apply->copies;
+	const struct jaco_site *site = &sites[own];
+	const uint64_t preferred[] = {site->tie.nodes, site->conflict.nodes,
+				      ~(site->tie.nodes | site->conflict.nodes)};
+	const char *target = NULL, *part;
+	int most = -1;
+
+	for (size_t k = 0; k < JACO_ARRAY_SIZE(preferred); k++)
+		for (size_t i = 0; i < copies->n_members; i++) {
+			const char *host = copies->members[i].node->host;
+			int n;
+
+			if (!(preferred[k] >> i & 1) ||
+			    !colocate_can_reach(apply, site->tie, host) ||
+			    !colocate_can_reach(apply, site->conflict, host))
+				continue;
+			n = colocate_count_group(apply, sites, own, host);
+			target = n > most ? host : target;
+			most = JACO_MAX(most, n);
+		}
+	if (!target)
 		return NULL;
-	return jaco_arena_printf(apply->arena, "first run: jaco volume move %s/%s %s",
-				 apply->old.name, part, host);
+	part = colocate_plan_move(
+		apply,
+		jaco_sites_has(copies, site->conflict.nodes, target) ? site->tie : site->conflict,
+		target);
+	return part ? jaco_arena_printf(apply->arena, "first run: jaco volume move %s/%s %s",
+					apply->old.name, part, target)
+		    : NULL;
 }
 
 static void colocate_warn(struct apply *apply, const char *name, const char *text)
@@ -297,15 +360,16 @@ static void colocate_warn(struct apply *apply, const char *name, const char *tex
 
 /* A rollback is refused only if a move can help: its files cannot be edited. */
 static int colocate_report(struct apply *apply, const struct wire_service *service,
-			   const struct jaco_site *site, struct jaco_err *err)
+			   const struct jaco_site *sites, struct jaco_err *err)
 {
 	const struct deploy_cause *cause = apply->cause;
+	size_t own = (size_t)(service - apply->after->services.v);
+	const struct jaco_site *site = &sites[own];
 	const char *text = jaco_arena_printf(apply->arena, "%s and %s",
 					     colocate_describe(apply, site->conflict),
 					     colocate_describe(apply, site->tie));
-	const char *hint = colocate_find_move(apply, service, site->conflict, site->tie);
+	const char *hint = colocate_find_move(apply, sites, own);
 
-	hint = hint ? hint : colocate_find_move(apply, service, site->tie, site->conflict);
 	if (guard_warns(apply, GUARD_SPLIT) || is_same_release(apply) || apply->req->no_adopt ||
 	    service->placement == JACO_PLACE_HOSTS || (cause->restored && !hint)) {
 		colocate_warn(apply, service->name, text);
@@ -323,9 +387,10 @@ static int colocate_report(struct apply *apply, const struct wire_service *servi
 
 /* @before: its site in the revision in force, or NULL.  What was wrong then is no reason to act. */
 static int colocate_check(struct apply *apply, const struct wire_service *service,
-			  const struct jaco_site *site, const struct jaco_site *before,
+			  const struct jaco_site *sites, const struct jaco_site *before,
 			  struct jaco_err *err)
 {
+	const struct jaco_site *site = &sites[service - apply->after->services.v];
 	const char *node = colocate_find_node(&apply->copies, service, site->nodes);
 
 	if (service->job || site->nodes == JACO_SITES_ANYWHERE)
@@ -333,7 +398,7 @@ static int colocate_check(struct apply *apply, const struct wire_service *servic
 	if (site->conflict.place)
 		return before && before->conflict.place
 			       ? 0
-			       : colocate_report(apply, service, site, err);
+			       : colocate_report(apply, service, sites, err);
 	if (before && before->nodes == site->nodes)
 		return 0;
 	if (!node)
@@ -363,7 +428,7 @@ int colocate_decide(struct apply *apply, struct jaco_err *err)
 		const struct wire_service *service = &apply->after->services.v[i];
 		const struct wire_service *same = jaco_records_service(old, service->name);
 
-		if (colocate_check(apply, service, &sites[i],
+		if (colocate_check(apply, service, sites,
 				   old && same ? &before[same - old->services.v] : NULL, err) < 0)
 			return jaco_err_pass(err);
 	}
