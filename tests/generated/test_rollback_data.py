@@ -308,3 +308,44 @@ def test_rollback_that_fails_on_converted_data_is_not_followed_by_an_older_one(g
     assert advice == ["jaco rollback gen --to 2 --with-data"]
     follow(gen, advice[0])
     assert before <= read(gen) and gen.releases("web") == [1]
+
+
+@pytest.mark.parametrize("has_backups", [True, False])
+def test_automatic_rollback_onto_converted_data_is_not_followed_by_an_older_one(gen, has_backups):
+    """Beside another writer, the conversion does not count as a migration."""
+    def shared(number, role="server", **keys):
+        web = release(number, role, CONVERTS="/data", **keys)["web"]
+        return {"web": {**web, "volumes": ["files:/data"]}, "other": server(volumes=["files:/data"])}
+    overlay = PROTECT if has_backups else PROTECT[PROTECT.index("routes"):]
+    gen.apply(shared(1, NOTE="older"), overlay)
+    gen.apply(shared(1), overlay)
+    before = read(gen)
+    gen.apply(shared(2, "crash"), overlay, status=1)
+    advice = [one for one in gen.advice("gen", "if revision 3 has converted the data") if "rollback" in one]
+    assert advice == ["jaco rollback gen --to 2 --with-data"] * has_backups
+    if has_backups:
+        assert "gives up the writes since" in gen.run("explain", "gen")
+        follow(gen, advice[0])
+    else:
+        gen.apply(shared(2), overlay)
+    assert before <= read(gen) and gen.releases("web") == [1 if has_backups else 2]
+
+
+@pytest.mark.parametrize("served_s, is_suspect", [(0, True), (900, False)])
+def test_restored_release_that_has_served_for_long_is_not_blamed(gen, served_s, is_suspect):
+    """It crashes on a node that it has not run on before."""
+    def web(number, role="server"):
+        service = server(number, role)
+        service["environment"]["BAD_NODE"] = "n3"
+        return {"web": service}
+    gen.run("node", "cordon", "n3")
+    gen.apply(web(1))
+    gen.apply(web(2))
+    gen.cluster.settle(served_s, None)
+    gen.apply(web(3, "crash"), status=1)
+    gen.run("node", "uncordon", "n3")
+    for node in "n1", "n2":
+        gen.run("node", "cordon", node)
+    gen.cluster.power(gen.nodes("web")[0], False)
+    gen.settle()
+    assert ("jaco rollback gen --to 1" in gen.advice("gen/web", "exited with status 1")) == is_suspect

@@ -65,9 +65,11 @@ static struct release release_find(const struct jaco_view *view,
 /* An automatic rollback may return to a release that was replaced before its fault showed. */
 static struct release release_find_restored(const struct wire_deployment *record)
 {
-	bool is_recent = jaco_time_wall_ms() - (int64_t)record->updated < OFFERED_MS;
+	bool has_served = record->way_back && record->previous_ended &&
+			  record->previous + 1 == record->restores &&
+			  record->way_back->ended > record->previous_ended + 2 * TRIAL_MS;
 
-	return is_recent && record->previous && record->previous < record->restores
+	return !has_served && record->previous && record->previous < record->restores
 		       ? (struct release){record->restores, record->previous}
 		       : (struct release){.number = 0};
 }
@@ -122,6 +124,21 @@ static bool release_is_offered(const struct jaco_remedy *remedy)
 	return false;
 }
 
+/* After an automatic rollback, only newer code or older data can undo a conversion. */
+static void release_add_conversion(struct jaco_remedy *remedy, const struct jaco_view *view,
+				   const struct wire_deployment *record, struct jaco_arena *arena)
+{
+	const char *with_data = jaco_report_ways(view, record, record->restores, arena).with_data;
+
+	jaco_remedy_add(remedy, &(struct jaco_remedy_scope){.arena = arena},
+			jaco_arena_printf(arena,
+					  "; if revision %llu has converted the data, correct that "
+					  "release and deploy it again%s%s",
+					  (unsigned long long)record->undoes,
+					  with_data ? ", or run " : "", with_data ? with_data : ""),
+			NULL);
+}
+
 void chain_add_rollback(struct jaco_remedy *remedy, const struct jaco_view *view,
 			const struct wire_deployment *record, const char *service,
 			struct jaco_arena *arena)
@@ -131,6 +148,12 @@ void chain_add_rollback(struct jaco_remedy *remedy, const struct jaco_view *view
 
 	if (!record || record->stopped || !remedy->text || release_is_offered(remedy))
 		return;
+	if (record->undoes && jaco_time_wall_ms() - (int64_t)record->updated >= OFFERED_MS)
+		return;
+	if (record->undoes && jaco_report_is_stranded(view, record)) {
+		release_add_conversion(remedy, view, record, arena);
+		return;
+	}
 	release = record->undoes ? release_find_restored(record)
 				 : release_find(view, record, service, OFFERED_MS);
 	ways = release.number ? release_describe_rollback(view, record, release, arena) : NULL;

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "libjaco/base/time.h"
+#include "libjaco/daemon/keys.h"
 #include "libjaco/rules/migrated.h"
 #include "libjaco/rules/way_back.h"
 #include "libjaco/status/report/standby.h"
@@ -20,19 +21,38 @@ static const char *report_name_command(const struct wire_deployment *deployment,
 				 (unsigned long long)revision);
 }
 
-/* Has a rollback returned code that once worked to data that was migrated since?  If that fails,
- * older code is no better. */
-static bool report_is_stranded(const struct jaco_view *view,
-			       const struct wire_deployment *deployment)
+/* Has the revision that was rolled back automatically run on data?  schedd has found no migration,
+ * but it cannot tell one from the writes of another service. */
+static bool report_has_run_on_data(const struct jaco_view *view,
+				   const struct wire_deployment *deployment)
 {
-	return deployment->restores && !deployment->undoes &&
-	       jaco_migrated_find(view, deployment, deployment->restores).is_found;
+	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
+
+	for (size_t i = 0; i < deployment->services.n; i++) {
+		const struct wire_service *service = &deployment->services.v[i];
+		const struct wire_rollout *rollout = jaco_keys_find_rollout(
+			view, jaco_arena_printf(&arena, "%s/%s", deployment->name, service->name));
+
+		if (service->stateful && !service->job && rollout &&
+		    rollout->to_revision >= deployment->undoes)
+			return true;
+	}
+	return jaco_migrated_find_extension(view, deployment, deployment->restores) != NULL;
+}
+
+bool jaco_report_is_stranded(const struct jaco_view *view, const struct wire_deployment *deployment)
+{
+	if (!deployment->restores || deployment->retries)
+		return false;
+	return deployment->undoes
+		       ? report_has_run_on_data(view, deployment)
+		       : jaco_migrated_find(view, deployment, deployment->restores).is_found;
 }
 
 uint64_t jaco_report_find_target(const struct jaco_view *view,
 				 const struct wire_deployment *deployment)
 {
-	if (report_is_stranded(view, deployment))
+	if (jaco_report_is_stranded(view, deployment))
 		return deployment->restores;
 	return deployment->previous_failed ? 0 : deployment->previous;
 }
@@ -41,7 +61,7 @@ const char *jaco_report_rollback(const struct jaco_view *view,
 				 const struct wire_deployment *deployment, struct jaco_arena *arena)
 {
 	if (!deployment || !deployment->previous || deployment->previous_failed ||
-	    report_is_stranded(view, deployment) ||
+	    jaco_report_is_stranded(view, deployment) ||
 	    jaco_way_back_read(view, deployment, deployment->previous, arena).is_futile)
 		return NULL;
 	return report_name_command(deployment, deployment->previous, arena);
@@ -86,12 +106,13 @@ struct jaco_report_ways jaco_report_ways(const struct jaco_view *view,
 	const char *command = report_name_command(deployment, revision, arena);
 	struct jaco_report_ways ways = {.plain = NULL};
 
-	if (!rollback.is_futile && !report_is_stranded(view, deployment))
+	if (!rollback.is_futile && !jaco_report_is_stranded(view, deployment))
 		ways.plain = jaco_arena_printf(
 			arena, "`%s`%s", command,
 			report_describe_plain(view, deployment, revision, &rollback, arena));
 	if (rollback.since_ms &&
-	    (rollback.kept_database || jaco_migrated_find(view, deployment, revision).is_found))
+	    (rollback.kept_database || jaco_report_is_stranded(view, deployment) ||
+	     jaco_migrated_find(view, deployment, revision).is_found))
 		ways.with_data = jaco_arena_printf(
 			arena, "`jaco rollback %s --to %llu --with-data`, which %s",
 			deployment->name, (unsigned long long)revision,

@@ -41,3 +41,8 @@ const char *jaco_report_rollout(const struct jaco_view *view,
  * its own target, and only the way with the data is left. */
 uint64_t jaco_report_find_target(const struct jaco_view *view,
 				 const struct wire_deployment *deployment);
+
+/* Has a rollback returned code that once worked to data that may have been migrated since?  If that
+ * fails, older code is no better. */
+bool jaco_report_is_stranded(const struct jaco_view *view,
+			     const struct wire_deployment *deployment);
