@@ -380,6 +380,9 @@ void rollout_leaving(struct plan_pass *pass);
 /* withhold.c: takes the requests from failing replicas that no rollout will replace. */
 void withhold_pass(struct plan_pass *pass);
 
+/* Is the new container of @replica withheld, while the old one serves in its place? */
+bool withhold_spares_old(const struct world_replica *replica);
+
 /* restart.c: restart limits. */
 void restart_pass(struct plan *plan, const struct world *world);
 

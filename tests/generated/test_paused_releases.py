@@ -134,6 +134,41 @@ def test_doubt_about_an_outside_database_pauses_and_stops_nothing(gen, overlay):
     assert gen.releases("web") == [1]
 
 
+@pytest.mark.parametrize("words", [["apply"], ["env", "set", "gen/db", "TZ=UTC"]], ids=" ".join)
+@pytest.mark.parametrize("has_recovered", [False, True])
+def test_release_that_paused_in_doubt_is_judged_again_when_it_continues(gen, words, has_recovered):
+    release(gen, ROUTE, 1, visitors=True, ERRS_MS=100000 if has_recovered else FOR_EVER, OUTSIDE_DB=1)
+    gen.cluster.ask("wait", 120)
+    gen.run(*words, "--wait", status=int(not has_recovered))
+    gen.cluster.ask("wait", 120)
+    assert sorted(gen.releases("web")) == ([2] if has_recovered else [1, 2]) and len(gen.events("start", "web")) == 2
+    assert not gen.condition("requests_failing")
+
+
+@pytest.mark.parametrize("environment, status, remains", [({}, 0, 3), ({"MODE": "errors"}, 1, 1)])
+def test_release_after_a_pause_in_doubt_is_judged(gen, environment, status, remains):
+    release(gen, ROUTE, 1, visitors=True, ERRS_MS=FOR_EVER, OUTSIDE_DB=1)
+    gen.apply(shop(3, **environment), ROUTE, status=status)
+    assert gen.releases("web") == [remains]
+
+
+def test_restart_keeps_the_old_release_if_the_new_one_paused_in_doubt(gen):
+    release(gen, ROUTE, 1, visitors=True, ERRS_MS=FOR_EVER, OUTSIDE_DB=1)
+    gen.run("restart", "gen/web", "--wait")
+    gen.cluster.ask("wait", 120)
+    assert gen.releases("web") == [1] and len(gen.events("start", "web")) == 3
+
+
+def test_one_exit_of_the_old_release_does_not_end_a_pause_in_doubt(gen):
+    gen.apply(shop(1, EXIT_AFTER_MS=900000), ROUTE)
+    gen.cluster.ask("visitors", True)
+    gen.cluster.ask("wait", 20)
+    gen.apply(shop(2, ERRS_MS=FOR_EVER, OUTSIDE_DB=1), ROUTE, status=1)
+    assert not gen.events("exit", "web")
+    gen.cluster.ask("wait", 900)
+    assert gen.events("exit", "web") and sorted(gen.releases("web")) == [1, 2]
+
+
 def test_release_that_has_served_is_judged_whatever_it_does(gen):
     said, seconds = release(gen, ROUTE, 1, visitors=True, MODE="errors", TRANSACTION_MS=FOR_EVER)
     assert "revision 2 was rolled back" in said and seconds < 30, said

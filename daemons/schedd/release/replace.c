@@ -408,6 +408,11 @@ static void advance_starting(struct plan_pass *pass, size_t i)
 		replace_call_off(pass, i, "another one failed");
 		return;
 	}
+	if (withhold_spares_old(replica) && pass_is_stopped(pass) &&
+	    replica->nonce != pass->service->nonce) {
+		return_to_old(pass, i, "a restart keeps the release that serves");
+		return;
+	}
 	if (replica_is_superseded(pass, replica) && node) {
 		replica_place(pass, i, (size_t)(node - pass->world->nodes));
 		pass_enter(pass, i, replica->phase, "superseded");

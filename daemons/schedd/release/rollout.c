@@ -164,6 +164,14 @@ static bool is_change(const struct plan_pass *pass)
 	return false;
 }
 
+static bool rollout_has_withheld(const struct plan_pass *pass)
+{
+	for (size_t i = 0; i < pass->n_work; i++)
+		if (!pass->is_dropped[i] && withhold_spares_old(&pass->work[i]))
+			return true;
+	return false;
+}
+
 /* What did not run before is nothing to return to. */
 static bool has_run(const struct plan_pass *pass)
 {
@@ -190,7 +198,8 @@ static bool rollout_has_replaced_data(const struct plan_pass *pass)
  * back, nor does a mere restart or a switch of volumes. */
 static uint64_t revision_to_return_to(const struct plan_pass *pass)
 {
-	bool is_release = is_change(pass) || pass->service->n_routes > 0;
+	bool is_release =
+		is_change(pass) || pass->service->n_routes > 0 || rollout_has_withheld(pass);
 
 	return is_release && has_run(pass) && !pass->service->is_undo &&
 			       !rollout_has_replaced_data(pass)
@@ -229,8 +238,18 @@ static void begin_rollout(struct plan_pass *pass)
 
 	pass->rollout = rollout;
 	pass->has_rollout = true;
-	for (size_t i = 0; i < pass->n_work; i++)
-		pass->work[i].failed_revision = 0;
+	for (size_t i = 0; i < pass->n_work; i++) {
+		struct world_replica *replica = &pass->work[i];
+
+		replica->failed_revision = 0;
+		if (!withhold_spares_old(replica))
+			continue;
+		/* It gets requests again, and the comparison with the old one starts over. */
+		replica->fails = 0;
+		replica->is_compared = false;
+		replica->now.placed_ms = pass->world->now_ms;
+		pass_enter(pass, i, WORLD_STARTING, "is compared again");
+	}
 }
 
 struct progress {
@@ -453,6 +472,9 @@ void rollout_pass(struct plan_pass *pass)
 	was_active = progress_is_active(pass);
 	migration_note(pass);
 	cause_note(pass);
+	/* After a pause, nothing else would judge the replacement that is under way. */
+	if (!was_active && !is_stopped(pass) && rollout_has_withheld(pass))
+		begin_rollout(pass);
 	for (size_t i = 0; i < pass->n_work; i++) {
 		rollout_skip_migration(pass, i);
 		rollout_follow_port(pass, i);

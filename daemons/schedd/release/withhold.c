@@ -51,6 +51,21 @@ static struct withhold_others withhold_sum_others(const struct plan_pass *pass, 
 	return others;
 }
 
+bool withhold_spares_old(const struct world_replica *replica)
+{
+	return replica->phase == WORLD_STARTING && replica->fails == replica->now.generation;
+}
+
+/* Nothing judges a container in a paused rollout, so without its mark it would end its predecessor.
+ * The ingress and DNS use it anyway while no other one is healthy. */
+static bool withhold_lacks_others(const struct plan_pass *pass, size_t i)
+{
+	const struct world_replica *replica = &pass->work[i];
+
+	return replica->fails == replica->now.generation && !withhold_spares_old(replica) &&
+	       !withhold_sum_others(pass, i).is_any_healthy;
+}
+
 static bool withhold_is_paused(const struct plan_pass *pass)
 {
 	return pass_is_stopped(pass) && pass->rollout.state == JACO_ROLLOUT_PAUSED;
@@ -87,9 +102,8 @@ void withhold_pass(struct plan_pass *pass)
 
 		if (pass->is_dropped[i])
 			continue;
-		if (replica->fails && (!withhold_keeps_mark(pass, replica) ||
-				       (replica->fails == replica->now.generation &&
-					!withhold_sum_others(pass, i).is_any_healthy))) {
+		if (replica->fails &&
+		    (!withhold_keeps_mark(pass, replica) || withhold_lacks_others(pass, i))) {
 			replica->fails = 0;
 			pass->why[i] = pass->why[i] ? pass->why[i] : "gets requests again";
 		} else if (!replica->fails && withhold_is_due(pass, i)) {
