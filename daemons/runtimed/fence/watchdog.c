@@ -153,7 +153,7 @@ int64_t watchdog_read_expiry_ms(const struct slot *slot, int64_t fence_ms)
 {
 	jaco_auto(jaco_fd) int fd = -1;
 	char path[JACO_PATH_MAX];
-	struct permit permit;
+	struct permit permit = {};
 
 	watchdog_format_path(slot, "", path);
 	fd = open(path, O_RDONLY | O_CLOEXEC);

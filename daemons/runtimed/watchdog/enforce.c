@@ -165,7 +165,7 @@ static bool enforce_pause(struct enforce_pass *pass, int dir, const char *name,
 static void enforce_continue(int dir, const char *stopped)
 {
 	jaco_auto(names_fd) int fd = openat(dir, stopped, O_RDONLY | O_NOFOLLOW | O_CLOEXEC);
-	struct permit permit;
+	struct permit permit = {};
 
 	if (fd >= 0 && permit_is_valid(&permit, read(fd, &permit, sizeof(permit))))
 		(void)enforce_signal(permit.container, SIGCONT, dir, NULL);
@@ -189,7 +189,7 @@ static void enforce_expired(struct enforce_pass *pass, int dir, const char *name
 static void enforce_one(struct enforce_pass *pass, int dir, const char *name)
 {
 	jaco_auto(names_fd) int fd = openat(dir, name, O_RDWR | O_NOFOLLOW | O_CLOEXEC);
-	struct permit permit;
+	struct permit permit = {};
 
 	if (fd < 0 || !permit_is_valid(&permit, read(fd, &permit, sizeof(permit))))
 		return;
