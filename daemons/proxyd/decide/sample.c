@@ -111,7 +111,7 @@ void sample_note(struct sample_lane *lane, struct sample_pages *pages,
 		 struct sample_request request, const struct sample_result *result)
 {
 	bool is_served = !result->is_failure && result->status < 400;
-	bool is_not_found = !result->is_failure && result->status == 404;
+	bool is_not_found = !result->is_failure && sample_is_missing(result->status);
 	bool was_served;
 
 	if (!is_served && !is_not_found && !result->is_failure)

@@ -94,3 +94,9 @@ void sample_take(struct sample_lane *lane, struct sample_counts *more);
 /* Add @more, and drop what is too old.  @now_ms is monotonic. */
 void sample_add(struct sample *sample, const struct sample_counts *more, int64_t now_ms);
 struct sample_counts sample_sum(const struct sample *sample);
+
+/* Does @status deny a page?  Frameworks answer 400 for a domain that is not in their settings. */
+static inline bool sample_is_missing(unsigned status)
+{
+	return status == 404 || status == 400;
+}

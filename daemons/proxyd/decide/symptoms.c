@@ -104,7 +104,7 @@ static void symptoms_compare_page(struct symptoms *symptoms,
 	const struct paths_known *known =
 		paths_find(&symptoms->paths, response->pattern->id, now_ms);
 
-	if (response->status == 404 && known &&
+	if (sample_is_missing(response->status) && known &&
 	    (response->pattern->is_literal || known->page == response->request.page))
 		symptoms_note_worse(symptoms, SYMPTOMS_MISSING, response, known, now_ms);
 	if (response->status >= 400)

@@ -418,7 +418,8 @@ const char *serving_describe(const struct plan_pass *pass, const struct world_re
 					 evidence.port.is_udp ? "udp" : "tcp");
 	case EVIDENCE_MISSING_PAGES:
 		return jaco_arena_printf(
-			arena, "%" PRIu64 " requests got 404 for pages that the old release serves",
+			arena,
+			"%" PRIu64 " requests got 404 or 400 for pages that the old release serves",
 			facts.own.sample.missing);
 	case EVIDENCE_SLOW:
 		return jaco_arena_printf(

@@ -153,7 +153,7 @@ static const char *symptoms_describe(enum jaco_symptoms_kind kind, const struct 
 				     struct jaco_arena *arena)
 {
 	if (kind == JACO_SYMPTOMS_MISSING)
-		return "pages that used to work return 404";
+		return "pages that used to work return 404 or 400";
 	if (kind == JACO_SYMPTOMS_SLOW)
 		return jaco_arena_printf(arena, "pages are slow, and take %.1f s instead of %.2f s",
 					 sum->worst->ms / 1000.0, sum->worst->usual_ms / 1000.0);

@@ -137,7 +137,7 @@ JT_CASE(only_pages_that_worked_can_be_missing)
 	respond(s, 3, "GET /item/1", 200, 1);
 	respond(s, 9, "GET /item/999", 404, 1);
 	respond(s, 9, "GET /wp-admin", 404, 1);
-	respond(s, 2, "GET /item/1", 404, 1);
+	respond(s, 2, "GET /item/1", 400, 1);
 	JT_EQ(symptoms_sum(s, SYMPTOMS_MISSING, NOW_MS).count, 2);
 	JT_EQ(symptoms_clients(s, 0), 7);
 	symptoms_free(s);
