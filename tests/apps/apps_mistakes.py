@@ -61,7 +61,8 @@ def make(application, mistake):
     is_command = isinstance(mistake, str)
     with changed(application, [] if is_command else mistake):
         try:
-            return application.jaco("%s --wait --timeout %ds" % (mistake if is_command else "apply --build", PATIENCE_S))
+            words = mistake if is_command else "apply --build"
+            return application.jaco("%s --wait --timeout %ds" % (words, PATIENCE_S))
         except Refused as refusal:
             return str(refusal)
 
@@ -98,12 +99,10 @@ def survive(application, name):
         name, "after jaco " + command if command else "by itself", time.monotonic() - begin, len(errors)))
 
 
-def make_mistakes(application):
-    wait_for_standbys(application)
-    for name in MISTAKES:
-        survive(application, name)
-    application.cluster.say("%d notes, none lost" % len(application.entries))
-
-
-def make_twenty_mistakes(cluster, applications):
-    for_each([one for one in applications if isinstance(one, Notes)], make_mistakes)
+def make_mistakes(cluster, applications, names):
+    def make_all(application):
+        wait_for_standbys(application)
+        for name in names:
+            survive(application, name)
+        cluster.say("%d notes, none lost" % len(application.entries))
+    for_each([one for one in applications if isinstance(one, Notes)], make_all)
