@@ -335,11 +335,26 @@ def check_repeats(life, words):
         raise Violation("promise", "the same rollback changes the deployment again")
 
 
+def change_several(life, dice):
+    """A key, the image's variable and the files, in any order."""
+    site = life.project.site
+    for name in dice.sample(("KEY", "TAG", None), 3):
+        if name:
+            set_good_values(life, {name: str(make_number(life))})
+        else:
+            life.apply(life.project.change(site.name, release=site.release + 1))
+            note_state(life)
+        life.recover()
+
+
 @site_step
 def go_back(life, dice, before, undone):
     """Takes the last change back, or chooses a revision.  Then it may follow what the command advises."""
     words = "rollback", NAME
-    if not undone or dice.random() < 0.3:
+    if dice.random() < 0.2:
+        change_several(life, dice)
+        words += "--to", str(life.worked[-1])
+    elif not undone or dice.random() < 0.3:
         words += "--to", str(dice.choice([one for one in life.worked if one + REVISIONS_KEPT > life.worked[-1]]))
     target = find_state(life, words) if "--to" in words else undone[0]
     forms = [words], [words], [(*words, "--with-data")], [words, (*words, "--with-data")]
