@@ -349,3 +349,16 @@ def test_restored_release_that_has_served_for_long_is_not_blamed(gen, served_s, 
     gen.cluster.power(gen.nodes("web")[0], False)
     gen.settle()
     assert ("jaco rollback gen --to 1" in gen.advice("gen/web", "exited with status 1")) == is_suspect
+
+
+def test_rollback_that_has_failed_is_advised_only_with_its_data(gen):
+    before = install(gen, CONVERTS="/data")
+    gen.apply(release(2, CONVERTS="/data", MODE="errors"), PROTECT)
+    gen.cluster.set_visitors(True)
+    gen.settle()
+    gen.refuse("rollback", "gen", "--to", "1", "--wait")
+    gen.settle()
+    advice = gen.advice("gen", "if revision 2 is the cause")
+    assert advice[-2:] == ["jaco apply", "jaco rollback gen --to 1 --with-data"]
+    follow(gen, advice[-1])
+    assert before <= read(gen) and gen.releases("web") == [1]

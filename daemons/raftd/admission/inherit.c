@@ -200,6 +200,8 @@ void inherit_revision(struct apply *apply, struct wire_deployment *deployment, s
 		deployment->continues = old->continues ? old->continues : old->revision;
 	deployment->way_back = way_back_make(
 		apply, restored && deployment->restores ? restored->number : deployment->previous);
+	if (!deployment->way_back && apply->cause->undoes) /* a rollback may have failed */
+		deployment->way_back = way_back_make(apply, deployment->previous);
 }
 
 struct wire_provenance *inherit_provenance(const struct apply *apply)

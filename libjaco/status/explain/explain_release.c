@@ -128,13 +128,17 @@ static bool release_is_offered(const struct jaco_remedy *remedy)
 static void release_add_conversion(struct jaco_remedy *remedy, const struct jaco_view *view,
 				   const struct wire_deployment *record, struct jaco_arena *arena)
 {
-	const char *with_data = jaco_report_ways(view, record, record->restores, arena).with_data;
+	bool was_rollback = jaco_report_has_failed_rollback(record);
+	uint64_t target = was_rollback ? record->way_back->revision : record->restores;
+	uint64_t suspect = was_rollback ? record->restores : record->undoes;
+	const char *with_data = jaco_report_ways(view, record, target, arena).with_data;
 
-	jaco_remedy_add(remedy, &(struct jaco_remedy_scope){.arena = arena},
+	jaco_remedy_add(remedy, &(struct jaco_remedy_scope){record, .arena = arena},
 			jaco_arena_printf(arena,
-					  "; if revision %llu has converted the data, correct that "
-					  "release and deploy it again%s%s",
-					  (unsigned long long)record->undoes,
+					  "; if revision %llu %s, correct that release and run "
+					  "`jaco apply`%s%s",
+					  (unsigned long long)suspect,
+					  was_rollback ? "is the cause" : "has converted the data",
 					  with_data ? ", or run " : "", with_data ? with_data : ""),
 			NULL);
 }

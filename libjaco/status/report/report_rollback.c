@@ -40,12 +40,19 @@ static bool report_has_run_on_data(const struct jaco_view *view,
 	return jaco_migrated_find_extension(view, deployment, deployment->restores) != NULL;
 }
 
+bool jaco_report_has_failed_rollback(const struct wire_deployment *deployment)
+{
+	return deployment->undoes && deployment->way_back &&
+	       deployment->way_back->revision < deployment->restores;
+}
+
 bool jaco_report_is_stranded(const struct jaco_view *view, const struct wire_deployment *deployment)
 {
 	if (!deployment->restores || deployment->retries)
 		return false;
 	return deployment->undoes
-		       ? report_has_run_on_data(view, deployment)
+		       ? jaco_report_has_failed_rollback(deployment) ||
+				 report_has_run_on_data(view, deployment)
 		       : jaco_migrated_find(view, deployment, deployment->restores).is_found;
 }
 

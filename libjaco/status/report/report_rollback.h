@@ -42,7 +42,10 @@ const char *jaco_report_rollout(const struct jaco_view *view,
 uint64_t jaco_report_find_target(const struct jaco_view *view,
 				 const struct wire_deployment *deployment);
 
-/* Has a rollback returned code that once worked to data that may have been migrated since?  If that
- * fails, older code is no better. */
+/* Was the revision that has failed and was taken back itself a rollback, to way_back.revision? */
+bool jaco_report_has_failed_rollback(const struct wire_deployment *deployment);
+
+/* Is older code no way out?  A rollback has failed, or has returned code that once worked to data
+ * that may have been migrated since. */
 bool jaco_report_is_stranded(const struct jaco_view *view,
 			     const struct wire_deployment *deployment);
