@@ -196,9 +196,8 @@ class Ledger:
                 raise Violation("image", "%s runs version %d on %s instead of %d" % (
                     service, one["version"], one["node"], versions[service]))
 
-    def list_newest(self, s):
-        """The containers of the service @s, without those that they replace."""
-        return [one for one in self.running.values() if one["env"]["SERVICE"] == s.name][-s.replicas:]
+    def list_running(self, s):
+        return [one for one in self.running.values() if one["env"]["SERVICE"] == s.name]
 
     def check_values(self, project, values):
         """@values: those of `jaco env set`."""
@@ -206,8 +205,10 @@ class Ledger:
             expected = {name: values.get(name, "") for name in ("KEY", "NOTE") if s.has_keys}
             if s.version:
                 expected.update(TAG=values.get("TAG", str(s.version)), MODE="", RELEASE=str(s.release))
-            for one in self.list_newest(s):
-                env = {**one["env"], "TAG": one.get("image_name", "").rpartition(":")[2]}
+            found = [{**one["env"], "TAG": one.get("image_name", "").rpartition(":")[2]}
+                     for one in self.list_running(s)]
+            # Surplus containers drain: the older ones, or those of a release that was rolled back.
+            for env in sorted(found, key=lambda env: expected.items() <= env.items())[-s.replicas:]:
                 for name in sorted(name for name in expected if env.get(name) != expected[name]):
                     raise Violation("promise", "%s has %s=%s instead of %r" % (
                         s.name, name, env.get(name), expected[name]))

@@ -105,7 +105,7 @@ def check_serves(life):
     """Right after a command with --wait.  The previous containers may still drain."""
     life.ledger.check_values(life.project, life.values)
     site = life.project.site
-    if len(life.ledger.list_newest(site)) < site.replicas:
+    if len(life.ledger.list_running(site)) < site.replicas:
         raise Violation("promise", "%s lacks a replica" % site.name)
     if life.availability.routes[-1][1].get(site.domain) != "answered":
         raise Violation("promise", "%s does not answer" % site.domain)
