@@ -18,6 +18,7 @@ static inline uint64_t jaco_hash(uint64_t hash, const void *data, size_t n)
 	const uint8_t *at = data;
 
 	while (n--)
+		/* NOLINTNEXTLINE(clang-analyzer-core.UndefinedBinaryOperatorResult) */
 		hash = (hash ^ *at++) * JACO_HASH_PRIME;
 	return hash;
 }

@@ -147,6 +147,7 @@ static void update_release(struct jaco_copies *copies, const struct wire_piece *
 /* Its last run may have been on a node that the data has left. */
 static bool update_follows_others(const struct user *user)
 {
+	/* NOLINTNEXTLINE(clang-analyzer-core.NullDereference): it points into an array */
 	return user->service->job || user->is_done;
 }
 

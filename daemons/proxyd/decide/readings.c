@@ -61,6 +61,7 @@ static size_t readings_name_length(const char *text, size_t n)
 /* Is it "", "." or ".."? */
 static bool readings_is_dots(const char *name, size_t n)
 {
+	/* NOLINTNEXTLINE(clang-analyzer-core.UndefinedBinaryOperatorResult): @n bytes are set */
 	return n == 0 || (n <= 2 && name[0] == '.' && name[n - 1] == '.');
 }
 

@@ -147,13 +147,13 @@ int env_restore(const struct api_facts *facts, const struct wire_variables *tabl
 
 		if (jaco_variables_check(name, NULL, err) < 0)
 			return jaco_err_pass(err);
-		if (!jaco_variables_find_set(&then, name) && env_has_own(table, &now, name) &&
-		    env_has_own(current, &then, name) && value)
+		if (value ? !jaco_variables_find_set(&then, name) &&
+				    env_has_own(table, &now, name) &&
+				    env_has_own(current, &then, name)
+			  : is_set)
 			wire_strs_add(&req->unset, name, facts->arena);
 		else if (value && !wire_dict_get(&req->set, name))
 			wire_dict_add(&req->set, name, value, facts->arena);
-		else if (!value && is_set)
-			wire_strs_add(&req->unset, name, facts->arena);
 		else if (!value)
 			return jaco_err_set(
 				err, JACO_VALIDATION_FAILED,
