@@ -24,6 +24,7 @@ TOP = os.path.abspath(os.path.join(os.path.dirname(os.path.abspath(__file__)), "
 BUILD = os.path.join(TOP, os.environ.get("JACO_BUILD", "build")) if not os.path.isabs(
     os.environ.get("JACO_BUILD", "build")) else os.environ["JACO_BUILD"]
 JACO = os.path.join(BUILD, "cli", "jaco")
+LIBRARIES = os.path.join(TOP, "tests", "tools", "libraries")
 EXAMPLES = os.path.join(TOP, "contrib", "examples")
 WAIT_S = 120
 DATA, STATE = "data", "j/lib"       # disks of a Host: the engine's and JACO's own

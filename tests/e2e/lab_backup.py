@@ -35,10 +35,8 @@ def make_image(host, name="restic/restic:0.18.1"):
             if applet != "busybox":
                 os.symlink("busybox", "%s/bin/%s" % (root, applet))
         for program in PROGRAMS:
-            for word in subprocess.run(["ldd", program], capture_output=True, text=True).stdout.split():
-                if word.startswith("/"):
-                    os.makedirs(root + os.path.dirname(word), exist_ok=True)
-                    subprocess.run(["cp", "-L", word, root + word], check=True)
+            subprocess.run(["sh", "-c", '"$0" "$1" | xargs -r cp -L --parents -t "$2"', lab.LIBRARIES, program, root],
+                           check=True)
             subprocess.run(["install", program, "%s/bin" % root], check=True)
         subprocess.run("tar -C %s -c . | docker -H unix://%s import -c 'ENV PATH=/bin' -c 'ENV GOGC=400' "
                        "-c 'ENV GOMAXPROCS=1' - %s"

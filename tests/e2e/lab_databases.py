@@ -152,8 +152,7 @@ def fill_root(root, name, image=None, found=None):
     lab.sh("install", "-d", "-m", "1777", root + "/tmp", root + "/var/run/postgresql")
     lab.sh("install", "/bin/busybox", ENTRY_POINTS + "/common", ENTRY_POINTS + "/gosu", root + "/bin")
     lab.sh("install", ENTRY_POINTS + "/" + image.entry_point, root + "/bin/entrypoint")
-    needed = subprocess.run(["ldd", *programs.values()], capture_output=True, text=True).stdout
-    libraries = {os.path.normpath(word) for word in needed.split() if word[0] == "/" and word[-1] != ":"}
+    libraries = set(map(os.path.normpath, lab.sh(lab.LIBRARIES, *programs.values()).split()))
     lab.sh("cp", "-rL", "--parents", "-t", root, *files, *libraries, *set(programs.values()) - {"/bin/busybox"})
     shrink(root + path for path in libraries)
     for program, path in {**dict.fromkeys(lab.sh("busybox", "--list").split(), "/bin/busybox"), **programs}.items():
