@@ -122,7 +122,7 @@ int deploy_rollback(struct cli *cli, struct jaco_err *err)
 
 	if (wait_asked(cli, &ms, err) < 0)
 		return -(int)err->code;
-	if (to && !jaco_str_to_u64(to, INT64_MAX, &req.to))
+	if (to && (!jaco_str_to_u64(to, INT64_MAX, &req.to) || req.to == 0))
 		return jaco_err_set(err, JACO_VALIDATION_FAILED, "--to %s is not a revision", to);
 	if (cli_opt(cli, "with-data"))
 		return rollback_data_run(cli, req.deployment, req.to, ms, err);
@@ -146,6 +146,9 @@ int deploy_rollback(struct cli *cli, struct jaco_err *err)
 	if (got.same && !got.resumed) {
 		out_say(cli, "%s: nothing to roll back; revision %llu stays", got.deployment,
 			(unsigned long long)got.revision);
+		if (!to && got.rolled_back && !got.rolled_back->repeated)
+			out_say(cli, "to go further back, run jaco history %s, and add --to N",
+				got.deployment);
 	} else {
 		out_say(cli, "%s: revision %llu %s%s", got.deployment,
 			(unsigned long long)got.revision,

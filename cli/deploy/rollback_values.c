@@ -39,8 +39,10 @@ void rollback_values_print(struct cli *cli, const char *deployment,
 	if (result->passwords.n > 0)
 		fprintf(stderr,
 			"warning: the rollback keeps %s, since the database no longer accepts the "
-			"earlier password\n",
-			rollback_values_join(cli, &result->passwords, ", "));
+			"earlier password. To return that too, change it in the database, and run: "
+			"jaco rollback %s --to %" PRIu64 "\n",
+			rollback_values_join(cli, &result->passwords, ", "), deployment,
+			result->revision);
 	for (size_t i = 0; i < result->databases.n; i++)
 		fprintf(stderr, "warning: %s/%s keeps %s, which has converted its files\n",
 			deployment, result->databases.v[i].key,

@@ -194,7 +194,7 @@ def test_env_file_keeps_the_password_of_a_database_and_warns_about_other_secrets
     write_env(gen, "API_SECRET=old\n")
     assert "db no longer gets POSTGRES_PASSWORD from .env" in gen.refuse("apply")
     write_env(gen, "POSTGRES_PASSWORD=\n")
-    said = change(gen, "apply")[0]
+    said = change(gen, "apply", "--yes")[0]
     assert said.count("no longer gets") == 1 and "API_SECRET from .env" in said
     write_env(gen, "GREETING=hi\n")
     assert "no longer gets" not in change(gen, "apply")[0] and value(gen, "db", "POSTGRES_PASSWORD") is None

@@ -236,6 +236,20 @@ def test_password_in_a_secret_changes_only_after_its_database_and_then_never_ret
     assert "the rollback keeps password" in said and not started
 
 
+def test_password_returns_once_the_database_has_it_again(gen):
+    write_env(gen, "PASSWORD=first\n")
+    gen.apply(with_password("${PASSWORD}"), ROUTE)
+    assert "rejects the new login" in gen.refuse("env", "set", "gen", "PASSWORD=")
+    alter_password(gen, "second")
+    change(gen, "env", "set", "gen", "PASSWORD=second")
+    assert "--to 0 is not a revision" in gen.refuse("rollback", "gen", "--to", "0")
+    said = change(gen, "rollback", "gen")[0]
+    assert "to go further back, run jaco history gen" in said
+    alter_password(gen, "first")
+    change(gen, *re.search("change it in the database, and run: jaco (.*)", said)[1].split())
+    assert get_passwords(gen) == ("first", "first")
+
+
 def test_password_that_was_forced_returns(gen):
     write_env(gen, "PASSWORD=first\n")
     gen.apply(with_password("${PASSWORD}"), ROUTE)

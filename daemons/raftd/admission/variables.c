@@ -699,7 +699,7 @@ int variables_check_dropped(struct apply *apply, struct jaco_err *err)
 		if (variables_is_needed(before, now, name))
 			return jaco_err_set(err, JACO_VALIDATION_FAILED,
 					    "%s. Add the line again. To remove the password, first "
-					    "apply with the line %.100s=",
+					    "apply --yes with the line %.100s=",
 					    text, name);
 		if (!wire_strs_has(&warned, name))
 			jaco_advice_add(&apply->findings, now->pos, "env_file",

@@ -18,6 +18,7 @@ struct initial_value {
 	const char *variable; /* that sets it; NULL: none does */
 	const char *text; /* "" if it is not set; NULL if it is in a file that JACO cannot read */
 	bool is_secret;
+	bool is_blank; /* without @variable: one is set to nothing */
 };
 
 struct initial_setting {
@@ -61,6 +62,8 @@ static struct initial_value initial_read(const struct initial *initial,
 					 const struct jaco_service *service,
 					 const char *const *variables)
 {
+	bool is_blank = false;
+
 	for (; *variables; variables++) {
 		const char *of_file = jaco_arena_printf(initial->arena, "%s_FILE", *variables);
 		const char *text = jaco_pairs_get(&service->environment, *variables);
@@ -70,8 +73,9 @@ static struct initial_value initial_read(const struct initial *initial,
 			return (struct initial_value){*variables, text, false};
 		if (path && *path)
 			return initial_read_file(initial, service, of_file, path);
+		is_blank |= text != NULL;
 	}
-	return (struct initial_value){.text = ""};
+	return (struct initial_value){.text = "", .is_blank = is_blank};
 }
 
 static struct initial_setting initial_get(const struct initial *initial, const char *variable,
@@ -91,13 +95,15 @@ static void initial_default(struct initial_setting *setting, struct initial_sett
 		setting->after = otherwise.after;
 }
 
-/* True if @setting gets another value; the warning then names its variable. */
+/* True if @setting gets another value; the warning then names its variable.  An empty password
+ * counts, since it usually comes from a shell variable that is not set. */
 static bool initial_note_change(struct initial *initial, struct initial_setting setting)
 {
 	const char *variable =
 		setting.after.variable ? setting.after.variable : setting.before.variable;
 
-	if (!variable || !setting.before.text || !setting.after.text || !*setting.after.text ||
+	if (!variable || !setting.before.text || !setting.after.text ||
+	    !(*setting.after.text || (setting.after.is_blank && strstr(variable, "PASSWORD"))) ||
 	    jaco_str_eq(setting.before.text, setting.after.text))
 		return false;
 	if (!strstr(initial->variables, variable))
