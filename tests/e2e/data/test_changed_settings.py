@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""A release changes what a database image reads only for an empty volume: apply refuses or warns, and its command helps."""
+"""A release changes what a database image reads only for an empty volume: the printed command helps."""
 import json
 import re
 import shlex
