@@ -5,6 +5,7 @@ Only the example addresses and domains are replaced, since no authority issues c
 """
 import contextlib
 import re
+import shutil
 import subprocess
 import time
 
@@ -52,6 +53,7 @@ def boot_desk(world):
     """The reader's own Debian machine, with the key that logs in on the servers."""
     desk = world.boot("desk", NETWORK + "101")
     desk.run("umask 077; cat >/root/.ssh/id_ed25519", world.laptop.dir + "/key")
+    desk.run("[ {0} -ef /usr/bin/cc ] || ln -sf {0} /usr/bin/cc".format(shutil.which("cc")))    # that of the build
     return desk
 
 
