@@ -83,7 +83,9 @@ def break_and_correct(life, dice):
 
 def restart_after_pause(life, dice):
     """A migration whose data JACO cannot see keeps the bad release from going back.  The old one serves all along."""
-    sites = [s for s in life.project.active if s.domain and (s.is_shared or not s.pieces) and not s.has_device]
+    def has_data(s):        # protect keeps the volume of an earlier image
+        return s.pieces or life.ledger.has_mount(s.name, "/data/own")
+    sites = [s for s in life.project.active if s.domain and (s.is_shared or not has_data(s)) and not s.has_device]
     if not sites:
         return
     site, task = dice.choice(sites), Service(generated_project.choose_name(dice, life.project), role="task")
