@@ -472,6 +472,19 @@ def test_release_after_three_power_cuts_is_on_trial(life):
     life.apply(good)
 
 
+def test_only_crash_soon_after_the_start_of_another_service_leads_to_the_rollback(life):
+    apply(life, Service("search", is_slow=True, restart="no"),
+          Service("cron", own="image", image="always", port="route", is_slow=True))
+    good = life.project
+    life.cluster.move_tags()
+    life.newest_version += 1
+    life.apply(good.change("search", fault="crash after 20 s"), may_fail=True)
+    life.wait(600)
+    assert "jaco rollback" in life.cluster.jaco("explain", "gen")[1]
+    roll_back(life)
+    assert life.project == good
+
+
 def test_anonymous_volume_stays_expected_while_a_new_container_starts(life):
     web = replace(WEB, own="image")
     apply(life, web)

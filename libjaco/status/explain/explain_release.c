@@ -15,9 +15,31 @@ struct release {
 	uint64_t number, previous; /* 0: none is recent */
 };
 
+/* Did a replica fail for good between @from_ms and the end of the trial?  If another service had
+ * only just started, schedd excused that, and no second crash will follow to settle it. */
+static bool release_has_failed(const struct jaco_view *view, const struct wire_rollout *rollout,
+			       uint64_t from_ms)
+{
+	char prefix[sizeof("/replica///") + JACO_DEPLOYMENT_MAX + JACO_NAME_MAX];
+
+	jaco_str_format(prefix, sizeof(prefix), "/replica/%s/%s/", rollout->deployment,
+			rollout->service);
+	JACO_VIEW_FOREACH_RECORD(view, prefix, wire_replica, replica) {
+		for (size_t i = 0; i < replica->generations.n; i++) {
+			const struct wire_obs_gen *seen =
+				jaco_view_seen(view, replica->id, &replica->generations.v[i]);
+
+			if (seen && seen->state == JACO_REPLICA_FAILED && seen->failures &&
+			    seen->since >= from_ms && seen->since < from_ms + TRIAL_MS)
+				return true;
+		}
+	}
+	return false;
+}
+
 /* Can a fault of now have begun with the release of @rollout?  schedd knows that once the trial has
  * ended, or a service that it needs has gone down, or its data has moved. */
-static bool release_is_suspect(const struct wire_deployment *record,
+static bool release_is_suspect(const struct jaco_view *view, const struct wire_deployment *record,
 			       const struct wire_rollout *rollout, int64_t limit_ms)
 {
 	uint64_t ended = rollout->trial_began ? rollout->trial_began : rollout->updated;
@@ -29,7 +51,9 @@ static bool release_is_suspect(const struct wire_deployment *record,
 		return age_ms < limit_ms;
 	if (rollout->troubled) /* a later switch of data is the likelier cause */
 		return age_ms < (record->release ? JACO_MIN(TRIAL_MS, limit_ms) : limit_ms);
-	return age_ms < TRIAL_MS && !rollout->needs && !record->release;
+	if (rollout->needs || record->release)
+		return false;
+	return age_ms < TRIAL_MS || (age_ms < limit_ms && release_has_failed(view, rollout, ended));
 }
 
 /* The current release, or an earlier one if that was the last to change @subject. */
@@ -44,7 +68,7 @@ static struct release release_find(const struct jaco_view *view,
 	bool is_suspect = false;
 
 	if (own && own->trial && own->trial < found.number && own->from_revision &&
-	    !record->restores && release_is_suspect(record, own, limit_ms))
+	    !record->restores && release_is_suspect(view, record, own, limit_ms))
 		found = (struct release){own->trial, own->from_revision};
 	for (size_t i = 0; i < record->services.n; i++) {
 		const struct wire_rollout *rollout = jaco_view_getf(
@@ -54,7 +78,7 @@ static struct release release_find(const struct jaco_view *view,
 			continue;
 		if (rollout->state == JACO_ROLLOUT_ROLLED_BACK)
 			return (struct release){.number = 0};
-		is_suspect |= release_is_suspect(record, rollout, limit_ms);
+		is_suspect |= release_is_suspect(view, record, rollout, limit_ms);
 	}
 	return is_suspect && found.previous && !record->previous_failed && !record->undoes &&
 			       !record->with_data
