@@ -123,7 +123,7 @@ bool chain_is_short(const struct chain *chain, const char *deployment, const cha
 
 /* Has the current revision just replaced a release that served?  Not if it has migrated data, since
  * a rollback is unsafe advice then. */
-bool chain_is_new_release(const struct jaco_view *view, const struct wire_deployment *record);
+bool chain_is_new_release(const struct chain *chain, const struct wire_deployment *record);
 
 /* Add the rollback of a recent release of @record to the @remedy for a fault of @service.  @record
  * and @service may be NULL. */

@@ -139,7 +139,7 @@ static bool outside_explain_service(struct chain *chain, const struct wire_repli
 		chain_add(chain, released, "%s %s %s, whose revision %llu was just released",
 			  row->id, how, name, (unsigned long long)need.owner->revision);
 		chain_remedy(chain, "neighbour_released", "if that is the cause, run `%s`",
-			     rollback && chain_is_new_release(chain->view, need.owner)
+			     rollback && chain_is_new_release(chain, need.owner)
 				     ? rollback
 				     : jaco_arena_printf(chain->arena, "jaco logs %s", name));
 	} else {

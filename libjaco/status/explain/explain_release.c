@@ -18,12 +18,11 @@ struct release {
 /* Did a replica fail for good between @from_ms and the end of the trial?  If another service had
  * only just started, schedd excused that, and no second crash will follow to settle it. */
 static bool release_has_failed(const struct jaco_view *view, const struct wire_rollout *rollout,
-			       uint64_t from_ms)
+			       uint64_t from_ms, struct jaco_arena *arena)
 {
-	char prefix[sizeof("/replica///") + JACO_DEPLOYMENT_MAX + JACO_NAME_MAX];
+	const char *prefix = jaco_keys_replica(
+		arena, jaco_arena_printf(arena, "%s/%s/", rollout->deployment, rollout->service));
 
-	jaco_str_format(prefix, sizeof(prefix), "/replica/%s/%s/", rollout->deployment,
-			rollout->service);
 	JACO_VIEW_FOREACH_RECORD(view, prefix, wire_replica, replica) {
 		for (size_t i = 0; i < replica->generations.n; i++) {
 			const struct wire_obs_gen *seen =
@@ -40,7 +39,8 @@ static bool release_has_failed(const struct jaco_view *view, const struct wire_r
 /* Can a fault of now have begun with the release of @rollout?  schedd knows that once the trial has
  * ended, or a service that it needs has gone down, or its data has moved. */
 static bool release_is_suspect(const struct jaco_view *view, const struct wire_deployment *record,
-			       const struct wire_rollout *rollout, int64_t limit_ms)
+			       const struct wire_rollout *rollout, int64_t limit_ms,
+			       struct jaco_arena *arena)
 {
 	uint64_t ended = rollout->trial_began ? rollout->trial_began : rollout->updated;
 	int64_t age_ms = jaco_time_wall_ms() - (int64_t)ended;
@@ -53,13 +53,14 @@ static bool release_is_suspect(const struct jaco_view *view, const struct wire_d
 		return age_ms < (record->release ? JACO_MIN(TRIAL_MS, limit_ms) : limit_ms);
 	if (rollout->needs || record->release)
 		return false;
-	return age_ms < TRIAL_MS || (age_ms < limit_ms && release_has_failed(view, rollout, ended));
+	return age_ms < TRIAL_MS ||
+	       (age_ms < limit_ms && release_has_failed(view, rollout, ended, arena));
 }
 
 /* The current release, or an earlier one if that was the last to change @subject. */
 static struct release release_find(const struct jaco_view *view,
 				   const struct wire_deployment *record, const char *subject,
-				   int64_t limit_ms)
+				   int64_t limit_ms, struct jaco_arena *arena)
 {
 	struct release found = {record->release ? record->release : record->revision,
 				jaco_report_find_target(view, record)};
@@ -68,7 +69,7 @@ static struct release release_find(const struct jaco_view *view,
 	bool is_suspect = false;
 
 	if (own && own->trial && own->trial < found.number && own->from_revision &&
-	    !record->restores && release_is_suspect(view, record, own, limit_ms))
+	    !record->restores && release_is_suspect(view, record, own, limit_ms, arena))
 		found = (struct release){own->trial, own->from_revision};
 	for (size_t i = 0; i < record->services.n; i++) {
 		const struct wire_rollout *rollout = jaco_view_getf(
@@ -78,7 +79,7 @@ static struct release release_find(const struct jaco_view *view,
 			continue;
 		if (rollout->state == JACO_ROLLOUT_ROLLED_BACK)
 			return (struct release){.number = 0};
-		is_suspect |= release_is_suspect(view, record, rollout, limit_ms);
+		is_suspect |= release_is_suspect(view, record, rollout, limit_ms, arena);
 	}
 	return is_suspect && found.previous && !record->previous_failed && !record->undoes &&
 			       !record->with_data
@@ -113,12 +114,13 @@ static const char *release_describe_rollback(const struct jaco_view *view,
 	return plain ? plain : ways.with_data;
 }
 
-bool chain_is_new_release(const struct jaco_view *view, const struct wire_deployment *record)
+bool chain_is_new_release(const struct chain *chain, const struct wire_deployment *record)
 {
-	struct release release = release_find(view, record, NULL, CHAIN_RELEASE_MS);
+	struct release release =
+		release_find(chain->view, record, NULL, CHAIN_RELEASE_MS, chain->arena);
 
 	return release.number && !record->converts &&
-	       !jaco_migrated_find(view, record, release.previous).is_found;
+	       !jaco_migrated_find(chain->view, record, release.previous).is_found;
 }
 
 bool chain_has_served(const struct chain *chain, const struct wire_deployment *record,
@@ -183,7 +185,7 @@ void chain_add_rollback(struct jaco_remedy *remedy, const struct jaco_view *view
 		return;
 	}
 	release = record->undoes ? release_find_restored(record)
-				 : release_find(view, record, service, OFFERED_MS);
+				 : release_find(view, record, service, OFFERED_MS, arena);
 	ways = release.number ? release_describe_rollback(view, record, release, arena) : NULL;
 	if (!ways)
 		return;
