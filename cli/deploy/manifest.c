@@ -31,6 +31,7 @@
 #include "libjaco/model/manifest/yaml/read.h"
 #include "libjaco/model/manifest/yaml/yaml.h"
 #include "libjaco/wire/finding.h"
+#include "libjaco/rules/ways.h"
 #include "libjaco/wire/fits.h"
 #include "libjaco/wire/print.h"
 
@@ -395,7 +396,8 @@ int manifest_resolve_fitting(struct cli *cli, const struct manifest_request *req
 			     struct jaco_err *err)
 {
 	*findings = JACO_FINDINGS_INIT(&cli->arena);
-	if (manifest_resolve(cli, request, findings, out, err) < 0)
+	if (manifest_resolve(cli, request, findings, out, err) < 0 ||
+	    jaco_ways_check(out->manifest, findings, err) < 0)
 		return -(int)err->code;
 	return jaco_fits_check(out->manifest, &out->jaco, &out->compose, findings, err);
 }

@@ -6,15 +6,17 @@
 #include <string.h>
 
 #include "cli/command/ask.h"
-#include "cli/command/deployment_view.h"
 #include "cli/commands.h"
 #include "cli/follow/revision.h"
 #include "cli/terminal/out.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/random.h"
 #include "libjaco/base/str.h"
+#include "libjaco/daemon/keys.h"
 #include "libjaco/model/name.h"
 #include "libjaco/rules/variables.h"
+#include "libjaco/rules/ways.h"
+#include "libjaco/wire/records.h"
 
 #define BCRYPT_COST  10
 #define PASSWORD_MAX 72 /* bcrypt ignores the rest */
@@ -23,46 +25,60 @@
 static int override_send(struct cli *cli, const char *name, const char *value,
 			 struct jaco_view *view, struct jaco_err *err)
 {
-	static const char *const prefixes[] = {"/route/", "/tcproute/", NULL};
-	struct wire_env_set req = {.deployment = cli_arg(cli, 0)};
+	static const char *const prefixes[] = {"/route/", "/tcproute/", "/deployment/", NULL};
+	struct wire_env_set req = {.deployment = cli_arg(cli, 0),
+				   .confirmed = cli_opt(cli, "yes") != NULL};
 	struct wire_applied got;
 
 	if (value)
 		wire_dict_add(&req.set, name, value, &cli->arena);
 	else
 		wire_strs_add(&req.unset, name, &cli->arena);
+	if (value && jaco_str_eq(name, JACO_OVERRIDE_LOGIN)) {
+		struct jaco_strings paths = cli_opts(cli, "except");
+
+		req.open = (struct wire_strs){paths.items, paths.n};
+	}
 	if (cli_call(cli, &wire_raftd_env_set, &req, &got, err) < 0)
 		return jaco_err_pass(err);
 	(void)out_message(cli, &wire_changed_desc,
 			  &(struct wire_changed){.revision = got.store_revision});
-	return deployment_view_load(cli, view, prefixes, req.deployment, err);
+	return cli_view(cli, view, prefixes, err);
 }
 
-static bool override_covers(struct cli *cli, const struct wire_route *route)
+static const char *override_name(struct cli *cli, const struct jaco_way *way)
 {
-	return jaco_str_eq(route->deployment, cli_arg(cli, 0)) && !route->redirect_to;
+	struct jaco_port port;
+
+	if (way->kind == JACO_WAY_ROUTE)
+		return jaco_ways_name(way->route->domain, way->path, &cli->arena);
+	(void)jaco_records_ports(way->published, &port);
+	return jaco_arena_printf(&cli->arena, "port %s/%s",
+				 jaco_port_text(port.published, port.more, &cli->arena),
+				 jaco_proto_name(port.proto));
 }
 
-static void override_say(struct cli *cli, const struct wire_route *route, const char *text)
+/* Say what has become of the published ports of the deployment. */
+static void override_print_ports(struct cli *cli, const struct jaco_ways *ways)
 {
-	out_say(cli, "%s%s %s", route->domain, jaco_str_eq(route->path, "/") ? "" : route->path,
-		text);
-}
+	bool has_route = false;
 
-/* Warn of the ways in which clients still get through. */
-static void override_warn(struct cli *cli, const struct jaco_view *view)
-{
-	bool has_route = false, has_port = false;
-
-	JACO_VIEW_FOREACH_RECORD(view, "/route/", wire_route, route)
-		has_route |= override_covers(cli, route);
-	JACO_VIEW_FOREACH_RECORD(view, "/tcproute/", wire_tcproute, port)
-		has_port |= jaco_str_eq(port->deployment, cli_arg(cli, 0));
+	for (const struct jaco_way *way = ways->v; way < ways->v + ways->n; way++) {
+		if (!jaco_str_eq(way->deployment, cli_arg(cli, 0)))
+			continue;
+		has_route |= way->kind == JACO_WAY_ROUTE && way->service;
+		if (way->kind != JACO_WAY_PORT)
+			continue;
+		if (way->is_closed)
+			out_say(cli, "%s is closed meanwhile", override_name(cli, way));
+		else
+			out_say(cli, "%s of %s stays open: %s", override_name(cli, way),
+				way->service,
+				way->is_public ? "no route leads to it" : "its address is private");
+	}
 	if (!has_route)
 		fprintf(stderr, "warning: %s has no route yet, so this has no effect until then\n",
 			cli_arg(cli, 0));
-	if (has_port)
-		fprintf(stderr, "warning: the published ports of %s stay open\n", cli_arg(cli, 0));
 }
 
 static bool override_is_switch(const char *word)
@@ -86,20 +102,22 @@ int override_maintenance(struct cli *cli, struct jaco_err *err)
 {
 	jaco_auto(jaco_view) struct jaco_view view = {.n = 0};
 	bool is_on = jaco_str_eq(cli_arg(cli, 1), "on");
+	struct jaco_ways ways;
 
 	if (override_check_maintenance(cli, err) < 0 ||
 	    override_send(cli, JACO_OVERRIDE_MAINTENANCE, is_on ? "on" : NULL, &view, err) < 0)
 		return jaco_err_pass(err);
-	JACO_VIEW_FOREACH_RECORD(&view, "/route/", wire_route, route)
-		if (override_covers(cli, route))
-			override_say(
-				cli, route,
-				!route->maintenance ? "is out of maintenance"
-				: is_on             ? "shows the maintenance page"
+	ways = jaco_ways_list(&view, NULL, &cli->arena);
+	for (const struct jaco_way *way = ways.v; way < ways.v + ways.n; way++)
+		if (way->kind == JACO_WAY_ROUTE && way->service && !jaco_ways_is_part(way) &&
+		    jaco_str_eq(way->deployment, cli_arg(cli, 0)))
+			out_say(cli, "%s %s", override_name(cli, way),
+				!way->route->maintenance ? "is out of maintenance"
+				: is_on ? "shows the maintenance page"
 					: "stays in maintenance: its route in jaco.yaml says so");
 	if (!is_on)
 		return 0;
-	override_warn(cli, &view);
+	override_print_ports(cli, &ways);
 	out_say(cli, "to end it, run: jaco maintenance %s off", cli_arg(cli, 0));
 	return 0;
 }
@@ -135,6 +153,9 @@ static int override_check_password(struct cli *cli, struct jaco_err *err)
 		return jaco_err_set(err, JACO_VALIDATION_FAILED,
 				    "write: jaco password DEPLOYMENT USER, which asks for the "
 				    "password, or jaco password DEPLOYMENT --off");
+	if (!user && cli_opt(cli, "except"))
+		return jaco_err_set(err, JACO_VALIDATION_FAILED,
+				    "--off opens all paths, so it takes no --except");
 	if (override_is_switch(user))
 		return jaco_err_set(err, JACO_VALIDATION_FAILED,
 				    "name a user, or add --off to remove the password");
@@ -147,10 +168,63 @@ static int override_check_password(struct cli *cli, struct jaco_err *err)
 			    "there is no deployment %s. Before its first apply, add --yes", name);
 }
 
+/* Is @deployment the one of the command, or a preview or copy of that? */
+static bool override_is_related(struct cli *cli, const struct jaco_view *view,
+				const char *deployment)
+{
+	for (size_t i = 0; deployment && i < view->n; i++) { /* originals can form a circle */
+		const struct wire_deployment *record = jaco_keys_find_deployment(view, deployment);
+
+		if (jaco_str_eq(deployment, cli_arg(cli, 0)))
+			return true;
+		deployment = record ? jaco_ways_find_original(record) : NULL;
+	}
+	return false;
+}
+
+/* A copy may have its own password.  A confined token sees no hash, so the user's name decides. */
+static const char *override_describe_login(struct cli *cli, const struct jaco_way *way,
+					   const char *hash)
+{
+	const struct wire_route *login = way->rules[JACO_WAY_LOGIN];
+	const char *stored = login ? login->basic_auth.v[0].password_hash : NULL;
+
+	if (!login)
+		return "requires no password";
+	if (hash && (jaco_str_eq(stored, hash) ||
+		     (login->password && *stored != '$' &&
+		      jaco_str_eq(login->basic_auth.v[0].user, cli_arg(cli, 1)))))
+		return "requires this password";
+	return login->password ? "keeps its own password" : "keeps the login of jaco.yaml";
+}
+
+static void override_print_logins(struct cli *cli, const struct jaco_view *view,
+				  const struct jaco_ways *ways, const char *hash)
+{
+	const char *copy = NULL;
+
+	for (const struct jaco_way *way = ways->v; way < ways->v + ways->n; way++) {
+		if (way->kind != JACO_WAY_ROUTE || !way->service ||
+		    !override_is_related(cli, view, way->deployment))
+			continue;
+		out_say(cli, "%s %s", override_name(cli, way),
+			override_describe_login(cli, way, hash));
+		if (hash && way->route->password &&
+		    jaco_keys_find_deployment(view, way->deployment)->original &&
+		    !jaco_str_eq(way->deployment, cli_arg(cli, 0)))
+			copy = way->deployment;
+	}
+	if (copy)
+		out_say(cli,
+			"copies follow their original. To open one, run: jaco password %s --off",
+			copy);
+}
+
 int override_password(struct cli *cli, struct jaco_err *err)
 {
 	jaco_auto(jaco_view) struct jaco_view view = {.n = 0};
 	const char *user = cli_arg(cli, 1), *hash = NULL;
+	struct jaco_ways ways;
 
 	if (override_check_password(cli, err) < 0)
 		return jaco_err_pass(err);
@@ -163,15 +237,9 @@ int override_password(struct cli *cli, struct jaco_err *err)
 			  user ? jaco_arena_printf(&cli->arena, "%s:%s", user, hash) : NULL, &view,
 			  err) < 0)
 		return jaco_err_pass(err);
-	JACO_VIEW_FOREACH_RECORD(&view, "/route/", wire_route, route)
-		if (override_covers(cli, route))
-			override_say(
-				cli, route,
-				route->basic_auth.n == 0 ? "requires no password"
-				: hash && jaco_str_eq(route->basic_auth.v[0].password_hash, hash)
-					? "requires this password"
-					: "keeps the login of its route in jaco.yaml");
+	ways = jaco_ways_list(&view, NULL, &cli->arena);
+	override_print_logins(cli, &view, &ways, hash);
 	if (user)
-		override_warn(cli, &view);
+		override_print_ports(cli, &ways);
 	return 0;
 }

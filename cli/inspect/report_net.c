@@ -8,6 +8,7 @@
 #include "libjaco/daemon/keys.h"
 #include "libjaco/model/netmatch.h"
 #include "libjaco/rules/liveness.h"
+#include "libjaco/rules/ways.h"
 #include "libjaco/status/report/report.h"
 #include "libjaco/wire/records.h"
 
@@ -213,6 +214,7 @@ struct wire_scope_row *report_scopes(const struct jaco_view *view, const struct 
 struct exposure {
 	const struct jaco_view *view;
 	struct jaco_arena *arena;
+	struct jaco_ways ways;
 	struct wire_exposure_row *rows;
 	size_t n;
 };
@@ -224,42 +226,44 @@ static void expose(struct exposure *e, const char *node, const char *kind, const
 		.node = node, .kind = kind, .what = what, .to = to, .from = from};
 }
 
-static const char *allowed_clients(const struct wire_route *route, struct jaco_arena *arena)
+static const char *allowed_clients(const struct jaco_way *way, struct jaco_arena *arena)
 {
+	const struct wire_route *allow = way->rules[JACO_WAY_ALLOW];
+	const struct wire_route *login = way->rules[JACO_WAY_LOGIN];
 	const char *text = "everybody";
 
-	for (size_t i = 0; i < route->allow.n; i++)
-		text = i ? jaco_arena_printf(arena, "%s, %s", text, route->allow.v[i])
-			 : route->allow.v[0];
-	if (route->forward_auth)
+	for (size_t i = 0; allow && i < allow->allow.n; i++)
+		text = i ? jaco_arena_printf(arena, "%s, %s", text, allow->allow.v[i])
+			 : allow->allow.v[0];
+	if (login && login->forward_auth)
 		text = jaco_arena_printf(arena, "%s with a login at %s/%s", text,
-					 route->forward_auth->deployment,
-					 route->forward_auth->service);
-	else if (route->basic_auth.n)
+					 login->forward_auth->deployment,
+					 login->forward_auth->service);
+	else if (login)
 		text = jaco_arena_printf(arena, "%s with a password", text);
-	return text;
+	if (way->rules[JACO_WAY_RATE])
+		text = jaco_arena_printf(arena, "%s, at %s", text, way->rules[JACO_WAY_RATE]->rate);
+	return way->route->maintenance ? "nobody: maintenance" : text;
 }
 
-static void expose_routes(struct exposure *e, const char *node)
+static void expose_route(struct exposure *e, const char *node, const struct jaco_way *way)
 {
-	JACO_VIEW_FOREACH_RECORD(e->view, "/route/", wire_route, route) {
-		const char *what = jaco_arena_printf(e->arena, "%s://%s%s",
-						     route->tls == JACO_TLS_OFF ? "http" : "https",
-						     route->domain, route->path);
-		const char *to =
-			route->service ? jaco_arena_printf(e->arena, "%s/%s:%u", route->deployment,
-							   route->service, route->port)
-			: route->redirect_to
-				? jaco_arena_printf(e->arena, "redirect by %s", route->deployment)
-				: "the dashboard, with a token";
+	const struct wire_route *route = way->route;
+	const char *what = jaco_arena_printf(e->arena, "%s://%s%s",
+					     route->tls == JACO_TLS_OFF ? "http" : "https",
+					     route->domain, way->path);
+	const char *to = route->service ? jaco_arena_printf(e->arena, "%s/%s:%u", route->deployment,
+							    route->service, route->port)
+			 : route->redirect_to
+				 ? jaco_arena_printf(e->arena, "redirect by %s", route->deployment)
+				 : "the dashboard, with a token";
 
-		expose(e, node, "route", what, to, allowed_clients(route, e->arena));
-		if (route->canary_service)
-			expose(e, node, "route", what,
-			       jaco_arena_printf(e->arena, "%s/%s:%u", route->deployment,
-						 route->canary_service, route->canary_port),
-			       allowed_clients(route, e->arena));
-	}
+	expose(e, node, "route", what, to, allowed_clients(way, e->arena));
+	if (route->canary_service)
+		expose(e, node, "route", what,
+		       jaco_arena_printf(e->arena, "%s/%s:%u", route->deployment,
+					 route->canary_service, route->canary_port),
+		       allowed_clients(way, e->arena));
 }
 
 static bool has_replica(const struct jaco_view *view, const char *deployment, const char *service,
@@ -271,31 +275,66 @@ static bool has_replica(const struct jaco_view *view, const char *deployment, co
 	return JACO_FIND(rows, n, .node, node);
 }
 
-static void expose_port(struct exposure *e, const char *node, const struct wire_tcproute *route,
-			const struct jaco_port *port, const char *at)
+static void expose_port_at(struct exposure *e, const char *node, const struct jaco_way *way,
+			   const struct jaco_port *port, const char *at)
 {
 	expose(e, node, "port",
 	       jaco_arena_printf(e->arena, strchr(at, ':') ? "[%s]:%s/%s" : "%s:%s/%s", at,
 				 jaco_port_text(port->published, port->more, e->arena),
 				 jaco_proto_name(port->proto)),
-	       jaco_arena_printf(e->arena, "%s/%s:%s", route->deployment, route->service,
+	       jaco_arena_printf(e->arena, "%s/%s:%s", way->deployment, way->service,
 				 jaco_port_text(port->target, port->more, e->arena)),
-	       jaco_str_starts(at, "127.") || jaco_str_eq(at, "::1") ? "this node" : "everybody");
+	       way->is_closed                ? "nobody: password or maintenance"
+	       : jaco_port_is_loopback(port) ? "this node"
+					     : "everybody");
 }
 
-static void expose_ports(struct exposure *e, const char *node)
+static void expose_port(struct exposure *e, const char *node, const struct jaco_way *way)
 {
-	JACO_VIEW_FOREACH_RECORD(e->view, "/tcproute/", wire_tcproute, route) {
-		struct jaco_port port;
+	const struct wire_tcproute *route = way->published;
+	struct jaco_port port;
 
-		if (!jaco_records_ports(route, &port) ||
-		    (route->host_mode &&
-		     !has_replica(e->view, route->deployment, route->service, node, e->arena)))
-			continue;
-		expose_port(e, node, route, &port, route->host_ip ? route->host_ip : "0.0.0.0");
-		if (!route->host_ip && !route->ipv4_only)
-			expose_port(e, node, route, &port, "::");
+	(void)jaco_records_ports(route, &port);
+	if (route->host_mode &&
+	    !has_replica(e->view, way->deployment, way->service, node, e->arena))
+		return;
+	expose_port_at(e, node, way, &port, route->host_ip ? route->host_ip : "0.0.0.0");
+	if (!route->host_ip && !route->ipv4_only)
+		expose_port_at(e, node, way, &port, "::");
+}
+
+static void expose_way(struct exposure *e, const char *node, const struct jaco_way *way)
+{
+	const char *to =
+		way->service ? jaco_arena_printf(e->arena, "%s/%s", way->deployment, way->service)
+			     : NULL;
+
+	switch (way->kind) {
+	case JACO_WAY_ROUTE:
+		expose_route(e, node, way);
+		break;
+	case JACO_WAY_PORT:
+		expose_port(e, node, way);
+		break;
+	case JACO_WAY_HOST:
+		if (has_replica(e->view, way->deployment, way->service, node, e->arena))
+			expose(e, node, "host", "the ports that it opens", to,
+			       "whom the host's firewall admits");
+		break;
+	case JACO_WAY_PROXY:
+		if (jaco_str_eq(way->node, node))
+			expose(e, node, "proxy", way->proxy ? way->proxy : "on port 80 or 443", to,
+			       "whom that proxy admits");
+		break;
 	}
+}
+
+static const char *describe_other_names(const struct exposure *e)
+{
+	for (const struct jaco_way *way = e->ways.v; way < e->ways.v + e->ways.n; way++)
+		if (way->kind == JACO_WAY_ROUTE && jaco_str_eq(way->route->domain, "*"))
+			return "everyone: routes; * for other names and the node's address";
+	return "everyone: routes; 404 for other names";
 }
 
 /* What a route or the lack of one answers at; published ports have rows of their own. */
@@ -316,7 +355,7 @@ static void expose_ingress(struct exposure *e, const char *node)
 		    !jaco_view_below(e->view, at,
 				     jaco_arena_printf(e->arena, "/tcproute/%s/", colon + 1)))
 			expose(e, node, "ingress", jaco_arena_printf(e->arena, "%s/tcp", text),
-			       "proxyd", "everyone: routes; 404 for other names");
+			       "proxyd", describe_other_names(e));
 	}
 }
 
@@ -354,12 +393,12 @@ static void expose_bridges(struct exposure *e, const char *node)
 struct wire_exposure_row *report_exposure(const struct jaco_view *view, struct jaco_arena *arena,
 					  size_t *out_n)
 {
-	struct exposure e = {.view = view, .arena = arena};
+	struct exposure e = {view, arena, jaco_ways_list(view, NULL, arena)};
 
 	JACO_VIEW_FOREACH_RECORD(view, "/node/", wire_node, node) {
 		expose_ingress(&e, node->host);
-		expose_routes(&e, node->host);
-		expose_ports(&e, node->host);
+		for (size_t i = 0; i < e.ways.n; i++)
+			expose_way(&e, node->host, &e.ways.v[i]);
 		expose_public_zone(&e, node->host);
 		expose_bridges(&e, node->host);
 		for (size_t i = 0; i < node->wg_endpoints.n; i++)

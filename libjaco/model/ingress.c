@@ -8,6 +8,7 @@
 
 #include <string.h>
 
+#include "libjaco/base/limits.h"
 #include "libjaco/base/str.h"
 #include "libjaco/base/limits.h"
 
@@ -152,4 +153,18 @@ bool jaco_ingress_is_origin(const char *text)
 bool jaco_ingress_login_is_domain(const char *service, uint16_t port)
 {
 	return strchr(service, '.') || port == 443;
+}
+
+size_t jaco_ingress_measure_prefix(const char *text)
+{
+	size_t n = strlen(text);
+
+	if (*text != '/' || n > JACO_PATH_MAX || strpbrk(text, " ?#\t\r\n\\") ||
+	    strstr(text, "//") || strstr(text, "/../") || strstr(text, "/./") ||
+	    jaco_str_ends(text, "/..") || jaco_str_ends(text, "/."))
+		return 0;
+	/* "/api" and all below it: what other proxies write with a star */
+	if (jaco_str_ends(text, "/*"))
+		n--;
+	return n > 1 && text[n - 1] == '/' ? n - 1 : n;
 }

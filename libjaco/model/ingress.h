@@ -18,6 +18,9 @@
  * Errors: VALIDATION_FAILED - of a kind we do not take, or too expensive; never quotes @hash. */
 int jaco_ingress_check_hash(const char *hash, struct jaco_err *err);
 
+/* The length of the path prefix @text, without a final slash or star.  0: it is no prefix. */
+size_t jaco_ingress_measure_prefix(const char *text);
+
 #define JACO_INGRESS_ORIGIN_MAX 300
 
 /* Is that a page's origin in the very form that browsers send: https://app.example.com, in lower

@@ -197,3 +197,20 @@ bool jaco_netmatch_any(const struct jaco_netmatch *nets, size_t n,
 			return true;
 	return false;
 }
+
+bool jaco_netmatch_ip_is_private(const struct jaco_netmatch_ip *ip)
+{
+	static const struct jaco_netmatch nets[] = {
+		{{{[10] = 0xff, 0xff, 10}}, MAPPED_BITS + 8},
+		{{{[10] = 0xff, 0xff, 100, 64}}, MAPPED_BITS + 10},
+		{{{[10] = 0xff, 0xff, 127}}, MAPPED_BITS + 8},
+		{{{[10] = 0xff, 0xff, 169, 254}}, MAPPED_BITS + 16},
+		{{{[10] = 0xff, 0xff, 172, 16}}, MAPPED_BITS + 12},
+		{{{[10] = 0xff, 0xff, 192, 168}}, MAPPED_BITS + 16},
+		{{{[15] = 1}}, 128},
+		{{{0xfc}}, 7},
+		{{{0xfe, 0x80}}, 10},
+	};
+
+	return jaco_netmatch_any(nets, JACO_ARRAY_SIZE(nets), ip);
+}

@@ -36,6 +36,8 @@ struct jaco_netmatch_ip jaco_netmatch_ip_of(const struct sockaddr *address);
 size_t jaco_netmatch_ip_render(char out[static JACO_NETMATCH_TEXT_BYTES],
 			       const struct jaco_netmatch_ip *ip);
 bool jaco_netmatch_ip_is_v4(const struct jaco_netmatch_ip *ip);
+/* Is @ip of this host, of a local network or of a VPN?  The internet routes no such address. */
+bool jaco_netmatch_ip_is_private(const struct jaco_netmatch_ip *ip);
 
 /* Keeps the host bits of @cidr. */
 struct jaco_netmatch jaco_netmatch_of_cidr(struct jaco_cidr cidr);

@@ -371,21 +371,19 @@ def set_password(gen, name):
     gen.run("rpc", "env.set", json.dumps({"deployment": name, "set": {"routes.basic_auth": "ops:" + HASH}}))
 
 
-def test_open_preview_of_a_site_with_a_password_warns_and_takes_one_during_its_deletion(gen):
+def test_preview_takes_a_password_during_its_deletion(gen):
     gen.apply({"web": server()}, SITES % ("web", "off") + "preview: {domain: pr.localhost}\n")
-    assert "password" not in gen.run("apply", "--preview", "early", "--wait")
-    set_password(gen, "gen")
-    assert "run: jaco password gen-a USER" in gen.run("apply", "--preview", "a", "--wait")
+    assert "password" not in gen.run("apply", "--preview", "a", "--wait")
     gen.run("rpc", "deploy.delete", json.dumps({"deployment": "gen-a"}))
     set_password(gen, "gen-a")
     gen.settle()
-    assert "does not inherit" not in gen.run("apply", "--preview", "a", "--wait")
+    gen.run("apply", "--preview", "a", "--wait")
     assert logins(gen, "gen-a.pr.localhost") == ["ops"]
 
 
 def test_password_of_a_preview_replaces_the_variable_that_its_original_has(shop):
     shop.apply(project(), SWITCHES + "preview: {domain: pr.localhost}\n")
-    set_password(shop, "gen")
+    change(shop, "env", "set", "gen", "LOGINS=ann:" + HASH)
     shop.refuse("apply", "--preview", "a")
     set_password(shop, "gen-a")
     change(shop, "apply", "--preview", "a")

@@ -7,38 +7,13 @@
 
 #include "daemons/proxyd/client/dispatch.h"
 #include "daemons/proxyd/worker/worker.h"
+#include "daemons/proxyd/decide/credentials.h"
 #include "libjaco/base/buf.h"
 #include "libjaco/base/digest.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
 
-#define CREDENTIALS_MAX 512
-#define SITE_BYTES      6 /* of an IPv6 address: a /48 is one household's or one office's */
-
-/* "Basic <base64>" to "user:password". */
-static bool read_credentials(const struct http1_head *head, char out[CREDENTIALS_MAX])
-{
-	const struct http1_field *f = http1_find(head, HTTP1_F_AUTHORIZATION);
-	char text[CREDENTIALS_MAX];
-	size_t skip = 6;
-	long n;
-
-	if (!f || f->value_n < 7 || f->value_n >= sizeof(text))
-		return false;
-	memcpy(text, f->value, f->value_n);
-	text[f->value_n] = '\0';
-	for (int i = 0; i < 6; i++)
-		if (jaco_ascii_lower(text[i]) != "basic "[i])
-			return false;
-	while (text[skip] == ' ')
-		skip++;
-	n = jaco_base64_decode(text + skip, (uint8_t *)out, CREDENTIALS_MAX - 1);
-	jaco_wipe(text, sizeof(text));
-	if (n < 0)
-		return false;
-	out[n] = '\0';
-	return !memchr(out, '\0', (size_t)n) && strchr(out, ':');
-}
+#define SITE_BYTES 6 /* of an IPv6 address: a /48 is one household's or one office's */
 
 /* The last address of X-Forwarded-For: the one that the proxy before us has seen itself. */
 static bool read_forwarded(const struct http1_head *head, struct jaco_netmatch_ip *out)
@@ -125,7 +100,7 @@ enum hasher_verdict auth_check(struct worker *worker, const struct dispatch_requ
 	enum hasher_verdict verdict = HASHER_WRONG;
 	const struct route_user *user;
 
-	if (!read_credentials(req->head, credentials))
+	if (!credentials_read(http1_find(req->head, HTTP1_F_AUTHORIZATION), credentials))
 		return HASHER_WRONG;
 	user = find_user(route, credentials);
 	question.is_decoy = !user;

@@ -294,9 +294,14 @@ void ledger_attach(struct ledger *ledger, struct route_table *table, int64_t now
 	for (uint32_t i = 0; i < table->n_endpoints; i++)
 		if (table->endpoints[i].port != ROUTE_PORT_UNIX)
 			a.replicas[i] = ledger_attach_replica(&a, &table->endpoints[i]);
-	for (uint32_t i = 0; i < table->n_routes; i++)
-		if (table->routes[i]->service) /* not published yet, so it may be changed */
-			ledger_attach_route(&a, (struct route *)table->routes[i]);
+	for (uint32_t i = 0; i < table->n_routes; i++) {
+		struct route *route = (struct route *)table->routes[i]; /* not published yet */
+
+		if (route->base)
+			route->outcome = route->base->outcome;
+		else if (route->service)
+			ledger_attach_route(&a, route);
+	}
 	for (uint32_t i = 0; i < table->n_l4; i++)
 		if (table->l4[i].reported_port)
 			ledger_attach_port(&a, &table->l4[i]);

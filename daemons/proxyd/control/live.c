@@ -8,6 +8,7 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
+#include "daemons/proxyd/control/published.h"
 #include "daemons/proxyd/control/routing.h"
 #include "daemons/proxyd/control/taken.h"
 #include "daemons/proxyd/pass/access.h"
@@ -300,8 +301,8 @@ static void live_attach_stats(struct live *live, struct route_table *table)
 	for (uint32_t i = 0; i < table->n_routes; i++) {
 		struct route *route = (struct route *)table->routes[i]; /* not published yet */
 
-		route->stats = stats_route(live->proxy.stats, route->domain, route->path,
-					   table->generation);
+		route->stats = stats_route(live->proxy.stats, route->domain,
+					   route_base(route)->path, table->generation);
 		stats_set_service(live->proxy.stats, route->stats, route->service);
 		if (route_login(route))
 			route_login(route)->stats = route->stats;
@@ -310,15 +311,16 @@ static void live_attach_stats(struct live *live, struct route_table *table)
 	pages_prune(&live->pages, oldest);
 }
 
-static void live_apply(struct live *live, const struct jaco_view *view, const struct tables *tables)
+static void live_apply(struct live *live, const struct jaco_view *view, struct tables *tables)
 {
 	struct jaco_netmatch trusted[JACO_CONFIG_LIST];
 	size_t n_trusted = live_read_trusted(live, trusted);
 	struct jaco_err err = JACO_ERR_INIT;
-	struct proxy_plan plan = {
-		.tls = certs_follow(&live->certs, tables,
-				    live->has_seal_key ? live->seal_key : NULL)};
+	struct proxy_plan plan = {.n_listeners = 0};
 
+	tables->ways = jaco_ways_list(view, NULL, &live->arena);
+	published_read(&live->daemon->config, live->daemon->host, &live->arena, tables);
+	plan.tls = certs_follow(&live->certs, tables, live->has_seal_key ? live->seal_key : NULL);
 	pages_follow(&live->pages, view, ++live->generation);
 	plan.table = routing_build(view, tables, live->daemon->host, trusted, n_trusted,
 				   live->generation, live_port_id, &live->n_rejected, &err);

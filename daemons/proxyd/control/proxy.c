@@ -180,7 +180,7 @@ void proxy_apply(struct proxy *proxy, const struct proxy_plan *plan)
 	int64_t now_ms = jaco_time_now_ms();
 
 	proxy->generation = plan->table->generation;
-	proxy->n_routes = plan->table->n_routes;
+	proxy->n_routes = plan->table->n_routes - plan->table->n_parts;
 	queues_attach(proxy->queues, plan->table, now_ms);
 	ledger_attach(&proxy->ledger, plan->table, now_ms);
 	for (unsigned i = 0; i < proxy->n_workers; i++) {

@@ -178,19 +178,32 @@ static void published_add_range(struct reader *reader, const struct wire_tcprout
 	}
 }
 
-void published_read(const struct jaco_view *view, const struct jaco_config *config,
-		    const char *host, struct jaco_arena *arena, struct tables *out)
+/* The record of @way if this node listens for it, with its port in @out; else NULL. */
+static const struct wire_tcproute *
+published_find_open(const struct reader *reader, const struct jaco_way *way, struct jaco_port *out)
+{
+	return way->kind == JACO_WAY_PORT && !way->is_closed &&
+			       jaco_records_ports(way->published, out) &&
+			       published_is_here(reader, way->published)
+		       ? way->published
+		       : NULL;
+}
+
+void published_read(const struct jaco_config *config, const char *host, struct jaco_arena *arena,
+		    struct tables *out)
 {
 	struct reader reader = {.config = config, .host = host, .arena = arena, .out = out};
+	const struct wire_tcproute *route;
 	struct jaco_port port;
 
-	JACO_VIEW_FOREACH_RECORD(view, "/tcproute/", wire_tcproute, route)
-		if (jaco_records_ports(route, &port) && !port.more &&
-		    published_is_here(&reader, route) &&
-		    !published_share_ingress(&reader, route, &port))
+	for (size_t i = 0; i < out->ways.n; i++) {
+		route = published_find_open(&reader, &out->ways.v[i], &port);
+		if (route && !port.more && !published_share_ingress(&reader, route, &port))
 			published_add(&reader, route, &port);
-	JACO_VIEW_FOREACH_RECORD(view, "/tcproute/", wire_tcproute, route)
-		if (jaco_records_ports(route, &port) && port.more &&
-		    published_is_here(&reader, route))
+	}
+	for (size_t i = 0; i < out->ways.n; i++) {
+		route = published_find_open(&reader, &out->ways.v[i], &port);
+		if (route && port.more)
 			published_add_range(&reader, route, &port);
+	}
 }

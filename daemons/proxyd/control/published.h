@@ -5,6 +5,6 @@
 
 #include "daemons/proxyd/control/tables.h"
 
-/* Fill in out->ports and out->default_http; out->backends must already be set. */
-void published_read(const struct jaco_view *view, const struct jaco_config *config,
-		    const char *host, struct jaco_arena *arena, struct tables *out);
+/* Fill in out->ports and out->default_http, from out->ways and out->backends. */
+void published_read(const struct jaco_config *config, const char *host, struct jaco_arena *arena,
+		    struct tables *out);

@@ -412,12 +412,36 @@ static void routing_add_auth(struct builder *b, const struct wire_route *r, uint
 	routing_reject_part(b, r);
 }
 
-static int routing_add_route(struct builder *b, const struct wire_route *r, struct jaco_err *err)
+/* The record of @way, with the path and the rules that it has. */
+static const struct wire_route *routing_merge_rules(struct builder *b, const struct jaco_way *way)
 {
+	static const struct wire_route none;
+	const struct wire_route *login = way->rules[JACO_WAY_LOGIN] ?: &none;
+	struct wire_route *r = jaco_arena_memdup(&b->arena, way->route, sizeof(*r));
+
+	r->path = way->path;
+	r->allow = (way->rules[JACO_WAY_ALLOW] ?: &none)->allow;
+	r->rate = (way->rules[JACO_WAY_RATE] ?: &none)->rate;
+	r->basic_auth = login->basic_auth;
+	r->forward_auth = login->forward_auth;
+	return r;
+}
+
+/* @base: as in struct route. */
+static int routing_add_route(struct builder *b, const struct jaco_way *way,
+			     const struct route *base, struct jaco_err *err)
+{
+	const struct wire_route *r = routing_merge_rules(b, way), *own = way->route;
+	const struct wire_route *limited = way->rules[JACO_WAY_RATE];
 	uint32_t hold_ms = JACO_HAS(r, route, hold_ms) ? r->hold_ms : ROUTE_HOLD_MS;
 	struct route route = {
 		.domain = r->domain,
 		.path = r->path,
+		.base = base,
+		.password_user =
+			own->password && own->basic_auth.n ? own->basic_auth.v[0].user : NULL,
+		.rate_name =
+			limited ? jaco_ways_name(limited->domain, limited->path, &b->arena) : NULL,
 		.deployment = r->deployment,
 		.port = (uint16_t)r->port,
 		.strip_path = r->strip_path,
@@ -461,6 +485,28 @@ static int routing_add_route(struct builder *b, const struct wire_route *r, stru
 	if (routing_copy_rules(b, r, &route, err) < 0 || route_table_add(b->table, &route, err) < 0)
 		return jaco_err_wrap(err, "route %s%s", r->domain, r->path);
 	return 0;
+}
+
+/* The parts come last: where two spellings mean one path, a route that the user wrote wins. */
+static void routing_add_routes(struct builder *b)
+{
+	const struct jaco_ways *ways = &b->tables->ways;
+	const struct route **added = jaco_arena_alloc_n(&b->arena, ways->n + 1, sizeof(*added));
+	const struct route *base = NULL;
+
+	for (size_t i = 0; i < ways->n; i++) {
+		if (ways->v[i].kind != JACO_WAY_ROUTE || jaco_ways_is_part(&ways->v[i]))
+			continue;
+		if (routing_add_route(b, &ways->v[i], NULL, b->err) < 0)
+			b->n_rejected++;
+		else
+			added[i] = b->table->routes[b->table->n_routes - 1];
+	}
+	for (size_t i = 0; i < ways->n; i++)
+		if (!jaco_ways_is_part(&ways->v[i]))
+			base = added[i];
+		else if (base && routing_add_route(b, &ways->v[i], base, b->err) < 0)
+			b->n_rejected++;
 }
 
 /* Uses the timeouts of a published port, since there is no route in which to configure others. */
@@ -544,9 +590,7 @@ struct route_table *routing_build(const struct jaco_view *view, const struct tab
 			    .err = err};
 	const struct jaco_view_entry *entry;
 
-	JACO_VIEW_FOREACH_RECORD(view, "/route/", wire_route, route)
-		if (routing_add_route(&b, route, err) < 0)
-			b.n_rejected++;
+	routing_add_routes(&b);
 	JACO_VIEW_FOREACH(view, TABLES_CHALLENGES, entry)
 		route_table_challenge(b.table, entry->key + sizeof(TABLES_CHALLENGES) - 1,
 				      ((const struct wire_acme_challenge *)entry->msg)->answer);

@@ -5,7 +5,6 @@
 
 #include <string.h>
 
-#include "daemons/proxyd/control/published.h"
 #include "daemons/proxyd/decide/slots.h"
 #include "libjaco/base/hash.h"
 #include "libjaco/base/str.h"
@@ -249,7 +248,6 @@ void tables_read(const struct backends *backends, const struct backends_input *i
 {
 	*out = (struct tables){.backends = backends, .range = in->range};
 	tables_read_inside(in, config, arena, out);
-	published_read(in->view, config, in->host, arena, out);
 	tables_read_certificates(in->view, arena, out);
 	tables_read_stored(in->view, config, arena, out);
 	tables_read_gateways(in->view, in->host, arena, out);

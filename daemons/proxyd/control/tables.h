@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * tables.h - extracts the published ports and certificates from raftd's view.  routing.h builds the
- * route table from the result.
+ * tables.h - extracts the networks and certificates from raftd's view; published.h adds the ports.
+ * routing.h builds the route table from the result.
  *
  * Pure: only reads the view.  A port that is published where the ingress listens receives the
  * traffic that no route matches. */
@@ -16,6 +16,7 @@
 #include "libjaco/base/digest.h"
 #include "libjaco/daemon/config.h"
 #include "libjaco/daemon/view.h"
+#include "libjaco/rules/ways.h"
 
 enum tables_protocol {
 	TABLES_TCP,
@@ -48,6 +49,7 @@ struct tables_domain {
 
 struct tables {
 	const struct backends *backends;
+	struct jaco_ways ways; /* this and the ports: set by the caller, only for a new table */
 	struct tables_port *ports;       /* one per address: IPv4 and IPv6 */
 	size_t n_ports;
 	const struct wire_tcproute *default_http; /* published on the HTTP port, or NULL */

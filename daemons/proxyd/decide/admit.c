@@ -109,6 +109,21 @@ static bool admit_needs_https(const struct admit_request *req, const struct rout
 	       memcmp(req->head->path.p, challenge, sizeof(challenge) - 1) != 0;
 }
 
+/* Would the password or the session of a client cross the internet as plain text? */
+static bool admit_exposes_login(const struct admit_request *req, const struct route *route)
+{
+	return (route->n_users || route_login(route)) && !req->is_tls &&
+	       route->tls != ROUTE_TLS_OFF && !admit_was_https(req->head) &&
+	       !jaco_netmatch_ip_is_private(req->ip);
+}
+
+static void admit_await_certificate(struct admit_verdict *v)
+{
+	(void)jaco_str_copy(v->fields, sizeof(v->fields), "Retry-After: 60\r\n");
+	admit_respond(v, 503, "Service Unavailable",
+		      "503 Service Unavailable: this site has a login, and no certificate yet\n");
+}
+
 /* Is @ip in one of @nets?  An entry such as 10.0.0.0/8 usually means an office.  So the containers
  * of other deployments match only an entry within their pool, or /0. */
 static bool admit_is_listed(const struct route_table *table, const struct route *route,
@@ -301,6 +316,8 @@ void admit(const struct admit_request *req, struct admit_verdict *v)
 		admit_redirect_to_https(v, req, host);
 	else if (!admit_is_allowed(req, route))
 		admit_forbid(v, req, route);
+	else if (admit_exposes_login(req, route))
+		admit_await_certificate(v);
 	else if (route->rate.burst && !req->is_within_rate(req->rate_ctx, route))
 		admit_throttle(v, route->rate.one_us);
 	else if (v->match.mixed && !route->redirect_to && !admit_check_readings(req, v))

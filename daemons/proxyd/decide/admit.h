@@ -3,11 +3,11 @@
  * admit.h - decides whether a parsed request goes to a replica or is answered by proxyd.
  *
  * Pure.  The checks, in order: ACME challenge (200), unknown host or path (404), HTTPS redirect
- * (308), client networks (403), rate limit (429), the routes of the path's other readings (400 or
- * 429), CORS preflight (200), credentials (401, or 429 if too many checks wait for one address),
- * maintenance (503), redirect, body size (413), a sleeping service that the route may not wake
- * (200).  Password checks are slow, so the caller runs them and passes the result to
- * admit_login(). */
+ * (308), client networks (403), a login without a certificate (503), rate limit (429), the routes
+ * of the path's other readings (400 or 429), CORS preflight (200), credentials (401, or 429 if too
+ * many checks wait for one address), maintenance (503), redirect, body size (413), a sleeping
+ * service that the route may not wake (200).  Password checks are slow, so the caller runs them
+ * and passes the result to admit_login(). */
 #pragma once
 
 #include <stdbool.h>

@@ -233,7 +233,7 @@ static void forwarded_put_prefix(struct forward_out *out, const struct forwarded
 				 const struct route *route)
 {
 	struct http1_span before = f->prefix;
-	size_t n = route->strip_path ? route->path_n : 0;
+	size_t n = route_stripped_n(route);
 
 	while (n && before.n && before.p[before.n - 1] == '/')
 		before.n--;

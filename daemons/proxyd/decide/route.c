@@ -481,6 +481,10 @@ int route_table_add(struct route_table *table, const struct route *spec, struct 
 	route->sticky_cookie = copy(table, spec->sticky_cookie);
 	route->sticky_same_site = copy(table, spec->sticky_same_site);
 	route->maintenance = copy(table, spec->maintenance);
+	route->password_user = copy(table, spec->password_user);
+	route->rate_name = spec->rate_name || !spec->rate.burst
+				   ? copy(table, spec->rate_name)
+				   : jaco_arena_printf(&table->arena, "%s%s", domain, route->path);
 	copy_ops(table, &route->request);
 	copy_ops(table, &route->response);
 	if (spec->n_users) {
@@ -512,7 +516,9 @@ int route_table_add(struct route_table *table, const struct route *spec, struct 
 			jaco_arena_memdup(&table->arena, spec->ask_targets,
 					  spec->n_ask_targets * sizeof(*spec->ask_targets));
 	route->health.path = copy(table, spec->health.path);
-	if (route->health.path)
+	if (route->base)
+		route->unhealthy = route->base->unhealthy;
+	else if (route->health.path)
 		route->unhealthy = jaco_arena_alloc_n(&table->arena, spec->n_targets + 1u,
 						      sizeof(*route->unhealthy));
 	if (route->path_n == 0)
@@ -523,6 +529,7 @@ int route_table_add(struct route_table *table, const struct route *spec, struct 
 		host->pages = spec->pages;
 	host->depth = JACO_MAX(host->depth, segments(route->path, route->path_n));
 	route->index = table->n_routes;
+	table->n_parts += route->base != NULL;
 	table->routes = jaco_grow(table->routes, &table->cap_routes, table->n_routes + 1,
 				  sizeof(*table->routes));
 	route->server_name = route_server_name(table, route);
@@ -665,6 +672,7 @@ void route_find(const struct route_table *table, struct http1_span host, struct 
 {
 	const struct route_host *h = host_find(table, host.p, host.n);
 	struct http1_span normal = path;
+	uint32_t stripped_n;
 
 	*out = (struct route_match){.rest = path, .is_host_known = h != NULL};
 	if (!h)
@@ -681,10 +689,10 @@ void route_find(const struct route_table *table, struct http1_span host, struct 
 	out->route = path_find(table, h, normal.p, normal.n);
 	out->mixed = h->is_mixed ? h : NULL;
 	out->normal = normal;
-	if (!out->route || !out->route->strip_path || out->route->path_n == 0)
+	stripped_n = out->route ? (uint32_t)route_stripped_n(out->route) : 0;
+	if (stripped_n == 0)
 		return;
-	out->rest = (struct http1_span){normal.p + out->route->path_n,
-					normal.n - out->route->path_n};
+	out->rest = (struct http1_span){normal.p + stripped_n, normal.n - stripped_n};
 	if (out->rest.n == 0)
 		out->rest = (struct http1_span){"/", 1};
 }
@@ -695,7 +703,7 @@ bool route_find_readings(const struct route_table *table, const struct route_mat
 	const struct route *route = match->route;
 	bool is_literal;
 
-	if (route_login(route) || (route->strip_path && route->path_n > 0))
+	if (route_login(route) || route_stripped_n(route) > 0)
 		path = match->normal; /* the replica gets this one */
 	/* Only hex digits can differ in case, or ".." leaves the route anyway. */
 	is_literal =

@@ -123,6 +123,9 @@ struct route {
 	const char *domain;  /* lower case */
 	const char *path;    /* normalised, no trailing '/'; "" matches everything */
 	uint16_t path_n;
+	/* For a path with rules of its own (rules/ways.h): the route that it is a part of, under
+	 * whose name it is counted and checked.  Else NULL. */
+	const struct route *base;
 	const char *deployment; /* NULL without a cluster */
 	const char *service; /* "deployment/service"; NULL for a pure redirect */
 	uint16_t port;
@@ -138,12 +141,14 @@ struct route {
 	struct route_header_ops request, response;
 	const struct route_user *users;
 	uint16_t n_users;
+	const char *password_user; /* replicas never get this user's password; may be NULL */
 	const struct jaco_netmatch *allow;
 	uint16_t n_allow;
 	const char *const *cors; /* allowed origins; "*": any */
 	uint16_t n_cors;
 	uint64_t max_body;       /* 0: unlimited */
 	struct bucket_rule rate; /* per client; burst 0: unlimited */
+	const char *rate_name;   /* routes with the same one count together */
 	uint32_t connect_ms;
 	uint32_t hold_ms;              /* how long requests may wait for a replica; 0: not at all */
 	int64_t paused_until_ms;       /* requests wait until then, even if there are replicas */
@@ -180,6 +185,18 @@ struct route {
 	const struct route_auth *auth; /* NULL: none */
 	const struct route *guarded;   /* of an auth->login: the route that it decides about */
 };
+
+/* The route as the user wrote it. */
+static inline const struct route *route_base(const struct route *route)
+{
+	return route->base ? route->base : route;
+}
+
+/* The length of the prefix that strip_path removes. */
+static inline size_t route_stripped_n(const struct route *route)
+{
+	return route->strip_path ? route_base(route)->path_n : 0;
+}
 
 /* The route to the login service of @route, or NULL. */
 static inline struct route *route_login(const struct route *route)
@@ -247,7 +264,7 @@ struct route_table {
 	atomic_uint refs;
 	struct jaco_arena arena;
 	const struct route **routes;
-	uint32_t n_routes;
+	uint32_t n_routes, n_parts; /* the second: those with a base */
 	struct route_endpoint *endpoints;
 	uint32_t n_endpoints;
 	const struct jaco_netmatch *trusted;

@@ -306,7 +306,7 @@ void forward_auth_start(struct worker *w, const struct stream_start *start, bool
 	if (route_login(route) && head.path.p[0] == '/') {
 		head.path.n = (uint32_t)route_path_normalise(head.path.p, head.path.n, w->scratch);
 		head.path.p = w->scratch;
-		if (!route->strip_path || route->path_n == 0)
+		if (route_stripped_n(route) == 0)
 			match.rest = head.path;
 	}
 	stripped = head;

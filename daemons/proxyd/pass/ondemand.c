@@ -190,9 +190,7 @@ static void ondemand_query_begin(struct worker *w, const struct route *route, co
 /* All clients share the cache, so one client must not fill it. */
 static bool ondemand_is_within_rate(const struct jaco_netmatch_ip *client, int64_t now_ms)
 {
-	static const struct route names = {.domain = "*",
-					   .path = "ask",
-					   .path_n = 3,
+	static const struct route names = {.rate_name = "*ask",
 					   .rate = {.burst = 60, .one_us = 1000000}};
 
 	return !client || throttle_take(&names, client, now_ms);

@@ -53,10 +53,9 @@ static struct slot *throttle_find_slot(uint64_t key, int64_t now_us)
 
 bool throttle_take(const struct route *route, const struct jaco_netmatch_ip *client, int64_t now_ms)
 {
-	uint64_t key = throttle_hash(
-		throttle_hash(throttle_hash(seed, route->domain, strlen(route->domain) + 1),
-			      route->path, route->path_n),
-		client->b, sizeof(client->b));
+	uint64_t key =
+		throttle_hash(throttle_hash(seed, route->rate_name, strlen(route->rate_name) + 1),
+			      client->b, sizeof(client->b));
 	struct slot *slot = throttle_find_slot(key, now_ms * 1000);
 	struct bucket bucket;
 	int64_t was;

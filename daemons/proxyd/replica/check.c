@@ -165,7 +165,8 @@ void check_follow(struct worker *w)
 	for (uint32_t i = 0; i < w->table->n_routes; i++) {
 		const struct route *route = w->table->routes[i];
 
-		for (uint32_t k = 0; route->health.path && k < route->n_targets; k++)
+		for (uint32_t k = 0; route->health.path && !route->base && k < route->n_targets;
+		     k++)
 			check_follow_target(w, route, k);
 	}
 	for (c = LIST_FIRST(&w->checks); c; c = next) {

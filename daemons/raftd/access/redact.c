@@ -145,19 +145,28 @@ static void hide_values(struct wire_dict *dict, struct jaco_arena *arena)
 	dict->v = pairs;
 }
 
+static void redact_hashes(struct wire_route *route)
+{
+	for (size_t i = 0; i < route->basic_auth.n; i++)
+		route->basic_auth.v[i].password_hash = REDACTED;
+}
+
+void redact_password(void *record, struct jaco_arena *arena)
+{
+	struct wire_route *route = record;
+
+	if (route->password)
+		redact_hashes(route);
+}
+
 void redact_route(void *record, struct jaco_arena *arena)
 {
 	struct wire_route *route = record;
-	struct wire_basic_user *users;
 	struct wire_route_auth *auth;
 
 	hide_values(&route->request_set, arena);
 	hide_values(&route->response_set, arena);
-	users = jaco_arena_alloc_n(arena, route->basic_auth.n + 1, sizeof(*users));
-	for (size_t i = 0; i < route->basic_auth.n; i++)
-		users[i] = (struct wire_basic_user){.user = route->basic_auth.v[i].user,
-						    .password_hash = REDACTED};
-	route->basic_auth.v = users;
+	redact_hashes(route);
 	route->health_path = redact_url(arena, route->health_path);
 	if (route->forward_auth) {
 		auth = jaco_arena_memdup(arena, route->forward_auth, sizeof(*auth));

@@ -23,6 +23,9 @@ redact_fn redact_revision;
 /* The route without the values of its headers, its password hashes and its queries. */
 redact_fn redact_route;
 
+/* The route without the hash of jaco password, which a copy has from another deployment. */
+redact_fn redact_password;
+
 /* The event without the command of a registry login.  Of an exec, only the program is recorded. */
 redact_fn redact_audit;
 

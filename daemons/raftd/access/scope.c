@@ -89,6 +89,8 @@ static const struct veil {
 	{"/operation/", "", OWNED_BY(wire_operation, deployment), redact_operation, false, true},
 };
 
+static const struct veil own_route = {.desc = &wire_route_desc, .redact = redact_password};
+
 /* Does the record belong to somebody else?  One that does not say whose it is does. */
 static bool is_foreign(const struct jaco_call *call, const struct veil *veil,
 		       const struct wire_entry *entry, struct jaco_arena *arena)
@@ -115,9 +117,9 @@ static const struct veil *find_veil(const struct jaco_call *call, const struct w
 			continue;
 		if (veil->from_readers && call->read_only)
 			return veil;
-		return veil->from_others && call->scope && is_foreign(call, veil, entry, arena)
-			       ? veil
-			       : NULL;
+		if (veil->from_others && call->scope && is_foreign(call, veil, entry, arena))
+			return veil;
+		return veil->desc == own_route.desc ? &own_route : NULL;
 	}
 	return NULL;
 }
@@ -168,6 +170,7 @@ static void scope_veil_lists(const struct jaco_call *call, struct wire_entry *en
 			SCOPE_KEEP_OWN(call, seen.archives.archives);
 		} else if (desc == &wire_obs_engine_desc) {
 			SCOPE_KEEP_OWN(call, seen.engine.kept);
+			SCOPE_KEEP_OWN(call, seen.engine.proxied);
 		} else if (desc == &wire_obs_volumes_desc) {
 			SCOPE_KEEP_OWN(call, seen.volumes.sizes);
 		} else if (desc == &wire_obs_dns_desc) {

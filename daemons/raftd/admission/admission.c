@@ -21,6 +21,7 @@
 #include "daemons/raftd/admission/cover.h"
 #include "daemons/raftd/admission/database_files.h"
 #include "daemons/raftd/admission/expand.h"
+#include "daemons/raftd/admission/exposure.h"
 #include "daemons/raftd/admission/facts.h"
 #include "daemons/raftd/admission/followed.h"
 #include "daemons/raftd/admission/foresee.h"
@@ -32,6 +33,7 @@
 #include "daemons/raftd/admission/looks.h"
 #include "daemons/raftd/admission/masked.h"
 #include "daemons/raftd/admission/original.h"
+#include "daemons/raftd/admission/override.h"
 #include "daemons/raftd/admission/override_warn.h"
 #include "daemons/raftd/admission/own_paths.h"
 #include "daemons/raftd/admission/passwords.h"
@@ -370,7 +372,9 @@ static int admission_check(struct apply *apply, struct jaco_err *err)
 
 	if (admission_check_size(apply, err) < 0 || preview_check(apply, err) < 0 ||
 	    admission_check_pull(apply, err) < 0 || admission_check_guests(apply, err) < 0 ||
-	    variables_check_dropped(apply, err) < 0 || rollback_check_images(apply, err) < 0)
+	    variables_check_dropped(apply, err) < 0 || rollback_check_images(apply, err) < 0 ||
+	    exposure_check(apply, override_read_ways(&apply->env, apply->manifest, apply->arena),
+			   err) < 0)
 		return jaco_err_pass(err);
 	if (!cause->undoes)
 		cover_check_replicas(apply->manifest, &apply->findings);

@@ -8,6 +8,7 @@
 #include "daemons/raftd/admission/sharing.h"
 #include "daemons/raftd/data/volume.h"
 #include "daemons/raftd/request/deployment.h"
+#include "libjaco/rules/ways.h"
 
 /* A database that gets another major version, see upgrade.h. */
 struct apply_upgrade {
@@ -72,6 +73,7 @@ struct apply {
 	struct sharing sharing;
 	struct wire_deployment *after; /* its record, with the numbers of jaco scale */
 	struct wire_dict moves;        /* services that go to their data, each with that node */
+	struct jaco_ways ways;         /* to its services, exposure.h */
 	struct jaco_diff diff;
 	struct wire_strs backups;        /* parts that are backed up first, update.h */
 	struct wire_question *questions; /* guard.h */

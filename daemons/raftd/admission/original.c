@@ -6,12 +6,25 @@
 #include "libjaco/base/str.h"
 #include "libjaco/model/manifest/data/mounts.h"
 #include "libjaco/model/manifest/data/pieces.h"
+#include "libjaco/model/name.h"
 
 const char *original_find(const struct wire_apply *req, const struct wire_deployment *record)
 {
 	if (req->original || (JACO_HAS(req, apply, renamed) && !req->renamed))
 		return req->original;
 	return record && !record->deleting ? record->original : NULL;
+}
+
+const char *original_find_any(const struct wire_apply *req, const struct documents *files,
+			      const struct wire_deployment *record)
+{
+	const char *of = jaco_yaml_text(jaco_yaml_get(files->jaco_tree, "preview"), "of");
+	const char *name = of ? of : original_find(req, record);
+
+	return name && !jaco_str_eq(name, files->deployment) &&
+			       jaco_name_check_deployment(name, &JACO_ERR_INIT) == 0
+		       ? name
+		       : NULL;
 }
 
 /* A preview gets empty volumes.  A confined token can neither mount nor read what others have. */

@@ -9,5 +9,9 @@
 /* The name of that one, or NULL.  Stored files have lost it.  @record, of the copy, may be NULL. */
 const char *original_find(const struct wire_apply *req, const struct wire_deployment *record);
 
+/* The deployment that @files preview, or else that one; or NULL. */
+const char *original_find_any(const struct wire_apply *req, const struct documents *files,
+			      const struct wire_deployment *record);
+
 /* The facts must have its revisions.  Errors: CONFLICT, see guard.h. */
 int original_check(struct apply *apply, struct jaco_err *err);

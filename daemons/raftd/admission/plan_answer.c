@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "daemons/raftd/admission/colocate.h"
+#include "daemons/raftd/admission/exposure.h"
 #include "daemons/raftd/admission/images.h"
 #include "daemons/raftd/admission/plan_mounts.h"
 #include "daemons/raftd/admission/together.h"
@@ -37,6 +38,7 @@ struct plan {
 	const struct wire_dict *moves;
 	const struct jaco_view *view;
 	const struct jaco_copies *copies;
+	const struct jaco_ways *ways;
 	struct plan_rows mounts, others;
 };
 
@@ -181,6 +183,9 @@ static const char *effect_of(const struct plan *plan, const struct jaco_change_i
 	    plan_has_password(plan->old, item->name) &&
 	    !plan_has_password(plan->manifest, item->name))
 		return "its password is removed";
+	if (item->kind == JACO_CHANGE_PORT && item->change != JACO_CHANGE_REMOVED &&
+	    exposure_is_closed(plan->ways, item->name, plan->arena))
+		return "stays closed while its routes have a password or are in maintenance";
 	if (item->kind == JACO_CHANGE_PORT && item->change == JACO_CHANGE_ADDED)
 		return strstr(item->name, " at ") ? NULL : "opens on every node";
 	if (item->kind != JACO_CHANGE_SERVICE)
@@ -376,13 +381,14 @@ void plan_answer_fill(const struct apply *apply, struct wire_applied *out)
 	const struct jaco_findings *findings = &apply->findings;
 	const struct jaco_diff *diff = &apply->diff;
 	struct jaco_arena *arena = apply->arena;
-	struct plan plan = {apply->old_manifest, apply->manifest,    apply->after,  arena,
-			    &apply->moves,       apply->facts->view, &apply->copies};
+	struct plan plan = {apply->old_manifest, apply->manifest,    apply->after,   arena,
+			    &apply->moves,       apply->facts->view, &apply->copies, &apply->ways};
 	size_t room = JACO_MESSAGE_MAX - ANSWER_RESERVE, n_compared;
 
 	plan_add_mounts(apply, &plan.mounts, out);
 	images_list_changes(apply, &plan.others);
 	plan_neighbours_list(apply, &plan.others);
+	exposure_list_changes(apply, &plan.others);
 	for (size_t i = 0; i < apply->moves.n; i++)
 		plan_rows_add(&plan.mounts, arena, JACO_DIFF_CHANGED,
 			      jaco_arena_printf(arena, "service %s", apply->moves.v[i].key),

@@ -7,6 +7,8 @@
 #include "daemons/raftd/admission/carry.h"
 #include "daemons/raftd/admission/logins.h"
 #include "daemons/raftd/admission/masked.h"
+#include "daemons/raftd/admission/original.h"
+#include "daemons/raftd/admission/override.h"
 #include "daemons/raftd/admission/rollback.h"
 #include "libjaco/base/str.h"
 #include "libjaco/model/manifest/advice.h"
@@ -104,8 +106,12 @@ static int variables_read(struct filling *filling, struct jaco_err *err)
 	const struct wire_revision *base = variables_find_base(apply);
 	const char *name = apply->files.deployment;
 	const uint8_t *key = apply->facts->seal_key;
+	const char *original = apply_find_current(apply)
+				       ? NULL
+				       : original_find_any(apply->req, &apply->files, NULL);
 
 	if (env_read(apply->facts, name, &apply->env, err) < 0 ||
+	    (original && override_inherit(apply->facts, original, &apply->env, err) < 0) ||
 	    masked_open(key, name, &wire_variables_desc, apply->old_text.variables, apply->arena,
 			&apply->old_variables, err) < 0 ||
 	    (base && variables_reveal(filling, base, err) < 0))

@@ -44,6 +44,10 @@ static const struct api_facts *deploy_read_facts(struct raftd *raftd, const stru
 				 jaco_keys_find_deployment(facts->view, request->files.deployment));
 	if (original && api_facts_add_revisions(facts, &raftd->node.store, original, err) < 0)
 		return NULL;
+	original = original_find_any(request->options, &request->files, NULL);
+	if (original && api_facts_add_sealed(facts, &raftd->node.store,
+					     env_key(original, call->arena), err) < 0)
+		return NULL;
 	deploy_add_looks(facts, request);
 	if (call->role & ROLE_ADMIN)
 		jaco_sshd_read("", &facts->sshd);

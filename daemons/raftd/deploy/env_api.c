@@ -19,10 +19,9 @@
 #define USERS_MAX 64 /* of variable.users */
 
 /* @out_current: the revision in force, or NULL. */
-static const struct api_facts *env_api_read(struct raftd *raftd, struct jaco_call *call,
-					    const char *name, struct env *out,
-					    const struct wire_revision **out_current,
-					    struct jaco_err *err)
+static struct api_facts *env_api_read(struct raftd *raftd, struct jaco_call *call, const char *name,
+				      struct env *out, const struct wire_revision **out_current,
+				      struct jaco_err *err)
 {
 	struct api_facts *facts = jaco_name_check_deployment(name, err) < 0
 					  ? NULL
@@ -78,13 +77,19 @@ static int env_api_store(struct raftd *raftd, struct jaco_call *call, const stru
 	return env_api_commit(&txn, call, facts, req, err);
 }
 
-static int env_api_override(struct raftd *raftd, struct jaco_call *call,
-			    const struct api_facts *facts, struct env *env,
-			    const struct wire_env_set *req, struct jaco_err *err)
+static int env_api_override(struct raftd *raftd, struct jaco_call *call, struct api_facts *facts,
+			    struct env *env, const struct wire_env_set *req, struct jaco_err *err)
 {
+	struct wire_strs followers = override_list_followers(facts, req->deployment);
+	struct store *store = &raftd->node.store;
 	struct draft txn = api_begin(raftd, call);
 
-	if (override_put(&txn, facts, env, req, call->identity, err) < 0)
+	for (size_t i = 0; i < followers.n; i++)
+		if (api_facts_add_revisions(facts, store, followers.v[i], err) < 0 ||
+		    api_facts_add_sealed(facts, store, env_key(followers.v[i], call->arena), err) <
+			    0)
+			return jaco_err_pass(err);
+	if (override_put(&txn, facts, call, env, req, err) < 0)
 		return jaco_err_pass(err);
 	return env_api_commit(&txn, call, facts, req, err);
 }
@@ -119,8 +124,7 @@ int raftd_on_env_set(struct raftd *raftd, struct jaco_call *call, const struct w
 	struct deploy_cause cause = {.audit = JACO_AUDIT_APPLY, .req = req};
 	const struct wire_revision *current;
 	struct env env;
-	const struct api_facts *facts =
-		env_api_read(raftd, call, req->deployment, &env, &current, err);
+	struct api_facts *facts = env_api_read(raftd, call, req->deployment, &env, &current, err);
 
 	if (!facts)
 		return jaco_err_pass(err);

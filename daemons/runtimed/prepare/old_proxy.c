@@ -19,6 +19,7 @@
 #define RECORD_PREFIX "old-proxy."
 #define RECORD_MAX    (256u * 1024)
 #define POLL_MS       2000 /* the stream of events has only the cluster's own containers */
+#define PROXIED_MAX   512  /* of obs_engine.proxied */
 #define EXPIRY_MS     (24 * 3600 * 1000)
 
 /* The record of one deployment. */
@@ -29,6 +30,7 @@ struct old_proxy {
 	char deployment[JACO_DEPLOYMENT_MAX + 1];
 	json_t *record;
 	bool is_stopped;   /* the proxy, at the last look */
+	size_t n_reported; /* of its services */
 	bool has_failed;   /* the last change, which the log has */
 	int64_t used_ms;   /* monotonic: when the proxy and the deployment last existed together */
 	struct jaco_timer timer;
@@ -73,6 +75,8 @@ static void old_proxy_release(struct jaco_life *life)
 
 static void old_proxy_end(struct old_proxy *proxy)
 {
+	proxy->rt->is_engine_dirty = true;
+	runtimed_poke_awake(proxy->rt);
 	engine_cancel(proxy->call);
 	LIST_REMOVE(proxy, entry);
 	jaco_life_end(&proxy->life);
@@ -203,6 +207,39 @@ static void old_proxy_on_changed(void *ctx, const struct jaco_err *err)
 	}
 }
 
+static void old_proxy_list_services(const struct old_proxy *proxy, struct wire_obs_engine *record,
+				    struct jaco_arena *arena)
+{
+	const struct wire_deployment *deployment =
+		jaco_keys_find_deployment(proxy->rt->view, proxy->deployment);
+	struct wire_proxied one = {
+		.deployment = proxy->deployment,
+		.proxy = json_string_value(json_object_get(proxy->record, "proxy")),
+		.stopped = proxy->is_stopped};
+	const json_t *entry;
+
+	json_object_foreach(json_object_get(proxy->record, "services"), one.service, entry)
+	{
+		if (record->proxied.n < PROXIED_MAX && old_proxy_network(entry) &&
+		    jaco_neighbours_find_membership(deployment, old_proxy_network(entry)))
+			*JACO_ARENA_APPEND(arena, record->proxied.v, record->proxied.n) = one;
+	}
+}
+
+static void old_proxy_note(struct old_proxy *proxy, bool is_stopped)
+{
+	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
+	struct wire_obs_engine now = {.state = NULL};
+
+	old_proxy_list_services(proxy, &now, &arena);
+	if (proxy->is_stopped == is_stopped && proxy->n_reported == now.proxied.n)
+		return;
+	proxy->is_stopped = is_stopped;
+	proxy->n_reported = now.proxied.n;
+	proxy->rt->is_engine_dirty = true;
+	runtimed_poke_awake(proxy->rt);
+}
+
 /* Changes one container; the next look continues. */
 static void old_proxy_on_looked(void *ctx, bool is_running, const struct jaco_err *err)
 {
@@ -212,7 +249,7 @@ static void old_proxy_on_looked(void *ctx, bool is_running, const struct jaco_er
 	proxy->call = NULL;
 	if (err)
 		return;
-	proxy->is_stopped = !is_running;
+	old_proxy_note(proxy, !is_running);
 	TAILQ_FOREACH(slot, &proxy->rt->slots, entry) {
 		json_t *entry = old_proxy_find_entry(proxy, slot);
 		const char *network = old_proxy_network(entry);
@@ -291,6 +328,15 @@ void old_proxy_sweep(struct runtimed *rt)
 		    strlen(file->d_name) <= strlen(RECORD_PREFIX) + JACO_DEPLOYMENT_MAX)
 			(void)old_proxy_load(rt, file->d_name + strlen(RECORD_PREFIX));
 	closedir(dir);
+}
+
+void old_proxy_fill(const struct runtimed *rt, struct wire_obs_engine *record,
+		    struct jaco_arena *arena)
+{
+	const struct old_proxy *proxy;
+
+	LIST_FOREACH(proxy, &rt->old_proxies, entry)
+		old_proxy_list_services(proxy, record, arena);
 }
 
 void old_proxy_close(struct runtimed *rt)

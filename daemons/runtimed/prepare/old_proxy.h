@@ -24,4 +24,8 @@ void old_proxy_before_start(struct slot *slot,
  * has been stopped for a day. */
 void old_proxy_sweep(struct runtimed *rt);
 
+/* Report the services that the proxies reach. */
+void old_proxy_fill(const struct runtimed *rt, struct wire_obs_engine *record,
+		    struct jaco_arena *arena);
+
 void old_proxy_close(struct runtimed *rt);

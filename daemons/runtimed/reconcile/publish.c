@@ -15,6 +15,7 @@
 #include "daemons/runtimed/outside/kept.h"
 #include "daemons/runtimed/outside/look.h"
 #include "daemons/runtimed/outside/retained.h"
+#include "daemons/runtimed/prepare/old_proxy.h"
 #include "daemons/runtimed/slot/budget.h"
 #include "daemons/runtimed/slot/cgroup.h"
 #include "daemons/runtimed/slot/diagnose.h"
@@ -258,6 +259,7 @@ void publish_engine(struct runtimed *rt)
 	unsaved_fill(rt, &record, &arena);
 	retained_fill(rt, &record, &arena);
 	kept_fill(rt, &record, &arena);
+	old_proxy_fill(rt, &record, &arena);
 	record.image_came = (uint64_t)rt->last_upload_ms;
 	record.since = rt->is_engine_up ? 0 : (uint64_t)rt->engine_lost_wall_ms;
 	if (record.message && !record.message[0])

@@ -245,6 +245,6 @@ def test_confined_token_sets_a_password_of_which_only_the_hash_is_stored(node, h
     assert "warning" not in said(ann.run("apply"))
     assert read_route(node)["basic_auth"] == [login] and not read_route(node).get("maintenance")
     ann.ok("env", "set", "shop", "LOGINS=" + LOGIN)
-    assert "keeps the login of its route" in ann.ok("password", "shop", "--off")
+    assert "keeps the login of jaco.yaml" in ann.ok("password", "shop", "--off")
     ann.ok("env", "unset", "shop", "LOGINS")
     assert not read_route(node).get("basic_auth")

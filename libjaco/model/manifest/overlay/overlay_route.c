@@ -67,19 +67,12 @@ static void fill_path(struct jaco_read *read, const struct jaco_yaml_node *node,
 
 	if (!jaco_read_text(read, node, &text) || !text || !*text)
 		return;
-	n = strlen(text);
-	if (*text != '/' || n > JACO_PATH_MAX || strpbrk(text, " ?#\t\r\n\\") ||
-	    strstr(text, "//") || strstr(text, "/../") || strstr(text, "/./") ||
-	    jaco_str_ends(text, "/..") || jaco_str_ends(text, "/.")) {
+	n = jaco_ingress_measure_prefix(text);
+	if (n == 0) {
 		jaco_read_error(read, node->pos, "write a prefix of whole segments such as /api",
 				"\"%.80s\" is not a path prefix", text);
 		return;
 	}
-	/* "/api" and all below it: what other proxies write with a star */
-	if (jaco_str_ends(text, "/*"))
-		n--;
-	if (n > 1 && text[n - 1] == '/')
-		n--;
 	if (strcspn(text, "*{}^") < n)
 		jaco_read_warn_remedy(read, node->pos,
 				      "write a prefix of whole segments such as /api",

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * resolve_publish.c - applies publish: of jaco.yaml, and warns about risky open ports. */
+ * resolve_publish.c - applies publish: of jaco.yaml, and warns about open databases. */
 #include <string.h>
 
 #include "libjaco/base/str.h"
@@ -82,40 +82,22 @@ void jaco_resolve_publish(struct resolve *resolve, struct jaco_service *s)
 	}
 }
 
-/* Why @port should probably be closed; or NULL. */
-static const char *publish_find_risk(const struct jaco_manifest *manifest,
-				     const struct jaco_service *s, const struct jaco_port *port)
-{
-	const struct jaco_recipe *recipe = port->host_ip ? NULL : jaco_recipe_find(s);
-
-	for (size_t i = 0; port->proto == JACO_PROTO_TCP && i < manifest->n_routes; i++) {
-		const struct jaco_route *route = &manifest->routes[i];
-
-		if ((route->n_basic_auth || route->forward_auth.host) &&
-		    jaco_route_has(route, s->name) &&
-		    (route->port == port->target || route->canary_port == port->target))
-			return "this port bypasses the login of the service's route";
-	}
-	if (recipe && !recipe->is_sqlite && !jaco_recipe_is_embedded(s, recipe))
-		return "this port opens a database to other machines";
-	return NULL;
-}
-
 /* The port may be meant to be open, so --strict accepts the warning. */
 void jaco_resolve_warn_published(struct resolve *resolve, const struct jaco_service *s,
 				 const struct jaco_port *port)
 {
 	struct jaco_arena *arena = resolve->read->arena;
+	const struct jaco_recipe *recipe = port->host_ip ? NULL : jaco_recipe_find(s);
 	struct jaco_finding finding = {
 		.severity = JACO_SEVERITY_WARNING,
 		.pos = port->pos,
 		.path = jaco_arena_printf(arena, "services.%s.ports", s->name),
-		.message = publish_find_risk(resolve->manifest, s, port),
+		.message = "this port opens a database to other machines",
 		.remedy = jaco_arena_printf(arena, "to close it, " JACO_PORT_ADVICE, s->name, "",
 					    port->written, "off"),
 		.detail_key = JACO_DETAIL_IDLE,
 		.detail_value = "ports"};
 
-	if (finding.message && !jaco_port_is_loopback(port))
+	if (recipe && !recipe->is_sqlite && !jaco_recipe_is_embedded(s, recipe))
 		jaco_findings_add(resolve->read->findings, &finding);
 }
