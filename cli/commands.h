@@ -27,6 +27,7 @@ CLI_RUN(node_cordon);
 CLI_RUN(node_uncordon);
 CLI_RUN(node_label);
 CLI_RUN(node_resume);
+CLI_RUN(node_take_ports);
 CLI_RUN(node_rotate_key);
 CLI_RUN(node_issue_join_token);
 CLI_RUN(node_join);

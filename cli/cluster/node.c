@@ -46,6 +46,16 @@ int node_resume(struct cli *cli, struct jaco_err *err)
 	return 0;
 }
 
+int node_take_ports(struct cli *cli, struct jaco_err *err)
+{
+	struct wire_ports_take req = {.node = cli_arg(cli, 0)};
+
+	if (cli_call_print(cli, &wire_proxyd_ports_take, &req, NULL, err) < 0)
+		return jaco_err_pass(err);
+	out_say(cli, "the ingress of %s has its ports", req.node);
+	return 0;
+}
+
 int node_rotate_key(struct cli *cli, struct jaco_err *err)
 {
 	return change(cli, &wire_raftd_node_rotate_key, "is replacing its mesh key", err);

@@ -10,7 +10,6 @@
 
 #include "daemons/proxyd/control/published.h"
 #include "daemons/proxyd/control/routing.h"
-#include "daemons/proxyd/control/taken.h"
 #include "daemons/proxyd/pass/access.h"
 #include "libjaco/base/log.h"
 #include "libjaco/base/mem.h"
@@ -20,7 +19,6 @@
 #include "libjaco/wire/faults.h"
 
 #define RETRY_MS        2000
-#define FREE_POLL_MS    500
 #define DRAIN_POLL_MS   200
 #define FINISH_POLL_MS  1000
 #define FILES_POLL_MS   10000 /* for certificate files that were replaced */
@@ -192,6 +190,7 @@ int live_start(struct live *live, struct jaco_err *err)
 	if (proxy_open(&live->proxy, 0, &proxy_default_limits, err) < 0)
 		return -(int)err->code;
 	live->is_started = true;
+	taken_load(&live->proxy.ports.taken, live->daemon->state_dir);
 	jaco_timer_arm(&live->no_view, FIRST_VIEW_MS);
 	idle_open(&live->idle, live->daemon, &live->proxy);
 	requests_open(&live->requests, live->daemon, &live->proxy, &live->backends);
@@ -351,6 +350,7 @@ static size_t live_list_problems(struct live *live, struct wire_port_problem *ou
 			.port = p->port,
 			.last = p->last,
 			.partial = p->is_partial,
+			.kept = p->is_kept,
 			.protocol =
 				p->spec.kind == LISTEN_UDP ? JACO_PROTOCOL_UDP : JACO_PROTOCOL_TCP,
 			.code = p->sys_errno == EADDRINUSE ? "port_in_use" : "port_unavailable",
@@ -536,6 +536,16 @@ static void live_read_tables(struct live *live, struct jaco_view *view, struct t
 	tables_read(&live->backends, &in, config, &live->arena, out);
 }
 
+/* With other addresses, ports 80 and 443 are those of a proxy in front of the ingress. */
+static bool live_needs_socket_unit(const struct jaco_config *config)
+{
+	const struct jaco_config_list *http = &config->ingress_http_addr;
+	const struct jaco_config_list *https = &config->ingress_https_addr;
+
+	return JACO_FIND(http->v, http->n, , "0.0.0.0:80") &&
+	       JACO_FIND(https->v, https->n, , "0.0.0.0:443");
+}
+
 void live_on_view(struct jaco_view *view, void *ctx)
 {
 	struct live *live = ctx;
@@ -554,20 +564,39 @@ void live_on_view(struct jaco_view *view, void *ctx)
 		live_apply(live, view, &tables);
 	if (!live->handover.is_replaced) {
 		(void)ports_follow(&live->proxy.ports, tables.gateways, tables.n_gateways);
-		if (live->proxy.ports.n_entries)
-			taken_save(live->daemon->state_dir, live->proxy.ports.is_shared);
+		taken_save(&live->proxy.ports.taken, live->daemon->state_dir,
+			   live_needs_socket_unit(&live->daemon->config));
 		held_follow(&live->held, &live->daemon->loop, &live->proxy.ports);
 	}
 	if (live_publish(live, view, &tables))
 		jaco_timer_arm(&live->again, DRAIN_POLL_MS);
-	else if (live->proxy.ports.is_waiting)
-		jaco_timer_arm(&live->again, FREE_POLL_MS);
 	else if (live->proxy.ports.n_problems)
 		jaco_timer_arm(&live->again, RETRY_MS);
 	else if (live->idle.n)
 		jaco_timer_arm(&live->again, live->idle.is_waking ? RETRY_MS : IDLE_CHECK_MS);
 	else if (tables.n_certificates)
 		jaco_timer_arm(&live->again, FILES_POLL_MS);
+}
+
+int proxyd_on_ports_take(struct live *live, struct jaco_call *call,
+			 const struct wire_ports_take *req, struct jaco_err *err)
+{
+	const struct ports *ports = &live->proxy.ports;
+
+	if (!live->has_table)
+		return jaco_err_set(err, JACO_UNAVAILABLE, "the ingress of %s has no routes yet",
+				    req->node);
+	taken_clear(&live->proxy.ports.taken);
+	live_on_view(&live->daemon->view, live);
+	for (const struct ports_problem *p = ports->problems;
+	     p < ports->problems + ports->n_problems; p++)
+		if (p->spec.kind == LISTEN_HTTP || p->spec.kind == LISTEN_HTTPS)
+			return jaco_err_set(err, JACO_PORT_CONFLICT,
+					    "cannot take port %u of %s: %s. Stop the program that "
+					    "ss -ltnp 'sport = :%u' shows there, and try again",
+					    p->port, req->node, p->text, p->port);
+	jaco_call_reply(call, proxyd_ports_take, &(struct wire_nothing){.has = 0});
+	return 0;
 }
 
 void live_reloaded(void *self)

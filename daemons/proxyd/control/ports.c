@@ -18,7 +18,6 @@
 #include <sys/ioctl.h>
 #include <sys/resource.h>
 
-#include "daemons/proxyd/control/taken.h"
 #include "daemons/proxyd/worker/worker.h"
 #include "libjaco/base/assert.h"
 #include "libjaco/base/hash.h"
@@ -49,9 +48,7 @@ struct ports_entry {
 	size_t n_closed;
 	struct place *places;
 	size_t n_places, cap_places;
-	struct taken taken;
 	bool is_wanted;
-	bool is_waiting; /* the last address tried is free, but not yet for long enough */
 	bool is_spread; /* over single addresses, instead of the wildcard */
 	bool is_told;   /* the log has its problem */
 };
@@ -307,21 +304,23 @@ static void lead_here(int fd, unsigned n)
 	(void)setsockopt(fd, SOL_SOCKET, SO_ATTACH_REUSEPORT_CBPF, &all, sizeof(all));
 }
 
-/* Returns false, as if it were in use, until @addr has stayed free for a while. */
-static bool ports_may_try(struct ports *ports, struct ports_entry *entry, uint32_t ip,
+static bool ports_is_ingress(const struct ports_entry *entry)
+{
+	return entry->spec.kind == LISTEN_HTTP || entry->spec.kind == LISTEN_HTTPS;
+}
+
+/* The address counts as in use, even while the other program is stopped. */
+static bool ports_is_left(const struct ports *ports, const struct ports_entry *entry,
 			  const struct jaco_addr *addr, struct jaco_err *err)
 {
-	int rc = taken_probe(&entry->taken, ip, addr);
 	char text[JACO_ADDR_TEXT_BYTES];
 
-	entry->is_waiting = rc > 0;
-	ports->is_waiting |= rc > 0;
-	if (rc == 0)
-		return true;
+	if (!ports_is_ingress(entry) || !taken_has(&ports->taken, addr))
+		return false;
 	jaco_addr_render(text, addr);
 	errno = EADDRINUSE;
 	(void)jaco_err_errno(err, "bind %s", text);
-	return false;
+	return true;
 }
 
 /* A socket for every worker, or none.  @ip INADDR_ANY: where the listener says. */
@@ -336,8 +335,7 @@ static int open_place(struct ports *ports, struct ports_entry *entry, uint32_t i
 	unsigned n = 0;
 
 	JACO_ASSERT(ports->n_workers > 0);
-	if (ports_is_of_sshd(ports, entry, &addr, err) ||
-	    !ports_may_try(ports, entry, ip, &addr, err))
+	if (ports_is_of_sshd(ports, entry, &addr, err) || ports_is_left(ports, entry, &addr, err))
 		return -(int)err->code;
 	jaco_addr_render(place.address, &addr);
 	while (n < ports->n_workers) {
@@ -347,16 +345,14 @@ static int open_place(struct ports *ports, struct ports_entry *entry, uint32_t i
 		n++;
 	}
 	if (n < ports->n_workers) {
-		if (err->sys_errno == EADDRINUSE &&
-		    (entry->spec.kind == LISTEN_HTTP || entry->spec.kind == LISTEN_HTTPS))
-			taken_note(&entry->taken, ip);
+		if (err->sys_errno == EADDRINUSE && ports_is_ingress(entry) &&
+		    (ip != INADDR_ANY || !is_everywhere(entry))) /* see ports_serve() */
+			taken_add(&ports->taken, &addr);
 		forget_kept(entry, &addr, n);
 		while (n > 0)
 			jaco_fd_close(&fds[--n]);
 		return -(int)err->code;
 	}
-	if (ip == INADDR_ANY)
-		taken_clear(&entry->taken);
 	ports->n_kept += place.is_kept ? n : 0;
 	if (entry->spec.kind != LISTEN_UDP)
 		lead_here(fds[0], place.is_lent ? 1 : n); /* all workers share one that is lent */
@@ -579,6 +575,7 @@ static void ports_complain(struct ports *ports, struct ports_entry *entry,
 	*problem = (struct ports_problem){.spec = entry->spec,
 					  .port = jaco_addr_port(&entry->addr),
 					  .sys_errno = err->sys_errno};
+	problem->is_kept = taken_has(&ports->taken, &entry->addr) && !taken_is_in_use(&entry->addr);
 	if (entry->more && entry->n_places) {
 		problem->port += entry->closed[0];
 		problem->is_partial = true;
@@ -600,15 +597,22 @@ static int ports_serve(struct ports *ports, struct pass *pass, struct ports_entr
 		return jaco_addr_parse(&entry->addr, entry->spec.address, 0, err);
 	if (entry->more)
 		return serve_range(ports, entry, err);
-	if (is_everywhere(entry) && jaco_addr_port(&entry->addr) == DNS_PORT)
+	if (entry->n_places == 0 && ports_is_left(ports, entry, &entry->addr, err))
+		return jaco_err_pass(err);
+	if (is_everywhere(entry) && entry->n_places == 0 &&
+	    (jaco_addr_port(&entry->addr) == DNS_PORT ||
+	     (ports_is_ingress(entry) && taken_has_port(&ports->taken, &entry->addr))))
 		entry->is_spread = true;
 	if (!entry->is_spread) {
 		if (entry->n_places > 0 || open_place(ports, entry, INADDR_ANY, err) == 0)
 			return 0;
-		if (!is_everywhere(entry) || err->sys_errno != EADDRINUSE || entry->is_waiting)
+		if (!is_everywhere(entry) || err->sys_errno != EADDRINUSE)
 			return -(int)err->code;
 	}
 	ports_spread(ports, pass, entry, err);
+	if (entry->n_places == 0 && ports_is_ingress(entry) &&
+	    taken_has_port(&ports->taken, &entry->addr))
+		taken_widen(&ports->taken, &entry->addr);
 	entry->is_spread = entry->n_places > 0; /* else the wildcard may be had the next time */
 	return entry->n_places > 0 && err->sys_errno == EADDRINUSE ? 0 : -(int)err->code;
 }
@@ -633,7 +637,6 @@ static void ports_drop(struct ports *ports, struct ports_entry *entry)
 		close_place(ports, entry, entry->n_places - 1);
 	if (entry->more)
 		ports->n_ranged -= entry->more + 1u - entry->n_closed;
-	taken_clear(&entry->taken);
 	jaco_free(entry->closed);
 	jaco_free(entry->places);
 	*entry = ports->entries[--ports->n_entries];
@@ -644,7 +647,6 @@ size_t ports_follow(struct ports *ports, const uint32_t *gateways, size_t n_gate
 	struct pass pass = {.gateways = gateways, .n_gateways = n_gateways};
 
 	ports->n_problems = 0;
-	ports->is_shared = ports->is_waiting = false;
 	jaco_sshd_read("", &ports->sshd);
 	for (size_t i = 0; i < ports->n_entries; i++) {
 		struct ports_entry *entry = &ports->entries[i];
@@ -656,7 +658,6 @@ size_t ports_follow(struct ports *ports, const uint32_t *gateways, size_t n_gate
 			ports_complain(ports, entry, &err);
 		else
 			entry->is_told = false;
-		ports->is_shared |= entry->taken.n > 0;
 	}
 	/* Last, so that nobody is refused where one listener follows another. */
 	for (size_t i = ports->n_entries; i > 0; i--) {
@@ -687,10 +688,10 @@ size_t ports_addresses(const struct ports *ports, const char **out, size_t cap)
 void ports_fini(struct ports *ports)
 {
 	for (size_t i = 0; i < ports->n_entries; i++) {
-		taken_clear(&ports->entries[i].taken);
 		jaco_free(ports->entries[i].closed);
 		jaco_free(ports->entries[i].places);
 	}
+	taken_clear(&ports->taken);
 	jaco_free(ports->entries);
 	jaco_free(ports->problems);
 	*ports = (struct ports){.workers = ports->workers, .n_workers = ports->n_workers};

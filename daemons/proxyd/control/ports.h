@@ -22,6 +22,7 @@
 #include <stdint.h>
 
 #include "daemons/proxyd/client/listen.h"
+#include "daemons/proxyd/control/taken.h"
 #include "libjaco/base/err.h"
 #include "libjaco/daemon/sshd.h"
 
@@ -42,6 +43,7 @@ struct ports_problem {
 	struct ports_spec spec;
 	uint16_t port, last; /* the first it is about; of a range that is not served at all, both */
 	bool is_partial;     /* the range is served but for that port, and perhaps others */
+	bool is_kept;        /* it is free, and left to the program that has had it */
 	int sys_errno; /* EADDRINUSE: port_in_use */
 	char text[PORTS_PROBLEM_BYTES];
 };
@@ -59,8 +61,7 @@ struct ports {
 	uint64_t last_place;
 	size_t n_kept;    /* sockets that the service manager keeps */
 	size_t n_ranged;  /* sockets of ranges */
-	bool is_shared;   /* another program has, or just had, a port of the ingress */
-	bool is_waiting;  /* such a port is free, but not yet for long enough */
+	struct taken taken;
 	bool has_claimed; /* those of the process before that are still of use */
 };
 

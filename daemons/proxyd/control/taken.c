@@ -4,41 +4,56 @@
 #include <errno.h>
 #include <limits.h>
 #include <netinet/in.h>
+#include <string.h>
 #include <unistd.h>
 
 #include "libjaco/base/auto.h"
 #include "libjaco/base/log.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
-#include "libjaco/base/time.h"
 #include "libjaco/io/fs.h"
 
-#define FREE_MS 3000
+#define FILE_MAX (256u * 1024)
 
-struct taken_address {
-	uint32_t ip;
-	int64_t free_ms; /* monotonic: since when; 0: it is taken */
-};
-
-static struct taken_address *taken_find(const struct taken *taken, uint32_t ip)
+static bool taken_is_same_port(const struct jaco_addr *a, const struct jaco_addr *b)
 {
-	for (size_t i = 0; i < taken->n; i++)
-		if (taken->v[i].ip == ip)
-			return &taken->v[i];
-	return NULL;
+	return a->sa.sa_family == b->sa.sa_family && jaco_addr_port(a) == jaco_addr_port(b);
 }
 
-void taken_note(struct taken *taken, uint32_t ip)
+bool taken_has(const struct taken *taken, const struct jaco_addr *addr)
 {
-	struct taken_address *one = taken_find(taken, ip);
+	for (size_t i = 0; i < taken->n; i++)
+		if (taken->v[i].n == addr->n && memcmp(&taken->v[i].sa, &addr->sa, addr->n) == 0)
+			return true;
+	return false;
+}
 
-	if (!one)
-		one = JACO_APPEND(taken->v, taken->n, taken->cap);
-	*one = (struct taken_address){.ip = ip};
+bool taken_has_port(const struct taken *taken, const struct jaco_addr *addr)
+{
+	for (size_t i = 0; i < taken->n; i++)
+		if (taken_is_same_port(&taken->v[i], addr))
+			return true;
+	return false;
+}
+
+void taken_add(struct taken *taken, const struct jaco_addr *addr)
+{
+	if (taken_has(taken, addr))
+		return;
+	*JACO_APPEND(taken->v, taken->n, taken->cap) = *addr;
+	taken->is_changed = true;
+}
+
+void taken_widen(struct taken *taken, const struct jaco_addr *addr)
+{
+	for (size_t i = taken->n; i-- > 0;)
+		if (taken_is_same_port(&taken->v[i], addr))
+			taken->v[i] = taken->v[--taken->n];
+	taken_add(taken, addr);
 }
 
 /* A socket with SO_REUSEADDR that does not listen keeps no server from binding: socket(7). */
-static bool taken_is_in_use(const struct jaco_addr *addr)
+bool taken_is_in_use(const struct jaco_addr *addr)
 {
 	jaco_auto(jaco_fd) int fd = socket(addr->sa.sa_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
 	int on = 1;
@@ -52,38 +67,52 @@ static bool taken_is_in_use(const struct jaco_addr *addr)
 	return bind(fd, &addr->sa, addr->n) < 0 && errno == EADDRINUSE;
 }
 
-int taken_probe(struct taken *taken, uint32_t ip, const struct jaco_addr *addr)
-{
-	struct taken_address *one = taken_find(taken, ip);
-	int64_t now = jaco_time_now_ms();
-
-	if (!one)
-		return 0;
-	if (taken_is_in_use(addr)) {
-		one->free_ms = 0;
-		return -1;
-	}
-	if (!one->free_ms)
-		one->free_ms = now;
-	return now - one->free_ms < FREE_MS;
-}
-
 void taken_clear(struct taken *taken)
 {
 	jaco_free(taken->v);
-	*taken = (struct taken){.n = 0};
+	*taken = (struct taken){.is_changed = true};
 }
 
-void taken_save(const char *state_dir, bool is_taken)
+static void taken_make_path(const char *state_dir, char out[static PATH_MAX])
 {
-	struct jaco_err err = JACO_ERR_INIT;
-	char path[PATH_MAX];
+	(void)jaco_str_format(out, PATH_MAX, "%s/port-taken", state_dir);
+}
 
-	(void)jaco_str_format(path, sizeof(path), "%s/port-taken", state_dir);
-	if (is_taken == (access(path, F_OK) == 0))
+void taken_load(struct taken *taken, const char *state_dir)
+{
+	jaco_auto(jaco_buf) struct jaco_buf text = JACO_BUF_INIT;
+	struct jaco_addr addr;
+	char path[PATH_MAX], *rest;
+
+	taken_make_path(state_dir, path);
+	if (jaco_fs_read(path, FILE_MAX, &text, NULL) < 0 || text.n == 0)
 		return;
-	if (!is_taken)
+	rest = (char *)jaco_buf_str(&text);
+	for (const char *line; (line = strsep(&rest, "\n"));)
+		if (jaco_addr_parse(&addr, line, 0, NULL) >= 0)
+			taken_add(taken, &addr);
+	taken->is_changed = false;
+}
+
+void taken_save(struct taken *taken, const char *state_dir, bool needs_unit)
+{
+	jaco_auto(jaco_buf) struct jaco_buf text = JACO_BUF_INIT;
+	char path[PATH_MAX], address[JACO_ADDR_TEXT_BYTES];
+	struct jaco_err err = JACO_ERR_INIT;
+
+	taken_make_path(state_dir, path);
+	if (taken->n == 0 && needs_unit) {
 		(void)unlink(path);
-	else if (jaco_fs_replace(path, "", 0, 0600, &err) < 0)
+		return;
+	}
+	if (!taken->is_changed && access(path, F_OK) == 0)
+		return;
+	for (size_t i = 0; i < taken->n; i++) {
+		jaco_addr_render(address, &taken->v[i]);
+		jaco_buf_printf(&text, "%s\n", address);
+	}
+	if (jaco_fs_replace(path, jaco_buf_str(&text), text.n, 0600, &err) < 0)
 		JACO_LOG_FAILURE(JACO_LOG_DEBUG, "cannot record that a port is taken", &err);
+	else
+		taken->is_changed = false;
 }

@@ -254,6 +254,16 @@ static int relayed_audit_resume(struct raftd *raftd, struct jaco_call *call, con
 	return relay_pass(raftd->relay, call, err);
 }
 
+static int relayed_audit_ports(struct raftd *raftd, struct jaco_call *call, const void *request,
+			       struct jaco_err *err)
+{
+	const struct wire_ports_take *req = request;
+
+	return relayed_audit(
+		raftd, call, JACO_AUDIT_EXEC,
+		(const char *const[]){"node", req->node, "take_ports", "ingress", NULL}, err);
+}
+
 static int relayed_audit_exec(struct raftd *raftd, struct jaco_call *call, const void *request,
 			      struct jaco_err *err)
 {
@@ -269,7 +279,8 @@ static relayed_audit_fn *relayed_find_audit(const struct jaco_method *method)
 	static const struct {
 		const struct jaco_method *method;
 		relayed_audit_fn *audit;
-	} audits[] = {{&wire_runtimed_backup_open, relayed_audit_backup},
+	} audits[] = {{&wire_proxyd_ports_take, relayed_audit_ports},
+		      {&wire_runtimed_backup_open, relayed_audit_backup},
 		      {&wire_runtimed_exec_open, relayed_audit_exec},
 		      {&wire_runtimed_image_put, relayed_audit_image},
 		      {&wire_runtimed_node_resume, relayed_audit_resume},

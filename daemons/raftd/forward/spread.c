@@ -91,6 +91,7 @@ static const struct {
 	       {"volume.sizes", "runtimed", SPREAD_ROWS, 0},
 	       {"load.history", "hookd", SPREAD_ROWS, 0},
 	       {"load.paths", "proxyd", SPREAD_ROWS, 0},
+	       {"ports.take", "proxyd", SPREAD_ONE, 0},
 	       {"image.list", "runtimed", SPREAD_ROWS, 0},
 	       {"image.pull", "runtimed", SPREAD_ONE, 0},
 	       {"image.prune", "runtimed", SPREAD_ROWS, 0},

@@ -173,6 +173,13 @@ static bool network_join_taken(struct jaco_conditions *list, const char *host,
 	return false;
 }
 
+static const char *network_describe_problem(const struct wire_port_problem *port)
+{
+	if (port->kept)
+		return "it is kept for another program, which has stopped";
+	return jaco_str_eq(port->code, "port_in_use") ? "another program uses it" : port->message;
+}
+
 static void network_check_ingress(struct jaco_conditions *list, const char *host)
 {
 	const struct wire_obs_ingress *ingress = jaco_liveness_topic(list->view, host, "ingress");
@@ -189,10 +196,7 @@ static void network_check_ingress(struct jaco_conditions *list, const char *host
 			continue;
 		one = jaco_conditions_item_add(list, JACO_CONDITIONS_HTTP_PORT_TAKEN, host,
 					       jaco_report_port_number(port->port, 0, list->arena),
-					       jaco_str_eq(port->code, "port_in_use")
-						       ? "another program uses it"
-						       : port->message,
-					       0);
+					       network_describe_problem(port), 0);
 		one->code = port->code;
 		one->port = port->port;
 	}

@@ -11,12 +11,9 @@ from lab_server import Server
 
 pytestmark = pytest.mark.skipif(os.geteuid() != 0, reason="needs root: machines in namespaces")
 
-# The socket fails, as it must, but a boot counts only without failed units.
 SET_UP = """set -e
 cd /etc/systemd/system
 cat >jaco-proxyd.socket
-printf '[Unit]\\nOnFailure=forget.service\\n' >>jaco-proxyd.socket
-printf '[Service]\\nExecStart=systemctl reset-failed jaco-proxyd.socket\\n' >forget.service
 printf '[Service]\\nExecStart=sleep infinity\\n' >jaco-proxyd.service
 systemctl add-wants machine.target jaco-proxyd.socket
 mkdir -p /var/lib/jaco/proxyd

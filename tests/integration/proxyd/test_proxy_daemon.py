@@ -6,7 +6,7 @@ import time
 
 import pytest
 
-from fake_raftd import FakeRaftd, Store
+from fake_raftd import FakeRaftd, RpcError, Store
 from lab_daemon import Daemon
 from lab_proxy import GET, LIMIT, Peer, lab, ok  # noqa: F401 - the fixture
 from ports import free_port
@@ -91,20 +91,28 @@ def ingress(store):
     return store.get("/obs/node/n1/ingress") or {}
 
 
-def test_a_proxy_that_restarts_keeps_its_port(tmp_path, monkeypatch):
+def test_port_of_another_program_is_taken_only_on_a_command(tmp_path, monkeypatch):
+    def is_kept():
+        return [one.get("kept") for one in ingress(node.store).get("problems", ())] == [True]
+
     port, other_port = free_port(), free_port()
     monkeypatch.setitem(globals(), "free_port", iter([port, other_port]).__next__)
     other = socket.create_server(("127.0.0.1", port))
     node = Node(tmp_path, Store())
-    marker = node.root / "lib/proxyd/port-taken"
     try:
         node.store.wait(lambda: ingress(node.store).get("problems"), why="problem published")
-        assert marker.exists()
+        with pytest.raises(RpcError, match="Stop the program"):
+            node.daemon.call("ports.take", node="n1")
         other.close()
-        time.sleep(2.3)     # longer than the interval of the retries
+        node.store.wait(is_kept, why="the look at the free port")
+        node.daemon.kill()
+        node.store.delete("/obs/node/n1/ingress")
+        node.daemon.start()
+        node.store.wait(is_kept, why="the look after a restart")
         socket.create_server(("127.0.0.1", port)).close()
-        node.wait_status(404)
-        node.daemon.wait(lambda: not marker.exists(), LIMIT, "the next boot does not wait")
+        node.daemon.call("ports.take", node="n1")
+        assert node.ask()[0] == 404
+        node.store.wait(lambda: not ingress(node.store).get("problems"), why="the end of the problem")
     finally:
         node.close()
 

@@ -274,7 +274,7 @@ static const struct fault faults[] = {
 	{"host firewall shuts the web out", {FIREWALL("n1", "'ready':true,'closed':[{'port':443,'protocol':'tcp','code':'host_firewall','message':'ufw drops it'}]")}, "shop.example.com",
 	 "host_firewall", "jaco doctor --fix"},
 	{"another web server", {"/obs/node/n1/ingress {'generation':1,'problems':[{'port':80,'protocol':'tcp','code':'port_in_use','message':'address in use'}]}"}, "shop.example.com",
-	 "port_in_use", "ss -ltnp sport = :80"},
+	 "port_in_use", "ss -ltnp sport = :80; jaco node take-ports n1"},
 	{"route in maintenance", {ROUTE("'service':'web','port':8080,'tls':'auto','maintenance':true")}, "shop.example.com",
 	 "maintenance", "jaco maintenance shop off; jaco apply"},
 	{"route to what does not run", {WEB(STUCK("image_not_found", "manifest unknown"))}, "shop.example.com/cart",
