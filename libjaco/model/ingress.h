@@ -11,7 +11,7 @@
 
 #include "libjaco/base/err.h"
 
-#define JACO_INGRESS_RESPONSE_MS 60000 /* default timeout until the response head */
+#define JACO_INGRESS_RESPONSE_MS 60000 /* the least wait for a replica that hangs */
 
 /* Is @hash, a crypt(5) text, worked out within about two seconds?  The cost is the choice of
  * whoever wrote the route, and the threads that bear it serve all routes.

@@ -10,6 +10,10 @@
 #include "daemons/proxyd/pass/attempt.h"
 #include "daemons/proxyd/pass/choice.h"
 #include "daemons/proxyd/pass/stats.h"
+#include "daemons/proxyd/replica/hang.h"
+
+#define HUNG_MS       30000 /* a replica that is merely busy answers a probe sooner */
+#define HANG_FOUND_MS 15000 /* hang.c needs less to notice */
 
 static const struct answer bad_gateway = {502, "Bad Gateway", NULL, NULL};
 static const struct answer unavailable = {503, "Service Unavailable", "Retry-After: 1\r\n", NULL};
@@ -178,6 +182,31 @@ static void failure_no_response(struct stream *s)
 {
 	s->is_timed_out = true;
 	failure_of_replica(s, &gateway_timeout);
+}
+
+/* Is it the replica that @s waits for, under a limit that the route has not set? */
+static bool failure_has_default_limit(const struct stream *s)
+{
+	const struct uconn *u = s->uconn;
+
+	if (!u || u->is_connecting || !s->upstream->endpoint.outcome)
+		return false;
+	if (s->is_started)
+		return !s->route->idle_ms && !s->down.is_done && !u->readable &&
+		       !(u->in && u->in->n);
+	return !s->route->response_ms && (s->up.is_done || !u->writable);
+}
+
+void failure_extend_deadline(struct stream *s)
+{
+	int64_t now_ms = s->part.worker->now_ms, hung_ms;
+
+	if (s->deadline_ms - now_ms > HUNG_MS + HANG_FOUND_MS || !failure_has_default_limit(s))
+		return;
+	hang_suspect(s->upstream, s->route);
+	hung_ms = atomic_load(&s->upstream->endpoint.outcome->hung_ms);
+	if (s->deadline_ms <= now_ms && (!hung_ms || now_ms - hung_ms < HUNG_MS))
+		s->deadline_ms = now_ms + ATTEMPT_CHECK_MS;
 }
 
 bool failure_timed_out(struct stream *s)

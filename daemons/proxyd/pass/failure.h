@@ -41,5 +41,8 @@ bool failure_closed(struct stream *stream, int error);
 /* The replica's node has stopped responding.  Returns "retry". */
 bool failure_node_lost(struct stream *stream);
 
+/* A default limit of a response ends only the wait for a replica that hangs. */
+void failure_extend_deadline(struct stream *stream);
+
 /* The stream's deadline has passed.  Returns "retry". */
 bool failure_timed_out(struct stream *stream);

@@ -177,10 +177,12 @@ static void stream_on_dequeue(struct waiter *waiter)
 static void stream_on_timer(struct part *part)
 {
 	struct stream *s = stream_of(part);
-	int64_t left_ms = s->deadline_ms - part->worker->now_ms;
 	bool is_retried = false;
+	int64_t left_ms;
 
 	result_wait(s);
+	failure_extend_deadline(s);
+	left_ms = s->deadline_ms - part->worker->now_ms;
 	if (left_ms <= 0 && queue_is_waiting(&s->waiter))
 		failure_unavailable(s);
 	else if (left_ms <= 0)

@@ -97,7 +97,9 @@ bool chain_ingress_timeout(struct chain *chain, const struct jaco_requests_fault
 		return false;
 	jaco_duration_render(limit,
 			     route->response_ms ? route->response_ms : JACO_INGRESS_RESPONSE_MS);
-	chain_add(chain, 0, "the ingress ends them after %s, the route's response timeout", limit);
+	chain_add(chain, 0, "the ingress ends them after %s, %s", limit,
+		  route->response_ms ? "the route's response timeout"
+				     : "since the replica answers nothing else either");
 	chain_remedy(chain, "requests_failing",
 		     "`jaco logs %s/%s` may show why they take so long; to allow that, raise "
 		     "timeouts.response in jaco.yaml, then run `jaco apply`",
