@@ -76,6 +76,7 @@ static void publish(struct fwd *fwd)
 		.repairs = fwd->repairs,
 		.since = fwd->since,
 		.clients = fwd->serves_clients,
+		.substitutes = fwd->serves_clients,
 		.flushed = fwd->is_flushed,
 	};
 	struct jaco_err err = JACO_ERR_INIT;
@@ -266,7 +267,8 @@ static void keep_clients(struct fwd *fwd)
 
 	JACO_VIEW_FOREACH_RECORD(&fwd->daemon->view, "/subnet/", wire_subnet, subnet)
 		has_ipv6 |= subnet->cidr6 && strcmp(subnet->host, fwd->daemon->host) == 0;
-	if (clients_assert(&fwd->nft.nl, is_wanted, has_ipv6, &err) == 0) {
+	if (clients_assert(&fwd->nft.nl, is_wanted ? fwd->daemon->config.wg_interface : NULL,
+			   has_ipv6, &err) == 0) {
 		fwd->serves_clients = is_wanted;
 		return;
 	}
@@ -570,7 +572,7 @@ int fwd_remove(struct fwd *fwd, struct jaco_err *err)
 	unsigned changed = 0;
 
 	if (foreign_assert(&fwd->nft.nl, &want, &changed, err) < 0 ||
-	    clients_assert(&fwd->nft.nl, false, false, err) < 0)
+	    clients_assert(&fwd->nft.nl, NULL, false, err) < 0)
 		return -(int)err->code;
 	return nft_remove(&fwd->nft, err);
 }

@@ -10,6 +10,7 @@
 #include "libjaco/daemon/nets.h"
 #include "libjaco/daemon/uplink.h"
 #include "libjaco/model/ip6.h"
+#include "libjaco/model/meshaddr.h"
 
 static size_t desired_fill_members(const struct meshd *meshd, struct jaco_arena *arena,
 				   struct mesh_member **out)
@@ -122,16 +123,36 @@ static size_t desired_add_nodes(struct meshd *meshd, const struct mesh_member *m
 	return n_members;
 }
 
+/* These addresses talk to containers, so they take the path of the containers. */
+static size_t desired_add_substitutes(struct meshd *meshd, const struct mesh_member *members,
+				      size_t n_members, struct mesh_subnet *out)
+{
+	struct jaco_cidrs local_nets =
+		jaco_nets_of_others(meshd->daemon->config.wg_interface, &meshd->arena);
+	size_t n = 0;
+
+	for (size_t i = 0; i < n_members; i++) {
+		struct jaco_cidr block = jaco_meshaddr_substitutes(members[i].raft_id);
+
+		if (plan_mesh_addr(meshd->pool, members[i].raft_id, members, n_members) &&
+		    !jaco_nets_conflict(local_nets, block, meshd->pool))
+			out[n++] = (struct mesh_subnet){desired_next_hop(meshd, members[i].host),
+							jaco_netmatch_of_cidr(block)};
+	}
+	return n;
+}
+
 void desired_fill(struct meshd *meshd)
 {
 	struct jaco_daemon *daemon = meshd->daemon;
 	struct mesh_member *members;
 	size_t n_members = desired_fill_members(meshd, &meshd->arena, &members);
-	size_t n_max = 2 * jaco_view_count(&daemon->view, "/subnet/") + n_members + 1;
+	size_t n_max = 2 * (jaco_view_count(&daemon->view, "/subnet/") + n_members) + 1;
 	struct mesh_subnet *subnets = jaco_arena_alloc_n(&meshd->arena, n_max, sizeof(*subnets));
 	size_t n_subnets = desired_fill_subnets(meshd, &meshd->arena, subnets);
 
 	n_subnets += desired_add_nodes(meshd, members, n_members, subnets + n_subnets);
+	n_subnets += desired_add_substitutes(meshd, members, n_members, subnets + n_subnets);
 	meshd->mesh_addr = 0;
 	for (size_t i = 0; i < n_members; i++)
 		if (strcmp(members[i].host, daemon->host) == 0)

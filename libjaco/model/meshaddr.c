@@ -12,8 +12,18 @@ struct jaco_cidr jaco_meshaddr_block(struct jaco_cidr pool)
 						    .bits = JACO_MESHADDR_BITS});
 }
 
-uint32_t jaco_meshaddr(struct jaco_cidr pool, uint64_t raft_id)
+static uint32_t meshaddr_number(uint64_t raft_id)
 {
 	JACO_ASSERT(raft_id > 0);
-	return jaco_meshaddr_block(pool).addr + 1 + (uint32_t)((raft_id - 1) % USABLE);
+	return 1 + (uint32_t)((raft_id - 1) % USABLE);
+}
+
+uint32_t jaco_meshaddr(struct jaco_cidr pool, uint64_t raft_id)
+{
+	return jaco_meshaddr_block(pool).addr + meshaddr_number(raft_id);
+}
+
+struct jaco_cidr jaco_meshaddr_substitutes(uint64_t raft_id)
+{
+	return (struct jaco_cidr){.addr = 240u << 24 | meshaddr_number(raft_id) << 16, .bits = 16};
 }

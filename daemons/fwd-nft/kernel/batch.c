@@ -530,16 +530,15 @@ static void add_equal(struct nftnl_rule *rule, const void *data, uint32_t n)
 	nftnl_expr_set(expr, NFTNL_EXPR_CMP_DATA, data, n);
 }
 
-/* iifname "jaco-*" socket transparent 1 meta mark set @mark */
-static void fill_clients_rule(struct nftnl_rule *rule, uint32_t mark)
+/* iifname @iface socket transparent 1 meta mark set @mark; without its NUL, @iface is a prefix */
+static void fill_clients_rule(struct nftnl_rule *rule, const char *iface, size_t n, uint32_t mark)
 {
-	static const char bridges[] = "jaco-";
 	uint8_t yes = 1;
 	struct nftnl_expr *expr = add_expr(rule, "meta");
 
 	nftnl_expr_set_u32(expr, NFTNL_EXPR_META_KEY, NFT_META_IIFNAME);
 	nftnl_expr_set_u32(expr, NFTNL_EXPR_META_DREG, NFT_REG_1);
-	add_equal(rule, bridges, sizeof(bridges) - 1);
+	add_equal(rule, iface, (uint32_t)n);
 	expr = add_expr(rule, "socket");
 	nftnl_expr_set_u32(expr, NFTNL_EXPR_SOCKET_KEY, NFT_SOCKET_TRANSPARENT);
 	nftnl_expr_set_u32(expr, NFTNL_EXPR_SOCKET_DREG, NFT_REG_1);
@@ -552,7 +551,8 @@ static void fill_clients_rule(struct nftnl_rule *rule, uint32_t mark)
 	nftnl_expr_set_u32(expr, NFTNL_EXPR_META_SREG, NFT_REG_1);
 }
 
-void batch_add_clients(struct batch *batch, const char *name, const char *chain_name, uint32_t mark)
+void batch_add_clients(struct batch *batch, const char *name, const char *chain_name, uint32_t mark,
+		       const char *mesh)
 {
 	struct ruleset_chain chain = {.type = "filter", .hook = NF_INET_PRE_ROUTING,
 				      .priority = PRIORITY_MANGLE, .policy = NF_ACCEPT};
@@ -568,8 +568,13 @@ void batch_add_clients(struct batch *batch, const char *name, const char *chain_
 	put_chain(batch, name, &chain);
 	rule = MUST(nftnl_rule_alloc());
 	msg = put_msg(batch, NFT_MSG_NEWRULE, NFPROTO_INET, NLM_F_CREATE | NLM_F_APPEND);
-	fill_clients_rule(rule, mark);
+	fill_clients_rule(rule, "jaco-", strlen("jaco-"), mark);
 	put_comment(rule, BATCH_CLIENTS_COMMENT);
+	put_rule_msg(batch, msg, name, chain_name, rule);
+	rule = MUST(nftnl_rule_alloc());
+	msg = put_msg(batch, NFT_MSG_NEWRULE, NFPROTO_INET, NLM_F_CREATE | NLM_F_APPEND);
+	fill_clients_rule(rule, mesh, strlen(mesh) + 1, mark);
+	put_comment(rule, mesh);
 	put_rule_msg(batch, msg, name, chain_name, rule);
 }
 

@@ -40,10 +40,12 @@ void batch_add_replacement(struct batch *batch, const struct ruleset *desired);
 int batch_load_owned(struct jaco_netlink *nl, const char *name, const struct ruleset *desired,
 		     struct jaco_err *err);
 
-/* Table inet @name anew, whose @chain of prerouting gives @mark to what comes from our bridges for
- * a transparent socket; @mark 0: no such table. */
+/* Table inet @name anew, whose @chain of prerouting gives @mark to what comes from our bridges or
+ * from @mesh for a transparent socket; @mark 0: no such table.
+ * The second rule's comment is @mesh. */
 #define BATCH_CLIENTS_COMMENT "answer to a client of a published port"
-void batch_add_clients(struct batch *batch, const char *name, const char *chain, uint32_t mark);
+void batch_add_clients(struct batch *batch, const char *name, const char *chain, uint32_t mark,
+		       const char *mesh);
 
 /* The plan's element changes. */
 void batch_add_changes(struct batch *batch, const struct plan *plan);

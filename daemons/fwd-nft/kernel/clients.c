@@ -13,34 +13,36 @@
 #include "libjaco/io/route.h"
 
 #define LOOPBACK      1 /* interface index of lo in every network namespace */
-#define RULE_EXPRS    6 /* expressions in the rule of batch_add_clients() */
+#define RULE_EXPRS    6 /* expressions in each rule of batch_add_clients() */
 #define CLIENTS_CHAIN "prerouting"
 
 /* --- the table --- */
 
-static int clients_read_table(struct jaco_netlink *nl, bool *out_exists, bool *out_right,
-			      struct jaco_err *err)
+static int clients_read_table(struct jaco_netlink *nl, const char *mesh, bool *out_exists,
+			      bool *out_right, struct jaco_err *err)
 {
 	struct ruleset_chain chain = {.name = CLIENTS_CHAIN};
 	int rc = readback_chain(nl, NFPROTO_INET, CLIENTS_TABLE, &chain, out_exists, err);
 
-	*out_right = *out_exists && chain.n_rules == 1 && chain.rules[0].n_exprs == RULE_EXPRS &&
-		     jaco_str_eq(chain.rules[0].comment, BATCH_CLIENTS_COMMENT);
+	*out_right = *out_exists && chain.n_rules == 2 && chain.rules[0].n_exprs == RULE_EXPRS &&
+		     jaco_str_eq(chain.rules[0].comment, BATCH_CLIENTS_COMMENT) &&
+		     chain.rules[1].n_exprs == RULE_EXPRS &&
+		     jaco_str_eq(chain.rules[1].comment, mesh);
 	jaco_free(chain.rules);
 	return rc;
 }
 
-static int clients_sync_table(struct jaco_netlink *nl, bool is_wanted, struct jaco_err *err)
+static int clients_sync_table(struct jaco_netlink *nl, const char *mesh, struct jaco_err *err)
 {
 	jaco_auto(batch) struct batch batch = BATCH_INIT;
-	bool exists = false, is_right = false;
+	bool is_wanted = mesh != NULL, exists = false, is_right = false;
 
-	if (clients_read_table(nl, &exists, &is_right, err) < 0)
+	if (clients_read_table(nl, mesh, &exists, &is_right, err) < 0)
 		return -(int)err->code;
 	if (is_wanted ? is_right : !exists)
 		return 0;
 	batch_begin(&batch, nl);
-	batch_add_clients(&batch, CLIENTS_TABLE, CLIENTS_CHAIN, is_wanted ? CLIENTS_MARK : 0);
+	batch_add_clients(&batch, CLIENTS_TABLE, CLIENTS_CHAIN, is_wanted ? CLIENTS_MARK : 0, mesh);
 	return batch_send(&batch, nl, err);
 }
 
@@ -62,9 +64,11 @@ static int clients_sync_routing(uint8_t family, bool is_wanted, struct jaco_err 
 	return 0;
 }
 
-int clients_assert(struct jaco_netlink *nl, bool is_wanted, bool has_ipv6, struct jaco_err *err)
+int clients_assert(struct jaco_netlink *nl, const char *mesh, bool has_ipv6, struct jaco_err *err)
 {
-	if (clients_sync_table(nl, is_wanted, err) < 0 ||
+	bool is_wanted = mesh != NULL;
+
+	if (clients_sync_table(nl, mesh, err) < 0 ||
 	    clients_sync_routing(AF_INET, is_wanted, err) < 0 ||
 	    clients_sync_routing(AF_INET6, is_wanted && has_ipv6, err) < 0)
 		return jaco_err_wrap(err, "clients' addresses");

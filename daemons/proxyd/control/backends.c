@@ -132,8 +132,13 @@ static void backends_mark_transparent(const struct jaco_view *view, const char *
 		jaco_view_getf(view, "/obs/node/%s/firewall", host);
 	const struct wire_replica_address *best = NULL;
 
-	if (!firewall || !firewall->clients || strcmp(r->host, host) != 0)
+	if (!firewall || !firewall->clients)
 		return;
+	if (strcmp(r->host, host) != 0) {
+		firewall = jaco_view_getf(view, "/obs/node/%s/firewall", r->host);
+		r->sees_substitutes = firewall && firewall->substitutes;
+		return;
+	}
 	for (size_t i = 0; i < gen->addresses.n; i++) {
 		const struct wire_replica_address *at = &gen->addresses.v[i];
 
@@ -142,6 +147,7 @@ static void backends_mark_transparent(const struct jaco_view *view, const char *
 			best = at;
 	}
 	r->sees_clients = best && jaco_netmatch_ip_parse(best->address, &r->ip4);
+	r->sees_substitutes = r->sees_clients;
 	if (r->sees_clients &&
 	    (!best->address6 || !jaco_netmatch_ip_parse(best->address6, &r->ip6)))
 		r->ip6 = r->ip4;
@@ -261,8 +267,8 @@ static void backends_add_desired(struct backends_part *part, const struct wire_r
 
 static uint64_t backends_hash(uint64_t hash, const struct backend *r)
 {
-	const uint64_t numbers[] = {r->generation, r->revision, r->host_service, r->sees_clients,
-				    r->is_healthy};
+	const uint64_t numbers[] = {r->generation,   r->revision,         r->host_service,
+				    r->sees_clients, r->sees_substitutes, r->is_healthy};
 
 	hash = jaco_hash(hash, r->id, strlen(r->id) + 1);
 	hash = jaco_hash(hash, r->host, strlen(r->host) + 1);

@@ -22,7 +22,7 @@ struct backend {
 	uint64_t host_service;                /* the same */
 	bool has_ip;
 	bool is_healthy;
-	bool sees_clients;  /* as in struct route_endpoint */
+	bool sees_clients, sees_substitutes; /* as in struct route_endpoint */
 	bool has_own_drain; /* draining with an explicitly configured drain time */
 	bool is_unsettled;  /* schedd is replacing or moving it */
 };

@@ -8,6 +8,7 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
+#include "daemons/proxyd/control/load.h"
 #include "daemons/proxyd/control/published.h"
 #include "daemons/proxyd/control/routing.h"
 #include "daemons/proxyd/pass/access.h"

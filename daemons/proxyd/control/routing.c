@@ -7,10 +7,12 @@
 
 #include "daemons/proxyd/control/config.h"
 #include "daemons/proxyd/control/pages.h"
+#include "libjaco/base/hash.h"
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"
 #include "libjaco/daemon/keys.h"
 #include "libjaco/model/ingress.h"
+#include "libjaco/model/meshaddr.h"
 #include "libjaco/rules/targets.h"
 #include "libjaco/wire/records.h"
 
@@ -77,6 +79,7 @@ static uint32_t routing_add_endpoint(struct builder *b, const struct backend *on
 	endpoint->ip4 = one->ip4;
 	endpoint->ip6 = one->ip6;
 	endpoint->sees_clients = one->sees_clients;
+	endpoint->sees_substitutes = one->sees_substitutes;
 	endpoint->is_near = strcmp(one->host, b->host) == 0;
 	endpoint->host_service = one->host_service;
 	endpoint->is_healthy = one->is_healthy;
@@ -577,6 +580,18 @@ static void routing_copy_networks(struct route_table *table, const struct tables
 	table->n_subnets = (uint32_t)tables->n_subnets;
 }
 
+/* Strangers lack the id of the cluster, so they cannot choose whose substitute they share. */
+static void routing_set_substitutes(struct builder *b)
+{
+	const struct wire_cluster_meta *meta = jaco_keys_find_cluster_meta(b->view, "");
+	const struct wire_node *node = jaco_keys_find_node(b->view, b->host);
+
+	if (!meta || !node || !node->raft_id)
+		return;
+	b->table->substitutes = jaco_meshaddr_substitutes(node->raft_id);
+	b->table->substitute_seed = jaco_hash_text(JACO_HASH_START, meta->id);
+}
+
 struct route_table *routing_build(const struct jaco_view *view, const struct tables *tables,
 				  const char *host, const struct jaco_netmatch *trusted,
 				  size_t n_trusted, uint64_t generation, routing_id_fn *id,
@@ -598,6 +613,7 @@ struct route_table *routing_build(const struct jaco_view *view, const struct tab
 		routing_add_default(&b, tables->default_http);
 	routing_add_ports(&b, id);
 	routing_copy_networks(b.table, tables);
+	routing_set_substitutes(&b);
 	route_table_trust(b.table, trusted, n_trusted);
 	route_table_seal(b.table);
 	jaco_arena_fini(&b.arena);

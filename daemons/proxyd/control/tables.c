@@ -41,7 +41,8 @@ enum jaco_view_need tables_trim(const struct jaco_desc *desc, void *msg, const c
 		return JACO_VIEW_NOTHING;
 	if (desc != &wire_obs_firewall_desc)
 		return JACO_VIEW_WHOLE;
-	*firewall = (struct wire_obs_firewall){.clients = firewall->clients};
+	*firewall = (struct wire_obs_firewall){.clients = firewall->clients,
+					       .substitutes = firewall->substitutes};
 	return JACO_VIEW_TRIMMED;
 }
 

@@ -52,6 +52,7 @@ struct route_endpoint {
 	const char *name;  /* replica id */
 	uint64_t id;       /* stable across tables and nodes; used in sticky cookies */
 	bool sees_clients; /* supports transparent connections (transparent.h) */
+	bool sees_substitutes; /* the same from a substitute for the client's address */
 	bool is_near;      /* on this node */
 	bool is_tried; /* it gets connect checks, even if no route leads to it yet */
 	bool is_healthy;
@@ -274,6 +275,8 @@ struct route_table {
 	const struct jaco_netmatch *pools; /* the part of `inside` that containers use */
 	const struct route_subnet *subnets; /* of this node */
 	uint32_t n_pools, n_subnets;
+	struct jaco_cidr substitutes; /* of this node (model/meshaddr.h); bits 0: none */
+	uint64_t substitute_seed;
 	struct route_challenge *challenges;
 	size_t n_challenges;
 	struct route_l4 *l4;       /* by id */

@@ -56,7 +56,8 @@ struct l4_conn {
 	struct waiter waiter; /* entry in the queue for a replica */
 	struct l4_side client, server;
 	bool is_connecting; /* or waiting in the queue */
-	bool is_ipv6;       /* the replica connection uses IPv6 */
+	enum transparent_source source; /* of the replica connection */
+	uint64_t unanswered;            /* the replica that the substitute did not reach; 0: none */
 	uint8_t tries;
 	unsigned n_tried;
 	uint64_t tried[BALANCE_TRIED_MAX];
@@ -323,11 +324,16 @@ static void l4_count_refusal(struct l4_conn *c, bool at_once)
 
 static void l4_connect_failed(struct l4_conn *c, bool at_once)
 {
-	transparent_failed(c->upstream, c->is_ipv6);
-	if (c->is_ipv6)
-		c->tries--; /* retry the same replica over IPv4 */
-	else
+	if (c->source == TRANSPARENT_SUBSTITUTE) {
+		c->unanswered = c->upstream->peer.id;
+	} else {
+		transparent_failed(c->upstream, c->source == TRANSPARENT_IPV6);
+		c->unanswered = 0;
+	}
+	if (c->source == TRANSPARENT_IPV4)
 		l4_count_refusal(c, at_once);
+	else
+		c->tries--; /* the replica may work from another address */
 	l4_drop_upstream(c);
 	jaco_io_stop(&c->server.io);
 	jaco_fd_close(&c->server.fd);
@@ -351,6 +357,8 @@ static void l4_put_proxy_header(struct l4_conn *c)
 static void l4_connected(struct l4_conn *c, const struct route_l4 *l4)
 {
 	balance_succeeded(&c->upstream->peer);
+	if (c->unanswered == c->upstream->peer.id)
+		transparent_avoid_substitutes(c->upstream);
 	outcome_count(l4 ? l4->outcome : NULL, c->part.worker->index, OUTCOME_ACCEPTED, 0);
 	outcome_count(c->upstream->endpoint.outcome, c->part.worker->index, OUTCOME_ACCEPTED, 0);
 	outcome_note_client(c->upstream->endpoint.outcome, c->part.worker->now_ms);
@@ -402,15 +410,18 @@ static const struct route_endpoint *l4_choose(struct l4_conn *c, const struct ro
 	return i < 0 ? NULL : &c->hold->table->endpoints[l4->targets[i]];
 }
 
-static int l4_connect(struct l4_conn *c, const struct route_endpoint *endpoint, bool *out_pending)
+/* A PROXY header has the real address, and is believed only from this host. */
+static int l4_connect(struct l4_conn *c, const struct route_l4 *l4,
+		      const struct route_endpoint *endpoint, bool *out_pending)
 {
 	struct transparent_options opts = {.table = c->hold->table,
 					   .endpoint = endpoint,
 					   .upstream = c->upstream,
 					   .client = c->ip,
-					   .nth = c->nth};
+					   .nth = c->nth,
+					   .may_substitute = !l4->send_proxy && !c->unanswered};
 
-	return transparent_connect(SOCK_STREAM, &opts, out_pending, &c->is_ipv6);
+	return transparent_connect(SOCK_STREAM, &opts, out_pending, &c->source);
 }
 
 /* Switch to the current route table: replicas may change between attempts.  Returns NULL if the
@@ -481,14 +492,14 @@ static void l4_connect_next(struct l4_conn *c)
 	up->peer.in_flight++;
 	up->peer.published++;
 	c->upstream = up;
-	c->server.fd = l4_connect(c, endpoint, &pending);
+	c->server.fd = l4_connect(c, l4, endpoint, &pending);
 	if (c->server.fd < 0) {
 		l4_connect_failed(c, true);
 		return;
 	}
 	jaco_sock_set_nodelay(c->server.fd);
 	c->server.writable = !pending;
-	is_brief = c->is_ipv6 || c->waiter.line ||
+	is_brief = c->source != TRANSPARENT_IPV4 || c->waiter.line ||
 		   (c->tries < BALANCE_TRIED_MAX && l4->n_targets > c->n_tried + 1);
 	part_time(&c->part,
 		  is_brief ? JACO_MIN(l4->connect_ms, UPSTREAM_CONNECT_MS) : l4->connect_ms);

@@ -235,7 +235,8 @@ static struct udp_flow *udp_flow_new(struct udp_socket *sock, const struct jaco_
 					   .endpoint = endpoint,
 					   .client = jaco_netmatch_ip_of(&client->sa),
 					   .nth = sock->nth};
-	bool pending, is_ipv6;
+	enum transparent_source source;
+	bool pending;
 	struct udp_flow *flow;
 	struct upstream *up;
 	int fd;
@@ -243,7 +244,7 @@ static struct udp_flow *udp_flow_new(struct udp_socket *sock, const struct jaco_
 	if (!endpoint)
 		return NULL;
 	opts.upstream = up = w->hold->upstreams[endpoint - w->table->endpoints];
-	fd = transparent_connect(SOCK_DGRAM, &opts, &pending, &is_ipv6);
+	fd = transparent_connect(SOCK_DGRAM, &opts, &pending, &source);
 	if (fd < 0)
 		return NULL;
 	flow = jaco_alloc(sizeof(*flow));
@@ -253,7 +254,7 @@ static struct udp_flow *udp_flow_new(struct udp_socket *sock, const struct jaco_
 	flow->pktinfo = *pktinfo;
 	flow->idle_ms = JACO_MIN(l4->idle_ms, (uint32_t)FLOW_IDLE_MS);
 	flow->fd = fd;
-	flow->is_ipv6 = is_ipv6;
+	flow->is_ipv6 = source == TRANSPARENT_IPV6;
 	flow->is_new = true;
 	flow->is_range = l4->is_range;
 	flow->upstream = up;

@@ -66,6 +66,7 @@ struct upstream {
 	struct check_list checks;
 	unsigned n_idle;
 	int64_t ipv4_until_ms; /* set after it refused IPv6 (transparent.h) */
+	int64_t plain_until_ms;   /* the same for substitutes */
 	int64_t bounced_until_ms; /* set after it refused UDP; new flows prefer other replicas */
 	bool is_gone;          /* not in the current table */
 };

@@ -449,6 +449,29 @@ def test_a_replica_elsewhere_is_told_of_its_client(cluster):
         cluster.n1.delete("told")
 
 
+def test_public_clients_of_another_node_keep_an_address_of_their_own(cluster):
+    """sshd punishes an address for failed logins, so strangers must not share that of a user."""
+    def seen(client):
+        argv = ("curl", "-sf", "-m", "20", "--interface", client, "http://%s:9011/" % cluster.n2.address)
+        return json.loads(sh(*cluster.n2.enter(*argv)))["peer"].split(":")[0]
+
+    clients = ["198.51.100.%d" % n for n in (1, 2, 3)]
+    for client in clients:
+        sh(*cluster.n2.enter("ip", "addr", "add", client + "/32", "dev", "lo"))
+    cluster.n1.apply(write_manifest(
+        cluster.n1, "git", "services: {ssh: {image: 'jaco/test:1', command: [http], ports: ['9011:8080']}}",
+        "deployment: git\nservices: [{name: ssh, placement: hosts, hosts: [n1]}]\n"))
+    try:
+        wait_for("a substitute", lambda: seen(clients[0]).startswith("240."))
+        first_time = [seen(client) for client in clients]
+        assert len(set(first_time)) > 1 and all(address.startswith("240.") for address in first_time)
+        assert [seen(client) for client in clients] == first_time
+    finally:
+        cluster.n1.delete("git")
+        for client in clients:
+            sh(*cluster.n2.enter("ip", "addr", "del", client + "/32", "dev", "lo"))
+
+
 def test_two_deployments_share_a_loopback_port_and_see_listed_proxies(cluster):
     names = "left", "right"
     proxies = ipaddress.ip_network(cluster.n1.do("net", "proxies").strip())

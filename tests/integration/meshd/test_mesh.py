@@ -286,12 +286,12 @@ def test_a_peer_of_many_subnets(lab):
 
     def allowed():
         return a.wg("show", a.iface, "allowed-ips").split()
-    a.daemon.wait(lambda: len(allowed()) == 2 + 1000, 90, "all allowed")
-    a.daemon.wait(lambda: a.ip("route").count("proto 74") == 1001, 90, "all routes")
+    a.daemon.wait(lambda: len(allowed()) == 3 + 1000, 90, "all allowed")
+    a.daemon.wait(lambda: a.ip("route").count("proto 74") == 2 + 1000, 90, "all routes")
     a.wg("set", a.iface, "peer", allowed()[0], "allowed-ips", cidrs[999])
-    a.daemon.wait(lambda: len(allowed()) == 2 + 1000, 90, "all again")
+    a.daemon.wait(lambda: len(allowed()) == 3 + 1000, 90, "all again")
     lab.store.commit([("/subnet/shop/net%d/n2" % i, None) for i in range(1, 1000)])
-    a.daemon.wait(lambda: len(allowed()) == 3, 90, "one is left")
+    a.daemon.wait(lambda: len(allowed()) == 4, 90, "one is left")
 
 
 @on("userspace")
