@@ -278,10 +278,16 @@ static int job_exit_status(struct manual *manual, struct jaco_err *err)
 					 : jaco_enum_word(&jaco_run_state_enum, (int)run->state));
 }
 
+/* The output of jaco run is the user's own.  That of a backup is part of JACO's messages. */
+static bool job_is_own(const struct manual *manual)
+{
+	return jaco_str_starts(manual->cli->command->words, "run");
+}
+
 /* Print to stderr, since stdout carries the job's output.  Backups print their own messages. */
 static void job_print_notice(const struct manual *manual, const char *what, const char *replica)
 {
-	if (!manual->cli->is_quiet && jaco_str_starts(manual->cli->command->words, "run"))
+	if (!manual->cli->is_quiet && job_is_own(manual))
 		fprintf(stderr, "%s%s\n", replica, what);
 }
 
@@ -332,6 +338,7 @@ static int job_check(const struct jaco_view *view, void *ctx, struct jaco_err *e
 		manual->query = (struct wire_logs_query){.replica = manual->replica,
 							 .follow = true,
 							 .since = manual->logs_start ? since : 0};
+		manual->query.masked = !job_is_own(manual);
 		manual->logs_start = since;
 		manual->n_printed = 0;
 		manual->is_unread = true;

@@ -275,7 +275,8 @@ static void print_log_line(void *ctx, const void *msg)
 
 void waiter_print_last_lines(struct waiter *waiter)
 {
-	struct wire_logs_query req = {.replica = waiter->replica, .tail = SHOWN_LINES};
+	struct wire_logs_query req = {
+		.replica = waiter->replica, .tail = SHOWN_LINES, .masked = true};
 
 	(void)cli_stream(waiter->cli, &wire_runtimed_logs_stream, &req, print_log_line, waiter,
 			 NULL);

@@ -55,7 +55,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		engine_json_container_list(text, size, "c1", on_container, &sum, &err);
 		break;
 	case 1:
-		engine_json_container(text, size, &out.container, &err);
+		engine_json_container(text, size, NULL, &out.container, &err);
 		engine_json_compare(text, size,
 				    "{\"HostConfig\": {\"Mounts\": [{\"Target\": \"/data\"}]}}",
 				    &err);
@@ -82,7 +82,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		engine_json_version(text, size, &out.info, &err);
 		break;
 	case 8:
-		engine_json_message(text, size, out.text);
+		engine_json_message(text, size, NULL, out.text);
 		break;
 	case 10:
 		out.disk = engine_json_disk(text, size, &arena);

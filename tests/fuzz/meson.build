@@ -35,6 +35,7 @@ fuzz_deps = {
     'copy_events': [dep_copy_record],
     'copy_record': [dep_copy_record],
     'ledger': [dep_runtimed],
+    'mask': [dep_runtimed],
     'listing': [dep_runtimed],
     'permit': [dep_runtimed],
     'segment': [dep_fwd],

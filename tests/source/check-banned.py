@@ -16,6 +16,8 @@ ONLY_IN = {
     r'[<"](event2/[^>"]*|event\.h|evutil\.h)[>"]': "libjaco/io/loop.c libjaco/io/watch.c",
     r"[<\"]msgpack[./]": "libjaco/wire/cursor.c libjaco/wire/codec.c",
 }
+# Output is masked before it is shortened.
+CALLED_ONLY_IN = {r"\blast_output_(add|take)\(": ("daemons/runtimed/decide/", "daemons/runtimed/slot/quote.c")}
 UNFINISHED = r"\b(TODO|FIXME|XXX|HACK)\b"
 
 
@@ -27,6 +29,8 @@ def check_calls(verdict, name):
             found.append("time(NULL)")
         if re.search(r"(?<![\w.>])signal\s*\(", line):
             found.append("signal")
+        found += [m.group(0)[:-1] for pattern, homes in CALLED_ONLY_IN.items() if not name.startswith(homes)
+                  for m in re.finditer(pattern, line)]
         for call in found:
             if (name, call) not in ALLOWED:
                 verdict.wrong(f"{name}:{n}", f"{call} is banned here (HACKING.md)")

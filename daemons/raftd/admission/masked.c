@@ -7,8 +7,20 @@
 #include "libjaco/base/str.h"
 #include "libjaco/rules/variables.h"
 
+#define SET_VALUES_MAX 1024 /* of revision.set_values */
+
+/* The cluster reads the type and the device of a volume, and whether it is a bind mount. */
+static bool masked_is_volume_option(const char *path, const char *text, struct jaco_arena *arena)
+{
+	const char *option = jaco_variables_get_part(path, 3, arena);
+
+	return jaco_str_eq(jaco_variables_get_part(path, 2, arena), "driver_opts") &&
+	       !jaco_str_eq(option, "type") && !jaco_str_eq(option, "device") &&
+	       (!jaco_str_eq(option, "o") || strcasestr(text, "pass") || strstr(text, "secret="));
+}
+
 /* Restores and upgrades read where PostgreSQL has its files. */
-bool masked_is_possible(const char *path, struct jaco_arena *arena)
+bool masked_is_possible(const char *path, const char *text, struct jaco_arena *arena)
 {
 	static const char *const keys[] = {"environment", "command",    "entrypoint", "labels",
 					   "annotations", "post_start", "pre_stop"};
@@ -20,6 +32,8 @@ bool masked_is_possible(const char *path, struct jaco_arena *arena)
 	const char *both =
 		jaco_arena_printf(arena, "%s %s", key, jaco_variables_get_part(path, 3, arena));
 
+	if (jaco_str_eq(section, "volumes"))
+		return masked_is_volume_option(path, text, arena);
 	if (jaco_str_eq(section, "configs"))
 		return jaco_str_eq(key, "content");
 	return jaco_str_eq(section, "services") &&
@@ -107,6 +121,36 @@ struct wire_revision masked_strip(struct wire_revision revision)
 	return revision;
 }
 
+/* The values that were set for @revision, as far as it has them. */
+static struct wire_strs masked_list_values(const uint8_t key[static JACO_SEAL_KEY_BYTES],
+					   const struct wire_revision *revision,
+					   struct jaco_arena *arena)
+{
+	struct wire_strs found = {.n = 0};
+	struct wire_variables table;
+	struct wire_masked real;
+	struct jaco_values values;
+
+	if (masked_open(key, revision->deployment, &wire_masked_desc, revision->masked, arena,
+			&real, &JACO_ERR_INIT) < 0 ||
+	    masked_open(key, revision->deployment, &wire_variables_desc, revision->variables, arena,
+			&table, &JACO_ERR_INIT) < 0)
+		return found;
+	values = jaco_variables_open(&table, arena);
+	for (size_t i = 0; i < table.list.n && found.n < SET_VALUES_MAX; i++) {
+		const char *value =
+			table.list.v[i].origin == JACO_ORIGIN_SET && table.list.v[i].text
+				? jaco_variables_evaluate(&values, &table.list.v[i]).text
+				: NULL;
+
+		for (size_t k = 0; value && k < real.texts.n; k++)
+			if (real.texts.v[k].text && strstr(real.texts.v[k].text, value))
+				wire_strs_add(&found, value, arena);
+	}
+	jaco_variables_close(&values);
+	return found;
+}
+
 void masked_deliver(const uint8_t key[static JACO_SEAL_KEY_BYTES], bool is_open,
 		    struct wire_entry *entry, struct jaco_arena *arena)
 {
@@ -120,6 +164,7 @@ void masked_deliver(const uint8_t key[static JACO_SEAL_KEY_BYTES], bool is_open,
 	if (is_open && revision.masked.n > 0) {
 		struct documents files = documents_parse_revision(&revision, arena);
 
+		revision.set_values = masked_list_values(key, &revision, arena);
 		revision.compose = masked_reveal(key, &revision, &files, NULL, &JACO_ERR_INIT) < 0
 					   ? (struct wire_bin){"", 0}
 					   : documents_write_own(&files);

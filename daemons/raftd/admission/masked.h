@@ -10,8 +10,8 @@
 #include "daemons/raftd/admission/documents.h"
 #include "libjaco/crypto/seal.h"
 
-/* May the scalar at @path be masked? */
-bool masked_is_possible(const char *path, struct jaco_arena *arena);
+/* May the scalar at @path, which has @text, be masked? */
+bool masked_is_possible(const char *path, const char *text, struct jaco_arena *arena);
 
 /* Seal @msg, a wire_masked or wire_variables of @deployment. */
 int masked_seal(const uint8_t key[static JACO_SEAL_KEY_BYTES], const char *deployment,

@@ -531,7 +531,7 @@ static void variables_list_masks(struct filling *filling, struct jaco_values *va
 
 		if (!mask && !jaco_strmap_find(&filling->taken, one->path))
 			mask = variables_guess_mask(filling, values, one->node->text);
-		if (mask && masked_is_possible(one->path, filling->arena))
+		if (mask && masked_is_possible(one->path, one->node->text, filling->arena))
 			*JACO_ARENA_APPEND(filling->arena, masks->texts.v, masks->texts.n) =
 				(struct wire_variable_use){.keys = one->path, .text = mask};
 	}

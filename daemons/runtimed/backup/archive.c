@@ -9,6 +9,7 @@
 #include "daemons/runtimed/backup/pipeline.h"
 #include "daemons/runtimed/fence/fence.h"
 #include "daemons/runtimed/oneoff/once.h"
+#include "daemons/runtimed/slot/quote.h"
 #include "daemons/runtimed/volume/writers.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
@@ -179,8 +180,8 @@ static struct pipeline *archive_run(struct archive *archive, const char *print, 
 	archive_add_action(archive, save ? save : "", &arena, &reader.argv);
 	jaco_strings_add(&arena, &reader.argv,
 			 jaco_arena_printf(&arena, "%" PRId64, archive->keep_ms / 1000));
-	return pipeline_begin(archive->rt->loop, archive->rt->engine, &writer,
-			      save ? &reader : NULL, done, archive);
+	return pipeline_begin(archive->rt, archive->deployment, &writer, save ? &reader : NULL,
+			      done, archive);
 }
 
 static void archive_on_base(void *ctx, const char *problem, const char *output)
@@ -276,7 +277,7 @@ static void archive_on_output(void *ctx, bool is_stderr, const void *data, size_
 	size_t length = strlen(archive->line);
 
 	if (is_stderr) {
-		(void)last_output_add(archive->words, "", data, n);
+		quote_add(archive->rt, archive->deployment, archive->words, data, n);
 		return;
 	}
 	memcpy(archive->line + length, data, JACO_MIN(n, sizeof(archive->line) - 1 - length));

@@ -7,6 +7,7 @@
 
 #include "daemons/runtimed/engine/attach.h"
 #include "daemons/runtimed/oneoff/once.h"
+#include "daemons/runtimed/slot/quote.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
 #include "libjaco/io/sock.h"
@@ -78,6 +79,7 @@ enum load_step {
 struct load {
 	struct jaco_life life;
 	struct runtimed *rt;
+	const char *deployment;
 	struct jaco_arena arena;
 	const char *configure, *load, *check;
 	bool is_kept, may_omit, has_summary, is_replay, is_offline;
@@ -143,7 +145,7 @@ static void load_finish(struct load *load, const char *problem)
 
 	load_stop_all(load);
 	if (load->check || load->has_summary)
-		(void)last_output_add(found, "", load->found, strlen(load->found));
+		quote_add(load->rt, load->deployment, found, load->found, strlen(load->found));
 	load->done(load->ctx, problem,
 		   load->omitted ? jaco_arena_printf(&load->arena, "%s; %s", found, load->omitted)
 				 : found);
@@ -180,7 +182,7 @@ static void load_on_output(void *ctx, bool is_stderr, const void *data, size_t n
 	struct load *load = ctx;
 
 	if (is_stderr)
-		(void)last_output_add(load->words, "", data, n);
+		quote_add(load->rt, load->deployment, load->words, data, n);
 	if (load->is_replay
 		    ? !is_stderr
 		    : load->step == (is_stderr || load->has_summary ? LOAD_LOAD : LOAD_CHECK))
@@ -206,6 +208,7 @@ static void load_note_omitted(struct load *load)
 {
 	char *text = jaco_arena_strdup(&load->arena, load->found);
 
+	quote_mask(load->rt, load->deployment, text);
 	last_output_sanitize(text);
 	load->omitted = text;
 	if (load->may_omit)
@@ -396,8 +399,10 @@ static void load_on_room(struct jaco_timer *timer, void *ctx)
 
 static void load_on_db_output(void *ctx, bool is_stderr, const void *data, size_t n)
 {
+	struct load *load = ctx;
+
 	if (is_stderr)
-		(void)last_output_add(((struct load *)ctx)->log, "", data, n);
+		quote_add(load->rt, load->deployment, load->log, data, n);
 }
 
 static void load_on_db_end(void *ctx, int status, const struct jaco_err *err)
@@ -546,6 +551,7 @@ struct load *load_begin(const struct load_spec *spec, int take_fd, load_done_fn 
 	struct load *load = jaco_alloc(sizeof(*load));
 
 	load->rt = spec->of->rt;
+	load->deployment = jaco_arena_strdup(&load->arena, spec->of->deployment);
 	load->fd = take_fd;
 	load->configure = load_copy_command(load, spec->commands->configure);
 	load->load = load_copy_command(load, spec->commands->load);

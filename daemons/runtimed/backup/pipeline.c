@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "daemons/runtimed/slot/quote.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/model/manifest/yaml/read.h"
 
@@ -17,7 +18,8 @@ struct pipeline_side {
 
 struct pipeline {
 	struct jaco_life life;
-	struct engine *engine;
+	struct runtimed *rt;
+	const char *deployment;
 	struct jaco_arena arena;
 	struct pipeline_command command; /* of the writer, which starts second */
 	struct pipeline_side writer, reader;
@@ -87,7 +89,7 @@ static void pipeline_on_written(void *ctx, bool is_stderr, const void *data, siz
 	struct pipeline *pipeline = ctx;
 
 	if (is_stderr)
-		(void)last_output_add(pipeline->writer.words, "", data, n);
+		quote_add(pipeline->rt, pipeline->deployment, pipeline->writer.words, data, n);
 	if (is_stderr || !pipeline->reader.attach)
 		return;
 	jaco_timer_arm(&pipeline->stuck, STUCK_MS);
@@ -123,7 +125,7 @@ static struct engine_attach *pipeline_run(struct pipeline *pipeline,
 {
 	struct jaco_strings env = {.n = 0};
 
-	return engine_attach(pipeline->engine, command->container,
+	return engine_attach(pipeline->rt->engine, command->container,
 			     &(struct engine_attach_spec){.command = &command->argv, .env = &env},
 			     ops, pipeline);
 }
@@ -144,7 +146,7 @@ static void pipeline_on_read(void *ctx, bool is_stderr, const void *data, size_t
 	size_t length = strlen(pipeline->output);
 
 	if (is_stderr)
-		(void)last_output_add(pipeline->reader.words, "", data, n);
+		quote_add(pipeline->rt, pipeline->deployment, pipeline->reader.words, data, n);
 	else
 		memcpy(pipeline->output + length, data,
 		       JACO_MIN(n, sizeof(pipeline->output) - 1 - length));
@@ -160,7 +162,7 @@ static void pipeline_on_reader_end(void *ctx, int status, const struct jaco_err 
 								       status, err));
 }
 
-struct pipeline *pipeline_begin(struct jaco_loop *loop, struct engine *engine,
+struct pipeline *pipeline_begin(struct runtimed *rt, const char *deployment,
 				const struct pipeline_command *writer,
 				const struct pipeline_command *reader, pipeline_done_fn *done,
 				void *ctx)
@@ -170,14 +172,15 @@ struct pipeline *pipeline_begin(struct jaco_loop *loop, struct engine *engine,
 						     .on_end = pipeline_on_reader_end};
 	struct pipeline *pipeline = jaco_alloc(sizeof(*pipeline));
 
-	pipeline->engine = engine;
+	pipeline->rt = rt;
+	pipeline->deployment = jaco_arena_strdup(&pipeline->arena, deployment);
 	pipeline->done = done;
 	pipeline->ctx = ctx;
 	pipeline->command.container = jaco_arena_strdup(&pipeline->arena, writer->container);
 	for (size_t i = 0; i < writer->argv.n; i++)
 		jaco_strings_add(&pipeline->arena, &pipeline->command.argv,
 				 jaco_arena_strdup(&pipeline->arena, writer->argv.items[i]));
-	jaco_life_begin(&pipeline->life, loop, pipeline_on_over);
+	jaco_life_begin(&pipeline->life, rt->loop, pipeline_on_over);
 	jaco_life_timer(&pipeline->life, &pipeline->room, pipeline_on_room, pipeline);
 	jaco_life_timer(&pipeline->life, &pipeline->stuck, pipeline_on_stuck, pipeline);
 	jaco_timer_arm(&pipeline->stuck, STUCK_MS);

@@ -5,6 +5,7 @@
 
 #include "daemons/runtimed/decide/last_output.h"
 #include "daemons/runtimed/engine/attach.h"
+#include "daemons/runtimed/slot/state.h"
 #include "libjaco/io/life.h"
 
 #define PIPELINE_OUTPUT_BYTES 512
@@ -21,7 +22,7 @@ typedef void pipeline_done_fn(void *ctx, const char *problem, const char *output
 
 /* The commands are borrowed for this call.  Without @reader, the output is dropped.  @done is
  * called once, from the loop, and the pipeline is gone after it. */
-struct pipeline *pipeline_begin(struct jaco_loop *loop, struct engine *engine,
+struct pipeline *pipeline_begin(struct runtimed *rt, const char *deployment,
 				const struct pipeline_command *writer,
 				const struct pipeline_command *reader, pipeline_done_fn *done,
 				void *ctx);

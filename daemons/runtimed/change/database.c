@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "daemons/runtimed/slot/quote.h"
 #include "daemons/runtimed/slot/slot.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
@@ -43,8 +44,11 @@ static void database_on_cancel(struct jaco_call *call, void *ctx)
 static void database_on_line(void *ctx, bool is_stderr, const char *text, size_t n)
 {
 	struct database_query *query = ctx;
+	jaco_auto(jaco_buf) struct jaco_buf masked = JACO_BUF_INIT;
 	char line[sizeof(query->reason)];
 
+	if (is_stderr)
+		text = quote_copy(query->rt, NULL, text, n, &masked);
 	(void)jaco_str_format(line, sizeof(line), "%.*s", (int)JACO_MIN(n, sizeof(line) - 1), text);
 	jaco_str_make_utf8(line);
 	if (is_stderr)

@@ -84,7 +84,7 @@ static void archive_on_response_end(struct jaco_chan *chan, const struct jaco_er
 {
 	struct jaco_err err = JACO_ERR_INIT;
 	struct engine_attach *attach = ctx;
-	int64_t head = engine_attach_head(&chan->in, &err);
+	int64_t head = engine_attach_head(attach, &chan->in, &err);
 
 	if (head == 0)
 		err = *why;

@@ -215,7 +215,7 @@ static void attach_on_data(struct jaco_chan *chan, void *ctx)
 	size_t used = 0, n = 1;
 
 	if (attach->stage == STAGE_REQUESTED) {
-		int64_t head = engine_attach_head(&chan->in, &err);
+		int64_t head = engine_attach_head(attach, &chan->in, &err);
 
 		if (head < 0)
 			engine_attach_complete(attach, &err);

@@ -44,7 +44,8 @@ void engine_attach_complete(struct engine_attach *attach, const struct jaco_err 
 	attach->ops->on_end(attach->ctx, attach->status, err);
 }
 
-int64_t engine_attach_head(const struct jaco_buf *in, struct jaco_err *err)
+int64_t engine_attach_head(const struct engine_attach *attach, const struct jaco_buf *in,
+			   struct jaco_err *err)
 {
 	const char *end = strstr(jaco_buf_str(in), "\r\n\r\n");
 	const char *status = strchr(jaco_buf_str(in), ' ');
@@ -55,7 +56,7 @@ int64_t engine_attach_head(const struct jaco_buf *in, struct jaco_err *err)
 	end += strlen("\r\n\r\n");
 	if (jaco_str_starts(status, " 101") || jaco_str_starts(status, " 200"))
 		return end - in->data;
-	engine_json_message(end, in->n - (size_t)(end - in->data), text);
+	engine_json_message(end, in->n - (size_t)(end - in->data), &attach->engine->filter, text);
 	return jaco_err_set(err, JACO_DOCKER_ERROR, "engine: %s", *text ? text : "no reason given");
 }
 

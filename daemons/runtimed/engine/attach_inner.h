@@ -71,7 +71,8 @@ int engine_attach_request(struct engine_attach *attach, const struct jaco_buf *r
 
 /* Parse the response header.  Returns its length, or 0 if it is incomplete.  If the engine rejected
  * the request, the result is negative and @err has the engine's message. */
-int64_t engine_attach_head(const struct jaco_buf *in, struct jaco_err *err);
+int64_t engine_attach_head(const struct engine_attach *attach, const struct jaco_buf *in,
+			   struct jaco_err *err);
 
 /* engine_attach_write() and engine_attach_finish() for archives; in archive.c. */
 void engine_archive_write(struct engine_attach *attach, const void *data, size_t n);

@@ -75,13 +75,18 @@ struct engine_call *engine_call_begin(struct engine *engine, engine_finish_fn *f
 	return call;
 }
 
+void engine_set_filter(struct engine *engine, struct engine_filter filter)
+{
+	engine->filter = filter;
+}
+
 /* Convert an error reply to @err, and a Podman status to the one that Docker would send. */
 static void call_set_error(const struct engine *engine, struct jaco_http_reply *reply,
 			   struct jaco_err *err)
 {
 	char text[ENGINE_TEXT_BYTES];
 
-	engine_json_message(reply->body, reply->body_bytes, text);
+	engine_json_message(reply->body, reply->body_bytes, &engine->filter, text);
 	if (engine->info.is_podman)
 		reply->status = engine_podman_status(reply->status, text);
 	jaco_err_set(err, JACO_DOCKER_ERROR, "engine: %s (HTTP %d)",

@@ -33,6 +33,7 @@ struct engine {
 	char data_dir[ENGINE_NAME_BYTES]; /* from the last engine_data_dir() */
 	const struct engine_guard *guard;
 	void *guard_ctx;
+	struct engine_filter filter;
 	TAILQ_HEAD(, engine_call) calls;
 };
 

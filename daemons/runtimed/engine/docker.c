@@ -53,7 +53,8 @@ static void docker_finish_container(struct engine_call *call, const struct jaco_
 	if (is_absent)
 		jaco_err_clear(err);
 	else if (err->code == JACO_OK)
-		(void)engine_json_container(reply->body, reply->body_bytes, &container, err);
+		(void)engine_json_container(reply->body, reply->body_bytes, &call->engine->filter,
+					    &container, err);
 	if (engine_call_end(call))
 		call->done.container(call->ctx, err->code || is_absent ? NULL : &container,
 				  err->code ? err : NULL);

@@ -50,6 +50,9 @@ const char *engine_socket(const struct engine *engine);
 /* Use @socket_path for all later calls. */
 void engine_set_socket(struct engine *engine, const char *socket_path);
 
+/* The engine's errors and the output of its health checks pass @filter before they are cut. */
+void engine_set_filter(struct engine *engine, struct engine_filter filter);
+
 /* Cancel the call; no callback follows.  Accepts NULL. */
 void engine_cancel(struct engine_call *call);
 

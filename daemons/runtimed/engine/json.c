@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "daemons/runtimed/engine/json_cursor.h"
+#include "libjaco/base/mem.h"
 #include "libjaco/base/path.h"
 #include "libjaco/base/str.h"
 #include "libjaco/model/cidr.h"
@@ -315,8 +316,33 @@ static void parse_shared_namespaces(const struct json_cursor *host, struct engin
 	}
 }
 
-int engine_json_container(const char *data, size_t n, struct engine_container *out_container,
-			  struct jaco_err *err)
+/* @filter and @string may be NULL. */
+static void json_filter(const struct engine_filter *filter, const char *deployment, json_t *string)
+{
+	char *text = filter && filter->edit && json_string_length(string) > 0
+			     ? jaco_strdup(json_string_value(string))
+			     : NULL;
+
+	if (!text)
+		return;
+	filter->edit(filter->ctx, deployment, text);
+	(void)json_string_set_nocheck(string, text);
+	jaco_free(text);
+}
+
+static void json_filter_state(const struct engine_filter *filter, const json_t *state,
+			      const json_t *labels)
+{
+	const char *deployment = json_string_value(json_object_get(labels, "jaco.deployment"));
+	const json_t *log = json_object_get(json_object_get(state, "Health"), "Log");
+
+	json_filter(filter, deployment, json_object_get(state, "Error"));
+	json_filter(filter, deployment,
+		    json_object_get(json_array_get(log, json_array_size(log) - 1), "Output"));
+}
+
+int engine_json_container(const char *data, size_t n, const struct engine_filter *filter,
+			  struct engine_container *out_container, struct jaco_err *err)
 {
 	json_auto_t *root = json_cursor_load_object(data, n, err);
 	struct json_cursor at = {.object = root, .where = "", .err = err};
@@ -335,6 +361,7 @@ int engine_json_container(const char *data, size_t n, struct engine_container *o
 		json_cursor_fail(&at, "Name", "is too long");
 	json_cursor_name(&at, "Image", c.image_id, sizeof(c.image_id));
 	json_cursor_text(&config, "Image", c.image, sizeof(c.image));
+	json_filter_state(filter, state.object, labels.object);
 	parse_container_state(&state, &c);
 	parse_labels(&labels, &c.labels);
 	parse_attachments(&settings, &c);
@@ -486,20 +513,20 @@ static void add_firewall_hint(char text[static ENGINE_TEXT_BYTES])
 		original);
 }
 
-void engine_json_message(const char *data, size_t n, char out_text[static ENGINE_TEXT_BYTES])
+void engine_json_message(const char *data, size_t n, const struct engine_filter *filter,
+			 char out_text[static ENGINE_TEXT_BYTES])
 {
-	json_auto_t *root = json_loadb(data, n, JSON_ALLOW_NUL, NULL);
-	const json_t *text = json_object_get(root, "message");
-	const char *end;
+	json_auto_t *root = json_loadb(data, n, JSON_ALLOW_NUL, NULL), *line = NULL;
+	json_t *text = json_object_get(root, "message");
+	const char *end = n ? memchr(data, '\n', n) : NULL;
 
 	if (!json_is_string(text))
 		text = json_object_get(root, "cause");
-	if (json_is_string(text)) {
-		json_cursor_copy_line(out_text, ENGINE_TEXT_BYTES, json_string_value(text),
-				      json_string_length(text));
+	if (!json_is_string(text))
+		text = line = json_stringn_nocheck(n ? data : "", end ? (size_t)(end - data) : n);
+	json_filter(filter, NULL, text);
+	json_cursor_copy_line(out_text, ENGINE_TEXT_BYTES, json_string_value(text),
+			      json_string_length(text));
+	if (!line)
 		add_firewall_hint(out_text);
-		return;
-	}
-	end = n ? memchr(data, '\n', n) : NULL;
-	json_cursor_copy_line(out_text, ENGINE_TEXT_BYTES, data, end ? (size_t)(end - data) : n);
 }

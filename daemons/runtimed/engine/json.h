@@ -21,8 +21,8 @@ int engine_json_container_list(const char *data, size_t n, const char *cluster_i
 			       void *ctx, struct jaco_err *err);
 
 /* "/containers/<id>/json". */
-int engine_json_container(const char *data, size_t n, struct engine_container *out_container,
-			  struct jaco_err *err);
+int engine_json_container(const char *data, size_t n, const struct engine_filter *filter,
+			  struct engine_container *out_container, struct jaco_err *err);
 
 /* Compare that answer with the @request that has created the container (compare.c).
  * Errors: VALIDATION_FAILED - the engine has dropped a mount or a limit. */
@@ -91,4 +91,5 @@ int engine_json_usage(const char *data, size_t n, struct engine_usage *out_usage
 		      struct jaco_err *err);
 
 /* The "message" (or "cause") of an error answer, else its first line, printable and cut. */
-void engine_json_message(const char *data, size_t n, char out_text[static ENGINE_TEXT_BYTES]);
+void engine_json_message(const char *data, size_t n, const struct engine_filter *filter,
+			 char out_text[static ENGINE_TEXT_BYTES]);

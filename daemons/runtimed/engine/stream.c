@@ -59,7 +59,7 @@ static void finish_pull(struct engine_call *call, const struct jaco_http_reply *
 	char text[ENGINE_TEXT_BYTES];
 
 	if (reply && reply->status >= 400) {
-		engine_json_message(reply->body, reply->body_bytes, text);
+		engine_json_message(reply->body, reply->body_bytes, &call->engine->filter, text);
 		jaco_err_set(err, code_of_pull(reply->status, text), "%s", text);
 	} else if (err->code == JACO_OK) {
 		*err = call->stream_err;

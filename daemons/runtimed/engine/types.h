@@ -251,3 +251,9 @@ static inline bool engine_container_is_up(const struct engine_container *c)
 	return c->state == ENGINE_RUNNING || c->state == ENGINE_PAUSED ||
 	       c->state == ENGINE_RESTARTING;
 }
+
+/* Edits in place a text that may be repeated to users.  @deployment: NULL if it is not known. */
+struct engine_filter {
+	void (*edit)(void *ctx, const char *deployment, char *text); /* NULL: none */
+	void *ctx;
+};

@@ -9,6 +9,7 @@
 #include "daemons/runtimed/operation/directories.h"
 #include "daemons/runtimed/operation/operation.h"
 #include "daemons/runtimed/outside/retained.h"
+#include "daemons/runtimed/slot/quote.h"
 #include "daemons/runtimed/volume/volumes.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
@@ -221,7 +222,7 @@ static bool loss_has_helper(const struct loss *loss)
 static void loss_on_restic_output(void *ctx, bool is_stderr, const void *data, size_t n)
 {
 	if (is_stderr)
-		(void)last_output_add(((struct loss *)ctx)->words, "", data, n);
+		quote_add(((struct loss *)ctx)->rt, NULL, ((struct loss *)ctx)->words, data, n);
 }
 
 static void loss_on_restic_end(void *ctx, int status, const struct jaco_err *err)

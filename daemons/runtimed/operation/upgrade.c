@@ -10,6 +10,7 @@
 #include "daemons/runtimed/helper/copier.h"
 #include "daemons/runtimed/oneoff/once.h"
 #include "daemons/runtimed/operation/operation.h"
+#include "daemons/runtimed/slot/quote.h"
 #include "daemons/runtimed/volume/sizes.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
@@ -164,7 +165,8 @@ static void upgrade_on_dump_output(void *ctx, bool is_stderr, const void *data, 
 	struct upgrade *upgrade = ctx;
 
 	if (is_stderr) {
-		(void)last_output_add(upgrade->words, "", data, n);
+		quote_add(upgrade->fill->rt, upgrade->fill->record->deployment, upgrade->words,
+			  data, n);
 		return;
 	}
 	jaco_buf_add(&upgrade->queued, data, n);
@@ -216,8 +218,11 @@ static void upgrade_begin_dump(struct upgrade *upgrade, const char *container)
 
 static void upgrade_on_old_output(void *ctx, bool is_stderr, const void *data, size_t n)
 {
+	struct upgrade *upgrade = ctx;
+
 	if (is_stderr)
-		(void)last_output_add(((struct upgrade *)ctx)->log, "", data, n);
+		quote_add(upgrade->fill->rt, upgrade->fill->record->deployment, upgrade->log, data,
+			  n);
 }
 
 static void upgrade_on_old_end(void *ctx, int status, const struct jaco_err *err)

@@ -13,6 +13,7 @@
 #include "daemons/runtimed/create/resolv.h"
 #include "daemons/runtimed/create/tar.h"
 #include "daemons/runtimed/prepare/namespace.h"
+#include "daemons/runtimed/slot/quote.h"
 #include "libjaco/base/digest.h"
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/keys.h"
@@ -333,11 +334,31 @@ static int files_write_secrets(const struct slot *slot, const struct wire_secret
 		if (!files_find_content(secrets, file, &content))
 			return jaco_err_set(err, JACO_UNAVAILABLE, "raftd has no secret %.63s",
 					    file->name);
+		if (!file->domain)
+			quote_remember_secret(slot->rt, slot->deployment, content.data, content.n);
 		if (files_write_entry(slot, dir, i, content.data, content.n, err) < 0)
 			return -(int)err->code;
 	}
 	/* a reload counts only once the signal has been sent */
 	return slot->busy == PLAN_RELOAD ? 0 : files_save_digest(slot, err);
+}
+
+void files_recall_secrets(struct slot *slot)
+{
+	char dir[FILES_DIR_BYTES], path[FILES_PATH_BYTES];
+
+	if (!slot->service || slot->has_recalled_secrets)
+		return;
+	slot->has_recalled_secrets = true;
+	files_dir(slot, dir);
+	for (size_t i = 0; i < slot->service->n_files; i++) {
+		jaco_auto(jaco_buf) struct jaco_buf content = JACO_BUF_SECRET(0);
+
+		(void)jaco_str_format(path, sizeof(path), "%s/%zu", dir, i);
+		if (slot->service->files[i].sealed &&
+		    jaco_fs_read(path, JACO_DOCUMENT_MAX, &content, NULL) == 0)
+			quote_remember_secret(slot->rt, slot->deployment, content.data, content.n);
+	}
 }
 
 static void files_on_secrets(void *ctx, const void *reply, const struct jaco_err *why)

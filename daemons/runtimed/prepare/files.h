@@ -44,6 +44,9 @@ bool files_need_secrets(const struct slot *slot, bool is_new);
 /* True if the service has a reload_signal and its container has outdated secrets. */
 bool files_have_new_secrets(struct slot *slot);
 
+/* Tell slot/quote.h the secrets that an earlier runtimed has written for @slot. */
+void files_recall_secrets(struct slot *slot);
+
 /* Record that the container has the current secrets.  Errors: INTERNAL with sys_errno. */
 int files_save_digest(const struct slot *slot, struct jaco_err *err);
 

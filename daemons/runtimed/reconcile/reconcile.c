@@ -52,6 +52,7 @@
 #include "daemons/runtimed/slot/memory.h"
 #include "daemons/runtimed/slot/oom.h"
 #include "daemons/runtimed/slot/probe.h"
+#include "daemons/runtimed/slot/quote.h"
 #include "daemons/runtimed/slot/stopped.h"
 #include "daemons/runtimed/slot/stray.h"
 #include "daemons/runtimed/slot/run.h"
@@ -546,6 +547,7 @@ static void gather(struct slot *slot, const struct gate_state *gate, int64_t now
 			       !engine_info(rt->engine)->is_podman &&
 			       net_is_coming(rt, slot->deployment, &slot->leases[0]);
 	f->lost_network = slot_lost_network(slot);
+	files_recall_secrets(slot);
 	f->has_new_secrets = slot->intent == PLAN_RUN && files_have_new_secrets(slot);
 	f->missing_certificate = slot->is_once ? NULL : files_missing_certificate(slot);
 	f->is_zero_final = slot_is_zero_final(slot);
@@ -759,6 +761,7 @@ static void reconcile_sweep(struct runtimed *rt, int64_t now)
 	old_proxy_sweep(rt);
 	image_sweep(rt);
 	spec_sweep(&rt->specs);
+	quote_sweep(rt);
 	rt->n_sweeps_due -= rt->n_sweeps_due > 0;
 }
 

@@ -63,6 +63,7 @@ const struct jaco_service_row runtimed_methods[] = {
 	{NULL, NULL}};
 #include "daemons/runtimed/loss/former_call.h"
 #include "daemons/runtimed/loss/loss.h"
+#include "daemons/runtimed/slot/quote.h"
 #include "libjaco/wire/pass_end.h"
 
 const char *const runtimed_topics[] = {
@@ -175,6 +176,7 @@ int runtimed_open(struct runtimed *rt, struct jaco_daemon *daemon, struct jaco_e
 	jaco_timer_init(rt->loop, &rt->wake, on_pass, rt);
 	jaco_timer_init(rt->loop, &rt->later, on_pass, rt);
 	rt->engine = engine_new(rt->loop, sockets_path(&daemon->config));
+	quote_open(rt);
 	rt->http = jaco_http_new(rt->loop);
 	jaco_daemon_peer_path(daemon, "ipamd", path);
 	jaco_client_open(&rt->ipamd, rt->loop, path, NULL, NULL);
@@ -226,6 +228,7 @@ void runtimed_cleanup(struct runtimed *rt)
 	old_proxy_close(rt);
 	jaco_life_settle(rt->loop); /* before what they use goes */
 	spec_fini(&rt->specs);
+	quote_close(rt);
 	if (rt->has_ipamd)
 		jaco_client_close(&rt->ipamd);
 	jaco_http_free(rt->http);

@@ -13,6 +13,7 @@
 #include "daemons/runtimed/prepare/files.h"
 #include "daemons/runtimed/prepare/namespace.h"
 #include "daemons/runtimed/session/feed_inner.h"
+#include "daemons/runtimed/slot/quote.h"
 #include "daemons/runtimed/volume/transfer.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
@@ -110,7 +111,7 @@ static void feed_on_dump_output(void *ctx, bool is_stderr, const void *data, siz
 	struct feed *feed = ctx;
 
 	if (is_stderr) {
-		(void)last_output_add(feed->words, "", data, n);
+		quote_add(feed->slot->rt, feed->slot->deployment, feed->words, data, n);
 		return;
 	}
 	feed->n_bytes += n;

@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "daemons/runtimed/decide/procfs.h"
+#include "daemons/runtimed/slot/quote.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
 #include "libjaco/io/sock.h"
@@ -162,7 +163,8 @@ static void diagnose_on_line(void *ctx, bool is_stderr, const char *text, size_t
 	size_t prefix = demux_time_prefix(text);
 
 	prefix = JACO_MIN(prefix + (prefix > 0), n);
-	last_output_take(&slot->diagnose->output, false, text + prefix, n - prefix);
+	quote_take(slot->rt, slot->deployment, &slot->diagnose->output, false, text + prefix,
+		   n - prefix);
 }
 
 /* The reason of a container that has crashed quotes its last lines already. */

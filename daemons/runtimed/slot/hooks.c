@@ -7,6 +7,7 @@
 
 #include "daemons/runtimed/engine/json_cursor.h"
 #include "daemons/runtimed/slot/budget.h"
+#include "daemons/runtimed/slot/quote.h"
 #include "daemons/runtimed/slot/slot.h"
 #include "libjaco/base/str.h"
 
@@ -23,7 +24,7 @@ static void hooks_on_line(void *ctx, bool is_stderr, const char *text, size_t n)
 {
 	struct slot *slot = ctx;
 
-	last_output_take(&slot->hooks.output, is_stderr, text, n);
+	quote_take(slot->rt, slot->deployment, &slot->hooks.output, is_stderr, text, n);
 }
 
 static void hooks_finish(struct slot *slot)

@@ -24,6 +24,7 @@
 #include "daemons/runtimed/slot/diagnose.h"
 #include "daemons/runtimed/slot/pressure.h"
 #include "daemons/runtimed/slot/memory.h"
+#include "daemons/runtimed/slot/quote.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
 #include "libjaco/io/http.h"
@@ -317,6 +318,7 @@ static void probe_on_http_reply(void *ctx, const struct jaco_http_reply *reply,
 	struct probe *probe = ctx;
 	struct slot *slot = probe->slot;
 	char text[ENGINE_TEXT_BYTES] = "";
+	jaco_auto(jaco_buf) struct jaco_buf body = JACO_BUF_INIT;
 	/* the start of an HTML page says nothing */
 	int n_quoted = err || strchr("<", reply->body[strspn(reply->body, " \t\r\n")]) ? 0 : 80;
 	bool is_ok;
@@ -332,7 +334,9 @@ static void probe_on_http_reply(void *ctx, const struct jaco_http_reply *reply,
 		jaco_str_format(text, sizeof(text), "GET %.*s: HTTP %d, expected %u-%u%s%.*s",
 				(int)JACO_MIN(strcspn(slot->rule.path, "?"), (size_t)100),
 				slot->rule.path, reply->status, slot->rule.expect_min,
-				slot->rule.expect_max, n_quoted ? ": " : "", n_quoted, reply->body);
+				slot->rule.expect_max, n_quoted ? ": " : "", n_quoted,
+				quote_copy(slot->rt, slot->deployment, reply->body,
+					   n_quoted ? reply->body_bytes : 0, &body));
 	if (health_on_status(&slot->r.health, err || is_ok ? 0 : reply->status,
 			     runtimed_now(slot->rt)))
 		slot_poke(slot);
@@ -370,7 +374,7 @@ static void probe_on_line(void *ctx, bool is_stderr, const char *text, size_t n)
 {
 	struct probe *probe = ctx;
 
-	(void)last_output_add(probe->words, "", text, n);
+	quote_add(probe->slot->rt, probe->slot->deployment, probe->words, text, n);
 }
 
 static void probe_on_check_done(void *ctx, const struct jaco_err *err)

@@ -15,6 +15,7 @@
 #include "daemons/runtimed/slot/port_watch.h"
 #include "daemons/runtimed/slot/pressure.h"
 #include "daemons/runtimed/slot/probe.h"
+#include "daemons/runtimed/slot/quote.h"
 #include "daemons/runtimed/slot/stopped.h"
 #include "daemons/runtimed/slot/stray.h"
 #include "libjaco/base/mem.h"
@@ -264,7 +265,7 @@ static void run_on_log_line(void *ctx, bool is_stderr, const char *text, size_t 
 		text += prefix + 1;
 		n -= prefix + 1;
 	}
-	last_output_take(&slot->output, is_stderr, text, n);
+	quote_take(slot->rt, slot->deployment, &slot->output, is_stderr, text, n);
 }
 
 static void run_on_log_end(void *ctx, const struct jaco_err *err)

@@ -132,6 +132,7 @@ struct slot {
 	bool is_filling;   /* one-off container that mounts only new volumes, or none */
 	bool has_no_data;  /* one-off container that only uses the storage of backups */
 	uint64_t revision;
+	bool has_recalled_secrets; /* prepare/files.h */
 	uint64_t secrets_of; /* revision of its secrets, prepare/files.h; 0: unknown */
 	uint64_t secrets_at; /* asked_at when they were last found to be current */
 	char secrets_fetched[JACO_SHA256_TEXT_BYTES]; /* their digest at the last request */

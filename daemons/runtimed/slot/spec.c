@@ -51,6 +51,8 @@ static void parse(struct spec *spec, const struct wire_revision *record)
 	spec->time_ms = (int64_t)record->time;
 	spec->is_strict = record->strict && !record->release; /* a takeover must not fail for it */
 	spec_copy_pins(spec, record);
+	for (size_t i = 0; i < record->set_values.n; i++)
+		wire_strs_add(&spec->set_values, record->set_values.v[i], &spec->arena);
 	/* The texts of a manifest point into its documents, and the view may drop the record. */
 	own.jaco.data = jaco_arena_strndup(&spec->arena, record->jaco.data, record->jaco.n);
 	own.compose.data =

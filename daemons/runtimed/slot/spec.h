@@ -20,8 +20,10 @@ struct spec {
 	struct jaco_arena arena;
 	const struct jaco_manifest *manifest; /* NULL: @error says why */
 	struct wire_revision pins;            /* only the images of its record */
+	struct wire_strs set_values;          /* revision.set_values */
 	char error[JACO_ERR_TEXT_MAX];
 	bool is_strict; /* revision.strict */
+	bool is_quoted; /* quote.c has its secrets */
 	bool is_used;  /* since the last sweep */
 	bool is_stale; /* another took its place: kept for what borrowed it before the sweep */
 };

@@ -6,6 +6,7 @@
  * paused and looked at again every POLL_MS. */
 #include "daemons/runtimed/telemetry/logs.h"
 
+#include "daemons/runtimed/slot/quote.h"
 #include "daemons/runtimed/slot/slot.h"
 #include "daemons/runtimed/telemetry/log_archive.h"
 #include "daemons/runtimed/telemetry/log_record.h"
@@ -22,6 +23,7 @@ struct log_source {
 	TAILQ_ENTRY(log_source) entry;
 	struct log_stream *stream;
 	char replica[JACO_REPLICA_ID_BYTES];
+	char deployment[JACO_DEPLOYMENT_MAX + 1];
 	char container[ENGINE_ID_BYTES];
 	struct engine_call *call; /* NULL: ended */
 	int64_t run_ms;           /* when the run began that @call was opened for */
@@ -89,7 +91,7 @@ static void on_line(void *ctx, bool is_stderr, const char *text, size_t n)
 {
 	struct log_source *source = ctx;
 	struct log_stream *stream = source->stream;
-	jaco_auto(jaco_buf) struct jaco_buf scratch = JACO_BUF_INIT;
+	jaco_auto(jaco_buf) struct jaco_buf scratch = JACO_BUF_INIT, masked = JACO_BUF_INIT;
 	struct jaco_err err = JACO_ERR_INIT;
 	char time[48] = "";
 	size_t prefix = demux_time_prefix(text);
@@ -106,6 +108,10 @@ static void on_line(void *ctx, bool is_stderr, const char *text, size_t n)
 	if (source->skip_ns && source->line_ns <= source->skip_ns)
 		return;
 	line.time = stream->req.timestamps ? time : NULL;
+	if (stream->req.masked) {
+		text = quote_copy(stream->rt, source->deployment, text, n, &masked);
+		n = strlen(text);
+	}
 	line.text = demux_as_utf8(&scratch, text, n);
 	if (jaco_call_event(stream->call, runtimed_logs_stream, &line, &err) < 0)
 		return; /* beyond the server's own bound: the line is lost, the stream goes on */
@@ -176,6 +182,7 @@ static struct log_source *logs_add_source(struct log_stream *stream, const struc
 
 	source->stream = stream;
 	jaco_str_copy(source->replica, sizeof(source->replica), slot->id);
+	jaco_str_copy(source->deployment, sizeof(source->deployment), slot->deployment);
 	jaco_str_copy(source->container, sizeof(source->container), slot->c.id);
 	TAILQ_INSERT_TAIL(&stream->sources, source, entry);
 	return source;
@@ -222,6 +229,8 @@ static void logs_on_saved_line(void *ctx, bool is_stderr, const char *text, size
 	struct log_source source = {.stream = ctx};
 
 	jaco_str_copy(source.replica, sizeof(source.replica), source.stream->archive.replica);
+	jaco_str_copy(source.deployment, sizeof(source.deployment),
+		      source.stream->req.deployment ?: "");
 	on_line(&source, is_stderr, text, n);
 }
 

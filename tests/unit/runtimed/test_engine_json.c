@@ -24,7 +24,7 @@ JT_CASE(an_inspected_container_is_read_whole)
 	struct engine_container c;
 	struct jaco_err err = JACO_ERR_INIT;
 
-	JT_OK(engine_json_container(inspect, strlen(inspect), &c, &err), &err);
+	JT_OK(engine_json_container(inspect, strlen(inspect), NULL, &c, &err), &err);
 	JT_STR(c.id, "abc");
 	JT_STR(c.name, "shop-web-1");
 	JT_EQ(c.state, ENGINE_EXITED);
@@ -48,7 +48,7 @@ JT_CASE(a_check_that_fails_without_a_word_has_its_status)
 	struct engine_container c;
 	struct jaco_err err = JACO_ERR_INIT;
 
-	JT_OK(engine_json_container(json, strlen(json), &c, &err), &err);
+	JT_OK(engine_json_container(json, strlen(json), NULL, &c, &err), &err);
 	JT_STR(c.health_output, "the check exited with status 1");
 }
 
@@ -78,7 +78,7 @@ JT_CASE(timeout_of_a_check_is_told_from_an_answer)
 			"{\"Log\":[{\"Start\":\"2026-01-01T00:00:00Z\",\"End\":\"%s\","
 			"\"ExitCode\":%d,\"Output\":\"%s\"}]}}}",
 			cases[i].end, cases[i].status, cases[i].output);
-		JT_OK(engine_json_container(json, strlen(json), &c, &err), &err);
+		JT_OK(engine_json_container(json, strlen(json), NULL, &c, &err), &err);
 		JT_EQ(c.is_health_late, cases[i].is_late);
 	}
 }
@@ -103,7 +103,7 @@ JT_CASE(a_container_with_volumes_of_its_replica_keeps_data)
 		jaco_str_format(json, sizeof(json),
 				"{\"Id\":\"a\",\"State\":{\"Status\":\"running\"},\"Mounts\":%s}",
 				cases[i].mounts);
-		JT_OK(engine_json_container(json, strlen(json), &c, &err), &err);
+		JT_OK(engine_json_container(json, strlen(json), NULL, &c, &err), &err);
 		JT_EQ(c.keeps_data, cases[i].keeps_data);
 	}
 }
@@ -116,7 +116,7 @@ JT_CASE(only_tcp_ports_count_as_exposed)
 	struct engine_container c;
 	struct jaco_err err = JACO_ERR_INIT;
 
-	JT_OK(engine_json_container(json, strlen(json), &c, &err), &err);
+	JT_OK(engine_json_container(json, strlen(json), NULL, &c, &err), &err);
 	JT_EQ(c.exposed.n, 2);
 	JT_EQ(c.exposed.v[0], 5432);
 	JT_EQ(c.exposed.v[1], 80);
@@ -129,7 +129,7 @@ JT_CASE(a_guest_names_the_container_it_joined)
 	struct engine_container c;
 	struct jaco_err err = JACO_ERR_INIT;
 
-	JT_OK(engine_json_container(json, strlen(json), &c, &err), &err);
+	JT_OK(engine_json_container(json, strlen(json), NULL, &c, &err), &err);
 	JT_STR(c.shares[ENGINE_SHARE_NETWORK], "b1");
 }
 
@@ -277,8 +277,8 @@ JT_CASE(every_truncation_is_an_error)
 	struct jaco_err err = JACO_ERR_INIT;
 
 	for (size_t n = 0; n < strlen(inspect); n++)
-		JT_FAILS_WITH(engine_json_container(inspect, n, &c, &err), DOCKER_ERROR, "engine",
-			      &err);
+		JT_FAILS_WITH(engine_json_container(inspect, n, NULL, &c, &err), DOCKER_ERROR,
+			      "engine", &err);
 }
 
 JT_CASE(wrong_types_are_named)
@@ -305,8 +305,9 @@ JT_CASE(wrong_types_are_named)
 	struct jaco_err err = JACO_ERR_INIT;
 
 	for (size_t i = 0; i < JACO_ARRAY_SIZE(cases); i++)
-		JT_FAILS_WITH(engine_json_container(cases[i].json, strlen(cases[i].json), &c, &err),
-			      DOCKER_ERROR, cases[i].part, &err);
+		JT_FAILS_WITH(
+			engine_json_container(cases[i].json, strlen(cases[i].json), NULL, &c, &err),
+			DOCKER_ERROR, cases[i].part, &err);
 }
 
 static void count_container(void *ctx, const struct engine_container *c)
@@ -411,11 +412,11 @@ JT_CASE(refusals_are_quoted)
 {
 	char text[ENGINE_TEXT_BYTES];
 
-	engine_json_message("{\"message\":\"no such image: x\\n\"}", 32, text);
+	engine_json_message("{\"message\":\"no such image: x\\n\"}", 32, NULL, text);
 	JT_STR(text, "no such image: x");
-	engine_json_message("page not found\nmore", 19, text);
+	engine_json_message("page not found\nmore", 19, NULL, text);
 	JT_STR(text, "page not found");
-	engine_json_message("", 0, text);
+	engine_json_message("", 0, NULL, text);
 	JT_STR(text, "");
 }
 
@@ -426,7 +427,7 @@ JT_CASE(of_a_long_refusal_its_end_is_kept)
 	(void)jaco_str_format(said, sizeof(said),
 			      "{\"message\":\"failed to create task: %0600d: %s\"}", 0,
 			      "no such file or directory");
-	engine_json_message(said, strlen(said), text);
+	engine_json_message(said, strlen(said), NULL, text);
 	JT_EQ(strlen(text), sizeof(text) - 1);
 	JT_TRUE(strstr(text, "failed to create task: 000") == text);
 	JT_TRUE(strstr(text, "000 ... 000") != NULL);
@@ -440,7 +441,7 @@ JT_CASE(a_refusal_for_want_of_chains_says_what_to_do)
 		"iptables v1.8.9 (nf_tables): Chain 'DOCKER' does not exist\\nTry\"}";
 	char text[ENGINE_TEXT_BYTES];
 
-	engine_json_message(flushed, strlen(flushed), text);
+	engine_json_message(flushed, strlen(flushed), NULL, text);
 	JT_TRUE(strstr(text, "restart the engine: Failed to program NAT chain") != NULL);
 }
 
