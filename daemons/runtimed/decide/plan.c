@@ -285,7 +285,9 @@ static void plan_unhealthy(const struct replica *r, const struct plan_facts *f, 
 
 	replica_reason_set(&d->reason, jaco_code_name(JACO_HEALTH_GATE_FAILED), "unhealthy%s%s",
 			   is_left_running || is_busy ? ", left running" : "",
-			   is_busy ? " on a busy node" : "");
+			   f->is_attended ? " while jaco exec runs in it"
+			   : is_busy      ? " on a busy node"
+					  : "");
 	replica_reason_quote(&d->reason, fault, *r->health.output ? r->health.output : "no answer");
 	plan_flatten_reason(&d->reason);
 	if (is_left_running || f->is_slowed) {

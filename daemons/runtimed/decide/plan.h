@@ -105,6 +105,7 @@ struct plan_facts {
 
 	bool is_zero_final; /* an exit with 0 asks for no restart */
 	uint32_t restart_budget;
+	bool is_attended;    /* a user runs a command in it */
 	int64_t spared_ms;   /* monotonic: no failed check restarts it earlier; INT64_MAX: never */
 	bool is_slowed;      /* its check times out, and the node is busy: health_is_slowed() */
 	const char *no_turn; /* why an unhealthy one may not be restarted yet; NULL: it may */

@@ -44,6 +44,7 @@
 #include "daemons/runtimed/reconcile/pause.h"
 #include "daemons/runtimed/reconcile/publish.h"
 #include "daemons/runtimed/reconcile/steps.h"
+#include "daemons/runtimed/slot/attended.h"
 #include "daemons/runtimed/slot/budget.h"
 #include "daemons/runtimed/slot/cgroup.h"
 #include "daemons/runtimed/slot/diagnose.h"
@@ -260,9 +261,14 @@ static void begin_health(struct slot *slot, int64_t now)
 /* A hook that failed is no check: only the next start runs it again. */
 static int64_t reconcile_spared_ms(const struct slot *slot)
 {
-	if (!slot->service || slot->hooks.is_failed || slot->r.health.verdict != HEALTH_BAD)
+	int64_t due_ms = 0;
+
+	if (slot->r.health.verdict != HEALTH_BAD)
 		return 0;
-	return health_restart_ms(&slot->r.health, &slot->rule, slot->service, slot->c.keeps_data);
+	if (slot->service && !slot->hooks.is_failed)
+		due_ms = health_restart_ms(&slot->r.health, &slot->rule, slot->service,
+					   slot->c.keeps_data);
+	return JACO_MAX(due_ms, attended_until_ms(slot));
 }
 
 static bool reconcile_is_slowed(const struct slot *slot, int64_t now)
@@ -568,6 +574,7 @@ static void gather(struct slot *slot, const struct gate_state *gate, int64_t now
 	if (slot->intent == PLAN_RUN)
 		add_namespace_facts(slot, f);
 	f->spared_ms = reconcile_spared_ms(slot);
+	f->is_attended = attended_until_ms(slot) == INT64_MAX;
 	f->is_slowed = reconcile_is_slowed(slot, now);
 	if (slot->r.health.verdict == HEALTH_BAD && now >= f->spared_ms)
 		add_turn(slot, now, f);
@@ -720,6 +727,8 @@ static void reconcile_visit(struct slot *slot, const struct gate_state *gate, in
 	due = slot->load.ms + HEALTH_LOAD_MS;
 	if (health_awaits_load(&slot->r.health) && due > now)
 		wake = JACO_MIN(wake, due);
+	if (slot->attended_ms > now)
+		wake = JACO_MIN(wake, slot->attended_ms);
 	reconcile_arm(&slot->timer, wake, now);
 }
 

@@ -18,6 +18,7 @@
 #include "daemons/runtimed/operation/operation.h"
 #include "daemons/runtimed/session/program_user.h"
 #include "daemons/runtimed/session/service_run.h"
+#include "daemons/runtimed/slot/attended.h"
 #include "daemons/runtimed/slot/slot.h"
 #include "libjaco/base/log.h"
 #include "libjaco/base/mem.h"
@@ -48,6 +49,7 @@ struct exec_session {
 	char identity[JACO_IDENTITY_MAX];
 	uint32_t rows, columns;
 	struct engine_attach *attach;
+	struct attended attended;
 	struct once *once;         /* its one-off container; NULL: none */
 	struct service_run run;    /* of that container, if it has no replica */
 	struct transfer *transfer; /* the volume being copied; NULL: none */
@@ -88,6 +90,7 @@ static void session_end(struct exec_session *session)
 	}
 	if (!session->once) /* else @once owns the attachment */
 		engine_attach_cancel(session->attach);
+	attended_end(&session->attended, session->rt);
 	service_run_stop(&session->run);
 	once_end(session->once);
 	engine_cancel(session->flush);
@@ -459,6 +462,8 @@ int runtimed_on_exec_open(struct runtimed *rt, struct jaco_call *call,
 		jaco_log_notice(req->path ? "copying files" : "running a command in a container",
 				KV_STR(replica, slot->id), KV_STR(identity, call->identity),
 				KV_STR(reason, req->path ? req->path : req->command.v[0]));
+	if (!req->port && !req->once)
+		attended_begin(&session->attended, slot);
 	session->attach = session_attach(rt, slot, req, session);
 	return 0;
 }

@@ -185,6 +185,7 @@ struct slot {
 	struct health_image_port inherited;  /* the same of other containers, exposed.h */
 	bool has_inherited;                  /* they were looked for */
 	bool has_health_begun; /* health checking has begun for the current run */
+	int64_t attended_ms;   /* monotonic; attended.h */
 	bool is_bad_counted;   /* the current health failure was charged to the budget */
 	bool is_exit_expected; /* we stopped it */
 	bool has_stop;         /* somebody else did, stopped.h */

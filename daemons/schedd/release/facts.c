@@ -160,6 +160,7 @@ static void facts_add_container(const struct plan_pass *pass, const struct world
 			      (is_down || seen->state == JACO_REPLICA_STARTING) &&
 			      !jaco_str_eq(seen->code, JACO_REPLICA_LEFT_STOPPED) &&
 			      !jaco_str_eq(seen->code, jaco_code_name(JACO_QUORUM_LOST));
+	facts->is_attended = seen->is_attended;
 	facts->is_own_fault = seen->failures > 0;
 	facts->is_crashing = seen->is_crashing;
 	facts->down_ms = is_down ? JACO_MAX(seen->since_ms, seen->ended_ms) : 0;
@@ -230,6 +231,7 @@ enum verdict_finding facts_judge_port(struct plan_pass *pass, const struct world
 				      .started_ms = seen->since_ms,
 				      .timeout = pass->service->timeout,
 				      .symptom = serving_find_symptom(pass, replica, seen),
+				      .is_attended = seen->is_attended,
 				      .is_busy = facts_weigh_work(pass, replica, seen).is_busy};
 
 	if (facts.started_ms + jaco_deadline_ms(facts.symptom, facts.timeout) <

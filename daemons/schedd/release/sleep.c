@@ -14,7 +14,7 @@
 #include "daemons/schedd/release/hourly.h"
 #include "libjaco/base/str.h"
 
-/* Since when all replicas have been settled and running; 0 if any is not. */
+/* Since when all replicas have been settled and running; 0 if any is not, or a user works in it. */
 static int64_t sleep_settled_since(const struct world *world, const struct world_service *service)
 {
 	size_t n;
@@ -26,7 +26,7 @@ static int64_t sleep_settled_since(const struct world *world, const struct world
 		const struct world_observed *seen = world_seen(world, &replicas[i]);
 
 		if (replicas[i].phase != WORLD_SETTLED || !seen ||
-		    seen->state != JACO_REPLICA_RUNNING)
+		    seen->state != JACO_REPLICA_RUNNING || seen->is_attended)
 			return 0;
 		since_ms = JACO_MAX(since_ms, JACO_MAX(replicas[i].since_ms, seen->since_ms));
 	}

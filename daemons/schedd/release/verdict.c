@@ -94,6 +94,9 @@ struct verdict verdict_judge(const struct verdict_facts *facts)
 		verdict = (struct verdict){VERDICT_BAD};
 	else if (facts->stage == VERDICT_START)
 		verdict = verdict_judge_start(facts);
+	if (verdict.finding == VERDICT_BAD && facts->is_attended) /* rule 7 */
+		return (struct verdict){facts->state == VERDICT_HEALTHY ? VERDICT_DOUBTED
+									: VERDICT_OPEN};
 	JACO_ASSERT(verdict.finding != VERDICT_BAD || !facts->cause.is_known ||
 		    facts->requests.finding == VERDICT_BAD ||
 		    (facts->stage == VERDICT_START && facts->state != VERDICT_STARTING &&

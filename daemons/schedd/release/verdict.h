@@ -11,7 +11,8 @@
  * 4. A release that exits at once is taken back within 15 seconds.
  * 5. Advice names a release only if the fault began with it: verdict_is_troubled().
  * 6. A container that has never served is stopped before its timeout only after 30 seconds without
- *    work.  If it may be changing data, the rollout pauses and stops nothing. */
+ *    work.  If it may be changing data, the rollout pauses and stops nothing.
+ * 7. No container fails while a user runs a command in it, such as the application's upgrade. */
 #pragma once
 
 #include <stdbool.h>
@@ -70,6 +71,7 @@ struct verdict_facts {
 	struct jaco_deadline_timeout timeout;
 	enum jaco_deadline_symptom symptom; /* of VERDICT_STARTING */
 	bool is_busy;                       /* the same */
+	bool is_attended;                   /* a user runs a command in it */
 	bool is_final;                      /* there is no release to return to */
 	bool has_relapsed; /* it was healthy, and has ended or fails its check */
 	bool is_own_fault; /* and not because its engine or its machine restarted */

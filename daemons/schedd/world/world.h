@@ -304,6 +304,7 @@ struct world_observed {
 	bool has_no_check;   /* healthy only means that it runs */
 	bool is_unhealthy;   /* its port is open, but the engine has given up on its first check */
 	bool is_erring;      /* its program keeps answering its first HTTP check with errors */
+	bool is_attended;    /* a user runs a command in it */
 	bool listens_elsewhere; /* than at the port of its check */
 	bool is_stray;          /* it listens elsewhere than its predecessor did */
 	bool is_loopback_only;  /* the port of its check is open only inside the container */

@@ -125,6 +125,52 @@ def once(host, *argv, stdin=b"", ref="app/box", **kw):
                           input=stdin, capture_output=True, timeout=120, **kw)
 
 
+REPAIRED = """services:
+  web:
+    image: jaco/test:1
+    stop_signal: SIGKILL
+    healthcheck: {test: [CMD, sh, -c, "test ! -e /maintenance"], interval: 1s, retries: 2}
+"""
+
+
+def test_failing_check_ends_no_command_but_restarts_the_container_without_one(cluster):
+    def find():
+        return cluster.n1.replicas("repair/web")[0]
+
+    cluster.n1.apply(write_manifest(cluster.n1, "repair", REPAIRED, "deployment: repair\nacme: off\n"))
+    repair = subprocess.Popen(cluster.n1.enter(JACO, "--root", cluster.n1.root, "exec", "repair/web", "--", "sh", "-c",
+                                               ": >/maintenance; read go; busybox rm /maintenance"),
+                              stdin=subprocess.PIPE)
+    wait_for("the reason", lambda: "while jaco exec runs" in find().get("message", ""))
+    repair.communicate(b"go\n", timeout=60)
+    wait_for("the replica", lambda: find()["healthy"])
+    assert repair.returncode == 0 and not find().get("restarts")
+    cluster.n1.do("exec", "repair/web", "--", "sh", "-c", ": >/maintenance")
+    wait_for("the restart", lambda: find().get("restarts"), 90)
+    cluster.n1.delete("repair")
+
+
+LEAKY = """services:
+  web:
+    image: jaco/test:1
+    entrypoint: [sh, -c, 'echo "cannot use %s $$KEY, $$(cat /run/secrets/token), $$DB_PASSWORD or $$URL" >&2; exit 1']
+    environment: {KEY: "${KEY}", DB_PASSWORD: in-the-file, URL: "redis://:in%%the-url@cache"}
+    secrets: [token]
+secrets: {token: {content: "in-the-secret\\n"}}
+"""
+
+
+def test_only_the_log_repeats_the_secrets_that_a_container_prints(cluster):
+    host = cluster.n1
+    host.do("env", "set", "leak", "KEY=in-the-cluster", "--yes")
+    failed = host.jaco("apply", write_manifest(host, "leak", LEAKY % "any of", "deployment: leak\n"), "--wait")
+    said = [failed.stdout + failed.stderr, host.jaco("status").stdout, host.jaco("explain", "leak").stdout,
+            host.do("get", "replicas", "leak", "-o", "json")]
+    assert all("***, ***, *** or redis://:***@cache" in text and "in-the" not in text for text in said), said
+    assert host.do("logs", "leak/web").count("in-the") >= 3
+    host.delete("leak")
+
+
 def test_run_executes_a_command_in_a_one_off_container(cluster):
     made = {c["Id"] for c in cluster.n2.containers()}
     r = once(cluster.n1, "-e", "X=2", ["sh", "-c", "cat; echo $NAME $X; hostname -i; cat /proc/1/comm; exit 7"],
