@@ -4,17 +4,21 @@
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/keys.h"
+#include "libjaco/rules/liveness.h"
 #include "libjaco/rules/operation.h"
 #include "libjaco/rules/standby.h"
 #include "libjaco/status/conditions/kinship.h"
 #include "libjaco/status/report/changes.h"
 #include "libjaco/status/report/report.h"
 #include "libjaco/status/report/standby.h"
+#include "libjaco/wire/records.h"
 
 #define NAMES_WIDTH 40 /* of each list */
+#define SHUTDOWN_MS 60000 /* a container that ended so shortly before its node went with it */
 #define PLACES_MAX  4  /* nodes that are named as the new place of services */
 
 #define DOWN     "Down"
+#define BEFORE   "Already down before"
 #define PAUSED   "Paused"
 #define WAITING  "Down until you promote a standby"
 #define RUNNING  "Still running"
@@ -80,6 +84,27 @@ static bool outage_has_moved(const struct outage_scan *scan, const struct wire_r
 	return false;
 }
 
+/* Going by the last reports of the lost nodes.  Such a replica will hardly recover elsewhere. */
+static bool outage_was_down(const struct outage_scan *scan, const struct wire_replica_row *row)
+{
+	const char *prefix =
+		jaco_keys_obs_replica(scan->arena, jaco_arena_printf(scan->arena, "%s@", row->id));
+	bool is_known = false;
+
+	JACO_VIEW_FOREACH_RECORD(scan->view, prefix, wire_obs_replica, seen)
+		for (size_t i = 0; i < seen->generations.n; i++) {
+			const struct wire_obs_gen *gen = &seen->generations.v[i];
+
+			if (!jaco_liveness_is_lost(scan->view, seen->host))
+				continue;
+			if (!jaco_records_is_crashing(gen) && gen->failures < 2 &&
+			    (gen->healthy || gen->since + SHUTDOWN_MS > scan->since))
+				return false;
+			is_known = true;
+		}
+	return is_known;
+}
+
 /* For a service that runs nowhere, and has not been placed on another node. */
 static const char *outage_find_prospect(struct outage_scan *scan,
 					const struct wire_deployment *record,
@@ -110,15 +135,21 @@ static const char *outage_find_fate(struct outage_scan *scan, const struct wire_
 	const struct wire_replica_row *rows =
 		jaco_report_replicas(scan->view, record->name, service->name, scan->arena, &n);
 	const char *place = NULL;
-	bool is_away = false, is_starting = false, is_paused = false;
+	bool is_away = false, is_starting = false, is_failing = false, is_paused = false;
+	bool was_down = true;
 
 	for (const struct wire_replica_row *row = rows; row < rows + n; row++) {
 		bool has_moved = scan->has_majority && outage_has_moved(scan, row);
 
+		if (has_moved || jaco_kinship_is_away(scan->view, row))
+			was_down &= outage_was_down(scan, row);
 		if (jaco_kinship_is_away(scan->view, row))
 			is_away = true;
 		else if (jaco_str_eq(row->code, "quorum_lost"))
 			is_paused = true;
+		else if (row->state == JACO_REPLICA_FAILED ||
+			 (row->state != JACO_REPLICA_RUNNING && row->failures > 2))
+			is_failing |= has_moved;
 		else if (row->state != JACO_REPLICA_RUNNING)
 			is_starting |= has_moved;
 		else if (has_moved)
@@ -130,9 +161,11 @@ static const char *outage_find_fate(struct outage_scan *scan, const struct wire_
 		return is_paused ? PAUSED : is_away ? BEYOND : n ? DOWN : NULL;
 	if (place)
 		return outage_name_place(scan, place);
+	if ((is_away || is_starting || is_failing) && was_down)
+		return BEFORE;
 	scan->is_unfolding |= is_starting;
-	if (is_starting)
-		return STARTING;
+	if (is_starting || is_failing)
+		return is_starting ? STARTING : DOWN;
 	return is_away || jaco_standby_find_promotion(scan->view, record->name, service->name)
 		       ? outage_find_prospect(scan, record, service)
 		       : NULL;

@@ -119,6 +119,22 @@ def run_on(store, site, node, placed):
               "generations": [{"generation": 1, "state": "running", "healthy": True, "since": placed}]})
 
 
+def test_message_about_a_lost_node_does_not_wait_for_a_service_that_was_down(start, store, phone):
+    now = int(time.time() * 1000)
+    store.put("/obs/node/n2/liveness", {"state": "unreachable", "since": now, "heard": now - 1000})
+    for site, before in (("blog", {"state": "running", "healthy": True}), ("shop", {"state": "starting"})):
+        store.put("/deployment/" + site, {"name": site, "revision": 1, "created": 1, "updated": 1, "services": [
+            {"name": "web", "spec_hash": "s", "replicas": 1, "placement": "spread", "reschedule": True}]})
+        run_on(store, site, "n1", now)
+        for node, since in (("n2", now - 3600000), ("n1", now)):
+            store.put("/obs/replica/%s-web-0@%s" % (site, node), {
+                "id": site + "-web-0", "deployment": site, "service": "web", "host": node,
+                "generations": [{"generation": 1, "since": since, **before}]})
+    node = start("n1", "  url: %s\n" % phone.url, settle="5s")
+    wait_for("the message", lambda: phone.told, 15, log=node.daemon.log)
+    assert phone.told[0]["text"].startswith("n2 is unreachable. Now on n1: blog. Already down before: shop;")
+
+
 def test_lost_node_with_four_sites_is_one_message_and_one_end(start, store, phone, tmp_path):
     script, notes = tmp_path / "call", tmp_path / "notes"
     script.write_text('#!/bin/sh\nprintf "%%s\\n" "$JACO_FAULTS" >> %s\n' % notes)
