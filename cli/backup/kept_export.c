@@ -27,6 +27,8 @@ int kept_export_list(struct cli *cli, struct jaco_view *view, struct jaco_kept_f
 		out->n = 0;
 	while (text && out->n > 0 && out->v[out->n - 1].record->id != id)
 		out->n--;
+	if (cli_opt(cli, "flat") && out->n > 0)
+		*out = (struct jaco_kept_files){&out->v[out->n - 1], 1};
 	return 0;
 }
 
@@ -74,7 +76,8 @@ int kept_export_write(struct cli *cli, const struct jaco_kept_files *all, tar_wr
 		      void *ctx, struct jaco_err *err)
 {
 	for (size_t i = 0; i < all->n; i++) {
-		const char *top = kept_export_name_top(&all->v[i], &cli->arena);
+		const char *top =
+			cli_opt(cli, "flat") ? "." : kept_export_name_top(&all->v[i], &cli->arena);
 		struct wire_volume_former req = {.node = all->v[i].node,
 						 .deployment = all->v[i].record->deployment,
 						 .id = all->v[i].record->id};

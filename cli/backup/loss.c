@@ -189,11 +189,17 @@ int loss_export(struct cli *cli, struct jaco_err *err)
 	if (kept_export_list(cli, &view, &kept, err) < 0)
 		return jaco_err_pass(err);
 	takeover = loss_find_takeover(cli, err);
-	is_kept = loss_prefers_kept(takeover, &kept);
+	is_kept = cli_opt(cli, "flat") || loss_prefers_kept(takeover, &kept);
+	if (is_kept && kept.n == 0)
+		return jaco_err_set(
+			err, JACO_PATH_NOT_FOUND,
+			"--flat: no reachable node keeps files of such a container of %s",
+			cli_arg(cli, 0));
 	if (!takeover && !is_kept)
 		return jaco_err_pass(err);
 	jaco_err_clear(err);
 	is_file = !jaco_str_eq(path, "-");
+	cli->is_quiet |= !is_file; /* the names would be part of the archive */
 	fd = is_file ? stream_create_output(path, err) : STDOUT_FILENO;
 	if (fd < 0)
 		return fd;
@@ -202,10 +208,9 @@ int loss_export(struct cli *cli, struct jaco_err *err)
 	if (!is_file || stream_close_output(fd, path, rc, err) < 0)
 		return is_file ? jaco_err_pass(err) : rc;
 	if (is_kept)
-		out_say(cli,
-			"wrote %s, with a directory for each removed container. "
-			"Unpack it as root, to keep the owners",
-			path);
+		out_say(cli, "wrote %s%s. Unpack it as root, to keep the owners", path,
+			cli_opt(cli, "flat") ? ""
+					     : ", with a directory for each removed container");
 	else
 		out_say(cli,
 			"wrote %s. missing/ has the files that only %s has. changed/ has its "

@@ -13,6 +13,7 @@
 #include "cli/follow/gone.h"
 #include "cli/follow/restart.h"
 #include "cli/follow/revision.h"
+#include "cli/follow/set_aside.h"
 #include "cli/follow/wait.h"
 #include "cli/terminal/out.h"
 #include "libjaco/base/str.h"
@@ -219,7 +220,9 @@ int operate_restart(struct cli *cli, struct jaco_err *err)
 		return -(int)err->code;
 	out_say(cli, "%s restarting", cli_arg(cli, 0));
 	wait_say_skipped(cli, req.deployment, ms);
-	if (ms >= 0 && restart_wait(cli, &req, got.revision, ms, err) < 0)
+	if (ms < 0)
+		set_aside_announce(cli, req.deployment);
+	else if (restart_wait(cli, &req, got.revision, ms, err) < 0)
 		return -(int)err->code;
 	(void)out_message(cli, &wire_changed_desc, &got);
 	return 0;

@@ -9,6 +9,7 @@
 
 #include "cli/follow/absent.h"
 #include "cli/follow/await.h"
+#include "cli/follow/set_aside.h"
 #include "cli/terminal/out.h"
 #include "libjaco/base/str.h"
 
@@ -117,6 +118,7 @@ struct restart {
 	const struct wire_deployment_ref *what;
 	uint64_t revision;
 	struct restart_progress progress;
+	struct set_aside aside;
 };
 
 static int restart_check(const struct jaco_view *view, void *ctx, struct jaco_err *err)
@@ -135,6 +137,7 @@ static int restart_check(const struct jaco_view *view, void *ctx, struct jaco_er
 			    "waiting",
 			    &restart->absent);
 	restart->progress = now;
+	set_aside_watch(&restart->aside, restart->cli, view, restart->what);
 	if (stopped)
 		return jaco_err_set(
 			err, jaco_code_find(stopped->code ? stopped->code : "health_gate_failed"),
@@ -162,5 +165,6 @@ int restart_wait(struct cli *cli, const struct wire_deployment_ref *what, uint64
 	if (rc <= 0)
 		return rc < 0 ? rc : timed_out(what->deployment, &restart.progress, err);
 	out_say(cli, "%s: all replicas replaced", what->deployment);
+	set_aside_tell(&restart.aside, &await, what);
 	return 0;
 }

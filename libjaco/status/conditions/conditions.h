@@ -166,6 +166,12 @@ void jaco_conditions_deployment_add(struct jaco_conditions *list,
 void jaco_conditions_operation_add(struct jaco_conditions *list,
 				   const struct wire_deployment *record);
 void jaco_conditions_loss_add(struct jaco_conditions *list, const struct wire_deployment *record);
+struct jaco_kept_files;
+
+/* Which nodes keep which files of @service, and for how long. */
+const char *jaco_conditions_outside_describe(const struct jaco_kept_files *all, const char *service,
+					     struct jaco_arena *arena);
+
 void jaco_conditions_outside_add(struct jaco_conditions *list,
 				 const struct wire_deployment *record);
 void jaco_conditions_spread_add(struct jaco_conditions *list, const struct wire_deployment *record);

@@ -100,8 +100,8 @@ static void outside_check_service(struct jaco_conditions *list,
 	}
 }
 
-static const char *outside_describe_kept(const struct jaco_kept_files *all, const char *service,
-					 struct jaco_arena *arena)
+const char *jaco_conditions_outside_describe(const struct jaco_kept_files *all, const char *service,
+					     struct jaco_arena *arena)
 {
 	struct wire_strs nodes = {.n = 0}, paths = {.n = 0};
 	uint64_t files = 0, dropped = 0, first = 0;
@@ -153,9 +153,9 @@ static void outside_check_kept(struct jaco_conditions *list, const struct wire_d
 		if (wire_strs_has(&services, last->service))
 			continue;
 		wire_strs_add(&services, last->service, arena);
-		item = jaco_conditions_item_add(list, JACO_CONDITIONS_FILES_KEPT, NULL, name,
-						outside_describe_kept(&all, last->service, arena),
-						last->id);
+		item = jaco_conditions_item_add(
+			list, JACO_CONDITIONS_FILES_KEPT, NULL, name,
+			jaco_conditions_outside_describe(&all, last->service, arena), last->id);
 		item->deployment = record->name;
 		item->remedy = jaco_conditions_item_remedy(
 			list, "save them with `jaco loss export {name} --id {id} --output {file}`",

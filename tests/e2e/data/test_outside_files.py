@@ -12,7 +12,7 @@ import pytest
 
 import lab_cluster
 from conditions import advised
-from lab import Host, sh, wait_for, write_manifest
+from lab import JACO, Host, sh, wait_for, write_manifest
 from lab_stores import PodmanHost
 
 LONG = "n" * 150
@@ -116,6 +116,15 @@ def test_container_stays_if_its_files_do_not_fit(host):
 def test_restart_keeps_the_files(host):
     assert restart_and_export(host, "%s; %s" % (SCRATCH, UPLOAD)) == WRITTEN
     assert not list_retained(host)
+
+
+def test_restart_names_the_files_and_its_command_returns_them(host):
+    write_late(host, UPLOAD)
+    said = host.do("restart", "shop/web", "--wait")
+    assert "/srv/uploads" in said and inside(host, "busybox ls /srv/uploads") == "", said
+    command, = re.findall("^  (jaco .*)", said, re.M)
+    sh(*host.enter("bash", "-o", "pipefail", "-c", command.replace("jaco ", "%s --root %s " % (JACO, host.root))))
+    assert inside(host, "cd /srv/uploads; cat a b 2027/*; busybox stat -c %u .").split() == ["upload"] * 3 + ["70"]
 
 
 def test_advice_makes_a_volume_with_the_files(host):
