@@ -127,6 +127,7 @@ CLI_RUN(server_git);
 /* follow/ */
 CLI_RUN(job_list);
 CLI_RUN(job_history);
+CLI_RUN(operate_schedule);
 
 /* host/ */
 CLI_RUN(doctor_run);

@@ -40,6 +40,7 @@ static const struct {
 	{"get volumes -o json", ""},
 	{"get volumes * -o json", ""},
 	{"history * -o json", ""},
+	{"job enable *", ""},
 	{"job history * -o json", ""},
 	{"job list * -o json", ""},
 	{"logs *", "-f,-n 500,--since *,-t,-o json"},

@@ -16,7 +16,7 @@ const BUTTONS = [
   ["backup restore", "Restore", mayChange, (ref) => ref.includes("/") ? restore(ref) : location.assign("#/" + ref + "/volumes")],
   ["promote", "Promote", mayChange, promote], ["promote", "Dismiss", mayChange, null, "--cancel"],
   ["volume move", "Dismiss", mayChange, null, "--cancel"], ["cert renew", "Renew", mayManage],
-  ["maintenance", "End maintenance", mayChange, null, "off"],
+  ["maintenance", "End maintenance", mayChange, null, "off"], ["job enable", "Enable", mayChange],
   ["node uncordon", "Uncordon", mayManage], ["node drain", "Drain", mayManage, drain],
 ];
 

@@ -219,11 +219,28 @@ int operate_restart(struct cli *cli, struct jaco_err *err)
 	    cli_call(cli, &wire_raftd_deploy_restart, &req, &got, err) < 0)
 		return -(int)err->code;
 	out_say(cli, "%s restarting", cli_arg(cli, 0));
-	wait_say_skipped(cli, req.deployment, ms);
-	if (ms < 0)
+	if (ms < 0 && !cli_opt(cli, "no-wait"))
 		set_aside_announce(cli, req.deployment);
-	else if (restart_wait(cli, &req, got.revision, ms, err) < 0)
+	wait_say_skipped(cli, req.deployment, ms);
+	if (ms >= 0 && restart_wait(cli, &req, got.revision, ms, err) < 0)
 		return -(int)err->code;
+	(void)out_message(cli, &wire_changed_desc, &got);
+	return 0;
+}
+
+int operate_schedule(struct cli *cli, struct jaco_err *err)
+{
+	bool is_on = jaco_str_eq(cli->command->words, "job enable");
+	struct wire_deployment_ref req = {0};
+	struct wire_changed got;
+
+	if (cli_split_ref(cli, cli_arg(cli, 0), &req.deployment, &req.service, err) < 0 ||
+	    (is_on ? cli_call(cli, &wire_raftd_job_enable, &req, &got, err)
+		   : cli_call(cli, &wire_raftd_job_disable, &req, &got, err)) < 0)
+		return jaco_err_pass(err);
+	out_say(cli, "%s%s %s %s", req.service ? "" : "the jobs of ", cli_arg(cli, 0),
+		req.service ? "runs" : "run",
+		is_on ? "on schedule" : "only with jaco run; a run in progress finishes");
 	(void)out_message(cli, &wire_changed_desc, &got);
 	return 0;
 }

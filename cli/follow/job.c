@@ -12,6 +12,7 @@
 #include "cli/terminal/out.h"
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/keys.h"
+#include "libjaco/rules/schedules.h"
 #include "libjaco/status/report/report.h"
 #include "libjaco/wire/records.h"
 
@@ -30,10 +31,12 @@ static const struct out_column run_columns[] = {
 
 /* --- jaco job list --- */
 
-static struct wire_job_row job_make_row(const struct jaco_view *view, const char *deployment,
+static struct wire_job_row job_make_row(const struct jaco_view *view,
+					const struct wire_deployment *record,
 					const struct wire_service *service,
 					struct jaco_arena *arena)
 {
+	const char *deployment = record->name;
 	const struct wire_cron *cron =
 		jaco_view_getf(view, "/cron/%s/%s", deployment, service->name);
 	const struct wire_job_run *last = cron && cron->runs.n ? &cron->runs.v[cron->runs.n - 1]
@@ -44,8 +47,11 @@ static struct wire_job_row job_make_row(const struct jaco_view *view, const char
 		.timezone = service->job->timezone,
 		.next = cron ? cron->next : 0,
 		.message = cron ? cron->problem : NULL,
+		.off = jaco_schedules_is_off(record, service),
 	};
 
+	if (row.off)
+		row.message = jaco_arena_printf(arena, "off; run jaco job enable %s", row.job);
 	if (last) {
 		row.last = last->started;
 		row.result = jaco_enum_word(&jaco_run_state_enum, (int)last->state);
@@ -69,8 +75,8 @@ int job_list(struct cli *cli, struct jaco_err *err)
 			if (!record->services.v[i].job ||
 			    (only && !jaco_str_eq(only, record->name)))
 				continue;
-			*JACO_ARENA_APPEND(&cli->arena, rows, n) = job_make_row(
-				&view, record->name, &record->services.v[i], &cli->arena);
+			*JACO_ARENA_APPEND(&cli->arena, rows, n) =
+				job_make_row(&view, record, &record->services.v[i], &cli->arena);
 		}
 	}
 	out_rows(cli, &wire_job_row_desc, rows, n, job_columns);

@@ -54,7 +54,7 @@ static bool focus_is_for_all(const struct jaco_view *view, const struct jaco_vie
 		jaco_keys_find_restart(view, ((const struct wire_replica *)entry->msg)->id));
 }
 
-/* Was a deployment applied, rolled back, stopped, started or deleted? */
+/* Was a deployment applied, rolled back, stopped, started or deleted, or a schedule switched? */
 static bool focus_is_intent(const struct jaco_view *view, const struct jaco_view_entry *before,
 			    const struct jaco_view_entry *after)
 {
@@ -66,7 +66,8 @@ static bool focus_is_intent(const struct jaco_view *view, const struct jaco_view
 	if (jaco_str_eq(now->name, JACO_BACKUP_DEPLOYMENT))
 		return false;
 	return old ? old->asked != now->asked || old->stopped != now->stopped ||
-			       old->deleting != now->deleting
+			       old->deleting != now->deleting || old->jobs_off != now->jobs_off ||
+			       old->jobs_except.n != now->jobs_except.n
 		   : view->is_current;
 }
 

@@ -138,6 +138,8 @@ def roll_back(life, dice):
 
 @step(1)
 def restart(life, dice):
+    """The jobs of a generated project are JACO's own, so they must go on as before."""
+    life.must("job", "disable", NAME)
     life.must("restart", dice.choice([NAME] + ["%s/%s" % (NAME, s.name) for s in life.project.active]), *WAIT)
 
 
@@ -145,6 +147,7 @@ def restart(life, dice):
 def stop_and_start(life, dice):
     life.must("stop", NAME, *WAIT)
     life.settle(SETTLE_S, lambda: life.ledger.check_state(Project(())))
+    life.must("job", "enable", NAME)
     life.must("start", NAME, *WAIT)
 
 

@@ -245,6 +245,16 @@ def run_job(act):
         act.expect("a new report", lambda: reports(act.company) > before[0])
 
 
+@step(applies=is_running, weight=0.5)
+def pause_schedules(act):
+    def is_scheduled():
+        return any(row["job"] == "shop/report" and row.get("next") for row in act.company.get("job list shop"))
+    if act.attempt("jaco job disable shop"):
+        act.expect("the end of the schedule", lambda: not is_scheduled())
+    act.insist("jaco job enable shop")
+    act.expect("the schedule", is_scheduled)
+
+
 @step(applies=is_running, has_choice=True)
 def run_command(act):
     name = act.company.clients.new_name()

@@ -475,7 +475,8 @@ static int admission_place(struct apply *apply, struct jaco_err *err)
 		inherit_overrides(apply, apply->after);
 	together_decide(apply->facts, apply->manifest, current, apply->after);
 	sharing_complete(&apply->sharing, apply->after);
-	if (together_check_standbys(apply->after, err) < 0 ||
+	if (original_decide_jobs(apply, err) < 0 ||
+	    together_check_standbys(apply->after, err) < 0 ||
 	    admission_check_room(apply, err) < 0 || admission_check_subpaths(apply, err) < 0)
 		return jaco_err_pass(err);
 	return colocate_decide(apply, err);

@@ -175,6 +175,8 @@ static struct wire_deployment *commit_make_deployment(struct apply *apply, struc
 	deployment->message = apply->req->message;
 	deployment->provenance = apply->provenance;
 	deployment->stopped = apply->cause->env && apply->old.stopped;
+	deployment->jobs_off = apply->after->jobs_off;
+	deployment->jobs_except = apply->after->jobs_except;
 	deployment->created = deployment->updated = deployment->asked;
 	if (apply->had_old)
 		inherit_revision(apply, deployment, txn);

@@ -7,6 +7,8 @@
 #include "libjaco/model/manifest/data/mounts.h"
 #include "libjaco/model/manifest/data/pieces.h"
 #include "libjaco/model/name.h"
+#include "libjaco/rules/gate.h"
+#include "libjaco/rules/schedules.h"
 
 const char *original_find(const struct wire_apply *req, const struct wire_deployment *record)
 {
@@ -82,5 +84,23 @@ int original_check(struct apply *apply, struct jaco_err *err)
 				copy->deployment);
 			return guard_judge(apply, GUARD_ORIGINAL, err);
 		}
+	return 0;
+}
+
+int original_decide_jobs(struct apply *apply, struct jaco_err *err)
+{
+	const struct wire_deployment *current = apply_find_current(apply);
+	const struct jaco_view *view = apply->facts->view;
+	struct wire_deployment *after = apply->after;
+
+	if (current) {
+		after->jobs_off = current->jobs_off;
+		after->jobs_except = current->jobs_except;
+		return 0;
+	}
+	after->jobs_off = jaco_schedules_begin_off(view, after->name, apply->req->original);
+	for (size_t i = 0; i < after->services.n; i++)
+		if (jaco_schedules_is_off(after, &after->services.v[i]))
+			return jaco_gate_require(view, "a copy with jobs", err);
 	return 0;
 }

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * original.h - finds a deployment with another --name that would write to a volume or a directory
- * of the one that its jaco.yaml names. */
+ * of the one that its jaco.yaml names, or repeat its jobs. */
 #pragma once
 
 #include "daemons/raftd/admission/apply.h"
@@ -15,3 +15,7 @@ const char *original_find_any(const struct wire_apply *req, const struct documen
 
 /* The facts must have its revisions.  Errors: CONFLICT, see guard.h. */
 int original_check(struct apply *apply, struct jaco_err *err);
+
+/* Decide whether the jobs of apply->after run on their schedules.
+ * Errors: UNAVAILABLE - they must not, but a member has a release that would run them. */
+int original_decide_jobs(struct apply *apply, struct jaco_err *err);

@@ -17,6 +17,7 @@
 #include "libjaco/model/cron.h"
 #include "libjaco/model/imageref.h"
 #include "libjaco/model/manifest/data/protect.h"
+#include "libjaco/rules/schedules.h"
 #include "libjaco/wire/finding.h"
 #include "libjaco/wire/records.h"
 
@@ -165,6 +166,12 @@ static const char *effect_of(const struct plan *plan, const struct jaco_change_i
 	    jaco_str_eq(service->job->schedule, JACO_CRON_OLDER_DATA))
 		return jaco_arena_printf(plan->arena, "runs before %s serves older data",
 					 service->copy_of);
+	if (item->kind == JACO_CHANGE_JOB && service &&
+	    jaco_schedules_is_off(plan->record, jaco_records_service(plan->record, item->name)))
+		return jaco_arena_printf(plan->arena,
+					 "its schedule is off, so that it repeats no work of "
+					 "production. To turn it on: jaco job enable %s",
+					 plan->record->name);
 	if (item->kind == JACO_CHANGE_JOB)
 		return service ? jaco_arena_printf(plan->arena, "runs at %s, %s",
 						   service->job->schedule, service->job->timezone)

@@ -21,7 +21,9 @@
 #include "libjaco/base/skew.h"
 #include "libjaco/base/time.h"
 #include "libjaco/model/manifest/manifest.h"
+#include "libjaco/rules/gate.h"
 #include "libjaco/rules/operation.h"
+#include "libjaco/rules/schedules.h"
 #include "libjaco/rules/variables.h"
 
 #define HISTORY_MAX 100
@@ -351,6 +353,47 @@ int raftd_on_job_run(struct raftd *raftd, struct jaco_call *call,
 		&txn, JACO_AUDIT_JOB_RUN, call->identity,
 		(const char *const[]){"deployment", req->deployment, "job", req->service, NULL});
 	return api_commit(&txn, call, req, api_reply_changed, NULL, err);
+}
+
+static int operate_set_schedule(struct raftd *raftd, struct jaco_call *call,
+				const struct wire_deployment_ref *req, bool is_off,
+				struct jaco_err *err)
+{
+	const struct api_facts *facts = api_facts_read(raftd, req->deployment, call->arena, err);
+	struct draft txn = api_begin(raftd, call);
+	struct wire_deployment deployment;
+	const struct wire_service *job = NULL;
+	uint64_t revision;
+
+	if (!facts || deploy_read(facts, req->deployment, &deployment, &revision, err) < 0 ||
+	    (req->service && !(job = need_service(&deployment, req->service, err))) ||
+	    jaco_gate_require(facts->view, "jaco job enable and disable", err) < 0)
+		return jaco_err_pass(err);
+	if (job && !jaco_schedules_is_users(&deployment, job))
+		return jaco_err_set(
+			err, JACO_VALIDATION_FAILED, "%s/%s %s", req->deployment, job->name,
+			job->job ? "protects data, so it always runs" : "is a service, not a job");
+	jaco_schedules_set(&deployment, req->service, is_off, call->arena);
+	deployment.updated = (uint64_t)jaco_time_wall_ms();
+	draft_replace(&txn, deploy_key(call->arena, req->deployment), revision,
+		      &wire_deployment_desc, &deployment);
+	draft_audit(&txn, JACO_AUDIT_SCALE, call->identity,
+		    (const char *const[]){"deployment", req->deployment, "job",
+					  req->service ? req->service : "*", "schedule",
+					  is_off ? "off" : "on", NULL});
+	return api_commit(&txn, call, req, api_reply_changed, NULL, err);
+}
+
+int raftd_on_job_enable(struct raftd *raftd, struct jaco_call *call,
+			const struct wire_deployment_ref *req, struct jaco_err *err)
+{
+	return operate_set_schedule(raftd, call, req, false, err);
+}
+
+int raftd_on_job_disable(struct raftd *raftd, struct jaco_call *call,
+			 const struct wire_deployment_ref *req, struct jaco_err *err)
+{
+	return operate_set_schedule(raftd, call, req, true, err);
 }
 
 static int newest_first(const void *a, const void *b)

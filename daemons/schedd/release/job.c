@@ -60,7 +60,7 @@ static int64_t job_next_after(struct jobs *jobs, int64_t after_ms)
 	int64_t next_ms;
 
 	jobs->cron.problem = "";
-	if (jaco_str_eq(jobs->job->schedule, JACO_CRON_OLDER_DATA))
+	if (jobs->job->is_off || jaco_str_eq(jobs->job->schedule, JACO_CRON_OLDER_DATA))
 		return 0;
 	if (zone != JACO_ZONE_KNOWN) {
 		jobs->cron.problem = jaco_arena_printf(
@@ -89,7 +89,9 @@ static void job_load(struct jobs *jobs)
 	struct jaco_arena *arena = pass->plan->arena;
 	const struct world_cron *stored = world_cron(pass->world, pass->deployment, pass->name);
 	const char *clock =
-		jaco_arena_printf(arena, "%s %s", jobs->job->schedule, jobs->job->zone);
+		jobs->job->is_off
+			? "off"
+			: jaco_arena_printf(arena, "%s %s", jobs->job->schedule, jobs->job->zone);
 	struct world_cron before;
 
 	jobs->cron = stored ? *stored

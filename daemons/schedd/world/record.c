@@ -8,6 +8,7 @@
 #include "libjaco/base/str.h"
 #include "libjaco/model/faults.h"
 #include "libjaco/model/ids.h"
+#include "libjaco/rules/schedules.h"
 #include "libjaco/wire/records.h"
 
 #define GUEST "service:" /* of which network_mode */
@@ -73,7 +74,8 @@ static void take_depends(struct world_service *out, const struct wire_service *s
 	out->n_depends = service->depends_on.n;
 }
 
-static const struct world_job *job_of(const struct wire_job *job, struct jaco_arena *arena)
+static const struct world_job *job_of(const struct wire_job *job, bool is_off,
+				      struct jaco_arena *arena)
 {
 	struct world_job *out;
 
@@ -85,6 +87,7 @@ static const struct world_job *job_of(const struct wire_job *job, struct jaco_ar
 		.zone = job->timezone,
 		.overlap = job->overlap,
 		.skips_missed = job->skip_missed,
+		.is_off = is_off,
 		.timeout_ms = record_ms(job->timeout_ms),
 		.retries = job->retries,
 		.asked = job->asked,
@@ -165,7 +168,7 @@ struct world_service record_service(const struct wire_deployment *deployment,
 		.volumes = data.v,
 		.n_volumes = data.n,
 		.is_together = service->together,
-		.job = job_of(service->job, arena),
+		.job = job_of(service->job, jaco_schedules_is_off(deployment, service), arena),
 		.sleep_ms = record_ms(service->sleep_ms),
 	};
 

@@ -72,6 +72,7 @@ struct world_job {
 	const char *schedule, *zone;
 	enum jaco_overlap overlap;
 	bool skips_missed;
+	bool is_off;        /* it runs only on request */
 	int64_t timeout_ms; /* 0: none */
 	unsigned retries;
 	uint64_t asked; /* moves with `jaco run` */

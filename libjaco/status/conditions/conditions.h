@@ -145,6 +145,8 @@ void jaco_conditions_silent_add(struct jaco_conditions *list, const struct wire_
 				const char *service);
 /* Add the notes about containers that have been starting for more than a minute. */
 void jaco_conditions_slow_add(struct jaco_conditions *list, const char *deployment);
+void jaco_conditions_job_add_off(struct jaco_conditions *list,
+				 const struct wire_deployment *record);
 void jaco_conditions_job_add(struct jaco_conditions *list, const char *deployment,
 			     const struct wire_service *job);
 /* @cron must belong to a backup job. */
@@ -166,15 +168,15 @@ void jaco_conditions_deployment_add(struct jaco_conditions *list,
 void jaco_conditions_operation_add(struct jaco_conditions *list,
 				   const struct wire_deployment *record);
 void jaco_conditions_loss_add(struct jaco_conditions *list, const struct wire_deployment *record);
-struct jaco_kept_files;
-
-/* Which nodes keep which files of @service, and for how long. */
-const char *jaco_conditions_outside_describe(const struct jaco_kept_files *all, const char *service,
-					     struct jaco_arena *arena);
-
 void jaco_conditions_outside_add(struct jaco_conditions *list,
 				 const struct wire_deployment *record);
 void jaco_conditions_spread_add(struct jaco_conditions *list, const struct wire_deployment *record);
 void jaco_conditions_certificate_add(struct jaco_conditions *list, const char *deployment);
 void jaco_conditions_dashboard_add(struct jaco_conditions *list);
 void jaco_conditions_domain_add(struct jaco_conditions *list);
+
+struct jaco_kept_files;
+
+/* Which nodes keep which files of @service, and for how long. */
+const char *jaco_conditions_outside_describe(const struct jaco_kept_files *all, const char *service,
+					     struct jaco_arena *arena);

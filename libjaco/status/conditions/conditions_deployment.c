@@ -81,6 +81,7 @@ void jaco_conditions_deployment_add(struct jaco_conditions *list,
 	jaco_conditions_outside_add(list, record);
 	jaco_conditions_spread_add(list, record);
 	conditions_add_maintenance(list, record->name);
+	jaco_conditions_job_add_off(list, record);
 	if (record->stopped)
 		jaco_conditions_item_add(list, JACO_CONDITIONS_STOPPED, NULL, record->name, "", 0)
 			->deployment = record->name;

@@ -9,8 +9,10 @@
 #include "libjaco/daemon/keys.h"
 #include "libjaco/model/cron.h"
 #include "libjaco/model/manifest/service.h"
+#include "libjaco/rules/schedules.h"
 #include "libjaco/status/conditions/conditions.h"
 #include "libjaco/status/legacy.h"
+#include "libjaco/status/report/changes.h"
 
 #define MISSED_MAX 3 /* scheduled times that one run may block */
 #define TAKEOVER_MS 60000 /* to notice a lost node, and for its services to start elsewhere */
@@ -190,4 +192,22 @@ void jaco_conditions_job_add(struct jaco_conditions *list, const char *deploymen
 		one = job_check_runs(list, name, job->job, cron);
 	if (one)
 		one->deployment = deployment;
+}
+
+void jaco_conditions_job_add_off(struct jaco_conditions *list, const struct wire_deployment *record)
+{
+	struct wire_strs names = {.n = 0};
+
+	for (size_t i = 0; i < record->services.n; i++)
+		if (jaco_schedules_is_off(record, &record->services.v[i]))
+			wire_strs_add(&names, record->services.v[i].name, list->arena);
+	if (names.n == 0 || record->stopped)
+		return;
+	jaco_conditions_item_add(
+		list, JACO_CONDITIONS_JOBS_OFF, NULL, record->name,
+		jaco_arena_printf(list->arena, "%s %s turned off",
+				  jaco_changes_list(names.v, names.n, 60, list->arena),
+				  names.n == 1 ? "is" : "are"),
+		0)
+		->deployment = record->name;
 }

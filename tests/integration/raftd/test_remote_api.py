@@ -58,6 +58,7 @@ COMMANDS = {
     "ps": [], "top": ["-o", "json"], "explain": [], "dashboard": None,
     "dashboard publish": ["no domain"], "dashboard unpublish": [],
     "promote": ["shop/web"], "rebalance": ["--plan"], "job list": [], "job history": ["shop/nobody"],
+    "job enable": ["shop"], "job disable": ["shop/nobody"], "node take-ports": ["nobody"],
     "image list": [], "image push": None, "image prune": None,
     "server add": None, "server list": None, "server push": None, "server git": None, "server exec": None,
     "server trust": None, "server reboot": None, "server update": None, "server replace": None,
