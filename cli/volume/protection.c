@@ -157,7 +157,7 @@ bool protection_needs_backup(const struct wire_piece *piece)
 {
 	return !piece->disposable && !piece->excluded &&
 	       (piece->name || *piece->place != '/' ||
-		(!jaco_mounts_is_named_like_file(piece->place) &&
+		((piece->writers.n > 0 || !jaco_mounts_is_named_like_file(piece->place)) &&
 		 !jaco_protect_is_of_host(piece->place)));
 }
 

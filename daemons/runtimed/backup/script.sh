@@ -349,7 +349,7 @@ database_directory() {
 			exit 4
 		fi
 		if [ ! -e "$kept" ]; then
-			mkdir -p "$old" && mv "$old" "$kept" || exit 3
+			{ [ -f "$old" ] || mkdir -p "$old"; } && mv "$old" "$kept" || exit 3
 		fi
 		[ ! -e "$old" ] || rmdir "$old"
 		mv "$new" "$old"
@@ -377,7 +377,7 @@ restore_directory() {
 	fi
 	sync -f "$new" # before the files get their final name
 	if [ ! -e "$old" ] && [ ! -L "$old" ]; then # containers may still have the removed one
-		if [ "${3:-}" ] && [ -d "$new/data" ] && [ "$(ls -A "$new/data")" ]; then
+		if [ "${3:-}" ] && [ "$(ls -A "$new/data")" ]; then
 			path=$3
 			rm -rf "/host/${3##*/}"
 		fi
@@ -386,7 +386,7 @@ restore_directory() {
 		cp -a "$new/data/." "$old/"
 	elif [ -L "$old" ] || ls -A "$old" | grep -qvx lost+found; then
 		path=$path.$(date +%Y%m%d-%H%M%S)
-		if [ "${3:-}" ] && [ -d "$old" ] && ! is_fixed "$old" && [ "$(ls -A "$new/data")" ]; then
+		if [ "${3:-}" ] && ! is_fixed "$old" && [ "$(ls -A "$new/data")" ]; then
 			path=$3
 			rm -rf "/host/${3##*/}"
 		fi

@@ -197,7 +197,8 @@ static void protection_add_piece(struct jaco_protection *p, const struct wire_pi
 		row->note = jaco_arena_printf(p->copies.arena, "the anonymous volume at %s",
 					      volume->anonymous_at);
 	if (!row->note && is_path && !directory && p->manifest->is_protected)
-		row->note = "it is a file, or it belongs to the host or to a checkout";
+		row->note = row->backup ? "a single file has no standby; mount its directory"
+					: "it belongs to the host or to a checkout";
 }
 
 /* Only the nodes know the volumes that images declare. */

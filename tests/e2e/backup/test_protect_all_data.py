@@ -38,3 +38,28 @@ def test_replicas_of_an_imported_directory_spread_although_it_has_a_backup(site)
         (site / "jaco.yaml").write_text("deployment: site\nservices: [{name: web, replicas: 2}]\n")
         said = inside(lab.JACO, "--root", n1.root, "apply", "--wait")
         assert sorted(replica["node"] for replica in n1.replicas("site/web")) == ["n1", "n2"], said
+
+
+def test_single_file_gets_a_backup_and_comes_back_in_its_place(tmp_path):
+    site = tmp_path / "site"
+    site.mkdir()
+    (site / "app.db").write_text("saved\n")
+    (site / "compose.yaml").write_text(
+        "services: {web: {image: 'jaco/test:1', stop_signal: SIGKILL, volumes: ['./app.db:/app.db']}}\n")
+    (site / "jaco.yaml").write_text("deployment: site\nprotect: true\n")
+    with Cluster(1) as cluster:
+        n1 = cluster.n1
+
+        def inside(script):
+            return n1.do("exec", "site/web", "--", "sh", "-c", script)
+        lab_backup.make_image(n1)
+        lab_backup.set_up_storage(n1, saves_state=False)
+        n1.do("apply", str(site / "jaco.yaml"), "--wait")
+        n1.do("backup", "run", "site")
+        inside("echo mistake >/app.db")
+        part, = {row["part"] for row in n1.get("backup", "list", "site")}
+        n1.do("backup", "restore", part, "--yes", "--wait")
+        assert inside("cat /app.db; echo later >>/app.db") == "saved\n"
+        assert (site / "app.db").read_text() == "saved\nlater\n"
+        n1.do("backup", "restore", part, "--undo", "--yes", "--wait")
+        assert inside("cat /app.db") == "mistake\n"

@@ -132,12 +132,23 @@ bool jaco_protect_is_uncovered(const struct jaco_mount *mount)
 	       (jaco_str_starts(path, "/etc/") && !jaco_mounts_is_time_zone(path));
 }
 
-bool jaco_protect_is_path(const struct jaco_service *service, const struct jaco_mount *mount)
+static bool protect_is_of_service(const struct jaco_service *service,
+				  const struct jaco_mount *mount)
 {
 	return jaco_protect_is_uncovered(mount) && !service->job &&
-	       !jaco_protect_is_of_host(mount->source) && !strchr(mount->source, ':') &&
-	       !(jaco_mounts_is_named_like_file(mount->source) &&
-		 jaco_mounts_is_named_like_file(mount->target));
+	       !jaco_protect_is_of_host(mount->source) && !strchr(mount->source, ':');
+}
+
+bool jaco_protect_is_file(const struct jaco_service *service, const struct jaco_mount *mount)
+{
+	return protect_is_of_service(service, mount) &&
+	       jaco_mounts_is_named_like_file(mount->source) &&
+	       jaco_mounts_is_named_like_file(mount->target);
+}
+
+bool jaco_protect_is_path(const struct jaco_service *service, const struct jaco_mount *mount)
+{
+	return protect_is_of_service(service, mount) && !jaco_protect_is_file(service, mount);
 }
 
 /* The lock files of databases do not always work between containers. */

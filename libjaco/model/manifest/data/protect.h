@@ -33,6 +33,9 @@ bool jaco_protect_is_of_host(const char *path);
 /* Is @mount an absolute path that can be covered as a directory? */
 bool jaco_protect_is_path(const struct jaco_service *service, const struct jaco_mount *mount);
 
+/* The same for a single file, which gets only backups. */
+bool jaco_protect_is_file(const struct jaco_service *service, const struct jaco_mount *mount);
+
 /* Is @service a database server, of which two would damage one copy of the data? */
 bool jaco_protect_is_exclusive(const struct jaco_service *service);
 

@@ -228,8 +228,6 @@ static void protect_add_read(const struct protect *p, const struct jaco_yaml_ent
 	    protect_lists(listed, mount) || protect_lists(p->exclude, mount) ||
 	    jaco_protect_is_of_host(path) || jaco_mounts_is_scratch(mount->target))
 		return;
-	if (strlen(JACO_BACKUP_JOB) + strlen(path + 1) > JACO_NAME_MAX)
-		note = "no backup: its path is too long";
 	if (note)
 		protect_note(p, mount, note);
 	else
@@ -237,6 +235,26 @@ static void protect_add_read(const struct protect *p, const struct jaco_yaml_ent
 			    protect_open(p, protect_open(p, p->keys, "backup", JACO_YAML_MAP),
 					 "volumes", JACO_YAML_SEQ),
 			    NULL, path);
+}
+
+/* A file of the node cannot be moved, so it is no directory of the manifest, and has no standby. */
+static void protect_add_file(const struct protect *p, const struct jaco_service *service,
+			     const struct jaco_mount *mount)
+{
+	const struct jaco_yaml_node *own = jaco_yaml_get(p->in->jaco, "backup");
+	struct jaco_yaml_node *list, *item;
+
+	if (!jaco_protect_is_file(service, mount) || jaco_read_is_off(own) ||
+	    protect_lists(jaco_yaml_get(own, "volumes"), mount) ||
+	    protect_lists(p->exclude, mount) || protect_is_shared(p, mount))
+		return;
+	list = protect_open(p, protect_open(p, p->keys, "backup", JACO_YAML_MAP), "volumes",
+			    JACO_YAML_SEQ);
+	if (jaco_load_find_item(list, mount->source))
+		return;
+	item = protect_open(p, list, NULL, JACO_YAML_MAP);
+	protect_put(p, item, "name", mount->source);
+	protect_put(p, item, "stop", "auto");
 }
 
 /* --- standbys --- */
@@ -549,6 +567,10 @@ struct jaco_yaml_node *jaco_derive_keys(const struct jaco_derive *in)
 	protect_walk(&p, protect_add_backup);
 	for (size_t i = 0; read && read->kind == JACO_YAML_MAP && i < read->n; i++)
 		protect_add_read(&p, &read->entries[i]);
+	for (size_t i = 0; i < p.manifest->n_services; i++)
+		for (size_t k = 0; k < p.manifest->services[i].n_mounts; k++)
+			protect_add_file(&p, &p.manifest->services[i],
+					 &p.manifest->services[i].mounts[k]);
 	protect_walk(&p, protect_add_standby);
 	for (size_t i = 0; i < p.manifest->n_services; i++)
 		protect_explain(&p, &p.manifest->services[i]);

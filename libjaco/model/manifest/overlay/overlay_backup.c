@@ -3,6 +3,7 @@
  * overlay_backup.c - reads backup: of jaco.yaml. */
 #include <string.h>
 
+#include "libjaco/base/hash.h"
 #include "libjaco/base/str.h"
 #include "libjaco/model/manifest/compose/compose.h"
 #include "libjaco/model/manifest/overlay/overlay.h"
@@ -81,9 +82,12 @@ static const struct jaco_key_row volume_rows[] = {
 	{NULL},
 };
 
+#define PATH_TAIL 40 /* of a path that is too long for the name of a job */
+
 bool jaco_overlay_backup_name_directory(struct jaco_read *read, struct jaco_backup *part)
 {
 	char *name;
+	size_t n;
 
 	part->path = jaco_compose_clean_path(read->arena, part->part);
 	if (!part->path[1] || strchr(part->path, ':'))
@@ -94,7 +98,13 @@ bool jaco_overlay_backup_name_directory(struct jaco_read *read, struct jaco_back
 	for (char *at = name; *at; at++)
 		if (!jaco_ascii_is_alnum(*at))
 			*at = '-';
-	part->part = name;
+	n = strlen(name);
+	part->part =
+		n <= JACO_NAME_MAX - strlen(JACO_BACKUP_JOB)
+			? name
+			: jaco_arena_printf(read->arena, "%08x-%s",
+					    (uint32_t)jaco_hash_text(JACO_HASH_START, part->path),
+					    name + n - PATH_TAIL);
 	return true;
 }
 
