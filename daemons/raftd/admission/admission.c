@@ -20,6 +20,7 @@
 #include "daemons/raftd/admission/commit.h"
 #include "daemons/raftd/admission/cover.h"
 #include "daemons/raftd/admission/database_files.h"
+#include "daemons/raftd/admission/edits.h"
 #include "daemons/raftd/admission/expand.h"
 #include "daemons/raftd/admission/exposure.h"
 #include "daemons/raftd/admission/facts.h"
@@ -389,6 +390,8 @@ static int admission_check(struct apply *apply, struct jaco_err *err)
 	if (!cause->upgrade &&
 	    held_check(apply->facts->view, apply->manifest, apply->old_manifest, err) < 0 &&
 	    guard_judge(apply, GUARD_HELD, err) < 0)
+		return jaco_err_pass(err);
+	if (edits_check(apply, err) < 0)
 		return jaco_err_pass(err);
 	return original_check(apply, err);
 }

@@ -32,6 +32,7 @@ static const enum guard_verdict verdicts[GUARD_END][BY_END] = {
 	[GUARD_ORIGINAL]    = {REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, WARN},
 	[GUARD_SPLIT]       = {REFUSE, REFUSE, REFUSE, REFUSE, WARN,   WARN},
 	[GUARD_HELD]        = {REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, WARN},
+	[GUARD_EDITED]      = {ASK,    WARN,   WARN,   REFUSE, WARN,   WARN},
 };
 /* clang-format on */
 

@@ -16,6 +16,7 @@ enum guard {
 	GUARD_ORIGINAL,    /* a copy writes to the data of its original: original.h */
 	GUARD_SPLIT,       /* a service needs data from two nodes: colocate.h */
 	GUARD_HELD,        /* it mounts a standby, or data that is being filled: held.h */
+	GUARD_EDITED,      /* it replaces a file that its containers have changed: edits.h */
 	GUARD_END,
 };
 

@@ -6,6 +6,7 @@
 
 #include "daemons/raftd/admission/claim.h"
 #include "daemons/raftd/admission/colocate.h"
+#include "daemons/raftd/admission/edits.h"
 #include "daemons/raftd/admission/env.h"
 #include "daemons/raftd/admission/foresee.h"
 #include "daemons/raftd/admission/masked.h"
@@ -49,6 +50,8 @@ static void operate_forget_values(struct raftd *raftd, struct draft *txn, struct
 {
 	struct env env;
 
+	if (with_data)
+		draft_delete_prefix(txn, edits_key(deployment, "", txn->arena));
 	if (api_facts_add_sealed(facts, &raftd->node.store, env_key(deployment, txn->arena),
 				 &JACO_ERR_INIT) < 0 ||
 	    env_read(facts, deployment, &env, &JACO_ERR_INIT) < 0)

@@ -14,7 +14,8 @@ static const char *const census_prefixes[] = {
 	"/cluster/domain", "/cluster/protect", "/counter/",  "/cron/",     "/deployment/",
 	"/domain/",        "/expected/",       "/network/",  "/node/",     "/operation/",
 	"/publishing/",    "/replica/",        "/rollout/",  "/route/",    "/serial/",
-	"/standby/",       "/subnet/",         "/tcproute/", "/upgraded/", JACO_DATA_PREFIXES};
+	"/standby/",       "/subnet/",         "/tcproute/", "/upgraded/", "/edit/",
+	JACO_DATA_PREFIXES};
 
 static const char *const census_topics[] = {"archives", "engine",   "ingress",  "liveness",
 					    "places",   "requests", "standbys", "volumes"};

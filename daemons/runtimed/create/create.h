@@ -41,6 +41,7 @@ struct create_input {
 	size_t n_networks;
 	const struct engine_info *engine;
 	const char *files_dir;   /* of configs and secrets that are bound (prepare/files.h) */
+	const char *edits_dir;   /* of files whose changes are kept (prepare/edits.h) */
 	const char *resolv_conf; /* to be bound as well; NULL: the engine's own */
 	bool (*is_file)(const char *path); /* on this node; NULL: every path is one */
 	const struct engine_image *image;

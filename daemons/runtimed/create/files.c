@@ -8,6 +8,7 @@
 #include "daemons/runtimed/create/tar.h"
 #include "daemons/runtimed/engine/json_out.h"
 #include "libjaco/base/str.h"
+#include "libjaco/model/manifest/data/edits.h"
 #include "libjaco/model/manifest/data/mounts.h"
 #include "libjaco/model/recipe/recipe.h"
 
@@ -117,16 +118,23 @@ static json_t *mount_object(const struct create_out *o, const struct jaco_mount 
  * they end a path at a colon. */
 static void bind_file(const struct create_out *o, size_t index, json_t *binds, json_t *mounts)
 {
-	const char *target = o->service->files[index].target;
+	const struct jaco_file *file = &o->service->files[index];
+	const char *dir = file->is_kept ? o->in->edits_dir : o->in->files_dir;
+	char name[JACO_EDITS_NAME_BYTES];
 	json_t *mount;
 
-	if (!strchr(target, ':')) {
-		json_array_append_new(
-			binds, json_sprintf("%s/%zu:%s:ro,z", o->in->files_dir, index, target));
+	if (file->is_kept)
+		jaco_edits_name(o->service, file, name);
+	else
+		(void)jaco_str_format(name, sizeof(name), "%zu", index);
+	if (!strchr(file->target, ':')) {
+		json_array_append_new(binds, json_sprintf("%s/%s:%s:%s,z", dir, name, file->target,
+							  file->is_kept ? "rw" : "ro"));
 		return;
 	}
-	mount = json_pack("{s:s, s:s, s:b}", "Type", "bind", "Target", target, "ReadOnly", 1);
-	json_object_set_new(mount, "Source", json_sprintf("%s/%zu", o->in->files_dir, index));
+	mount = json_pack("{s:s, s:s, s:b}", "Type", "bind", "Target", file->target, "ReadOnly",
+			  !file->is_kept);
+	json_object_set_new(mount, "Source", json_sprintf("%s/%s", dir, name));
 	json_array_append_new(mounts, mount);
 }
 

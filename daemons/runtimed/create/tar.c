@@ -83,7 +83,7 @@ bool tar_reaches(const struct jaco_service *service, const struct jaco_file *fil
 {
 	struct jaco_tar_head head;
 
-	if (file->is_secret || service->read_only ||
+	if (file->is_secret || file->is_kept || service->read_only ||
 	    !set_path(&head, file->target + strspn(file->target, "/")))
 		return false;
 	for (size_t i = 0; i < service->n_mounts; i++)

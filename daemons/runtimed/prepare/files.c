@@ -56,10 +56,9 @@ static int files_replace(const char *path, const void *data, size_t n, mode_t mo
 	return 0;
 }
 
-/* Overwrite the file in place, since the container has it mounted.  Only its owner may open it, so
- * take ownership briefly. */
-static int files_overwrite(const char *path, const void *data, size_t n, mode_t mode, uid_t uid,
-			   gid_t gid, struct jaco_err *err)
+/* Only its owner may open the file, so take ownership briefly. */
+int files_overwrite(const char *path, const void *data, size_t n, mode_t mode, uid_t uid, gid_t gid,
+		    struct jaco_err *err)
 {
 	jaco_auto(jaco_fd) int fd = -1;
 
@@ -185,6 +184,14 @@ static int files_write_entry(const struct slot *slot, const char *dir, size_t in
 	return 0;
 }
 
+int files_put(const struct slot *slot, const struct jaco_file *file, const char *path,
+	      struct jaco_err *err)
+{
+	return files_replace(path, file->content, file->content_bytes, file->mode,
+			     files_host_id(slot, tar_number(file->uid), false),
+			     files_host_id(slot, tar_number(file->gid), true), err);
+}
+
 int files_write(const struct slot *slot, struct jaco_err *err)
 {
 	const struct jaco_service *service = slot->service;
@@ -197,7 +204,7 @@ int files_write(const struct slot *slot, struct jaco_err *err)
 	for (size_t i = 0; i < service->n_files; i++) {
 		const struct jaco_file *file = &service->files[i];
 
-		if (!file->content || tar_reaches(service, file))
+		if (!file->content || file->is_kept || tar_reaches(service, file))
 			continue;
 		if (jaco_fs_mkdirs(dir, 0700, err) < 0 ||
 		    files_write_entry(slot, dir, i, file->content, file->content_bytes, err) < 0)

@@ -11,9 +11,11 @@
 #pragma once
 
 #include <stdbool.h>
+#include <sys/types.h>
 
 #include "libjaco/base/err.h"
 
+struct jaco_file;
 struct runtimed;
 struct slot;
 
@@ -32,6 +34,14 @@ bool files_resolv(const struct slot *slot, char out_path[static FILES_PATH_BYTES
 /* Write the bind-mounted files of @slot's service, except sealed secrets.
  * Errors: INTERNAL with sys_errno. */
 int files_write(const struct slot *slot, struct jaco_err *err);
+
+/* Write @file of @slot to @path, as a new inode.  Errors: INTERNAL with sys_errno. */
+int files_put(const struct slot *slot, const struct jaco_file *file, const char *path,
+	      struct jaco_err *err);
+
+/* Overwrite @path in place, since a container has it mounted.  Errors: the same. */
+int files_overwrite(const char *path, const void *data, size_t n, mode_t mode, uid_t uid, gid_t gid,
+		    struct jaco_err *err);
 
 /* A domain whose certificate @slot mounts and the cluster does not have; NULL: none.  @slot must
  * have a service.  Below, certificates count as secrets. */

@@ -11,6 +11,7 @@
 #include "daemons/runtimed/image/content.h"
 #include "daemons/runtimed/image/image.h"
 #include "daemons/runtimed/oneoff/once.h"
+#include "daemons/runtimed/prepare/edits.h"
 #include "daemons/runtimed/prepare/files.h"
 #include "daemons/runtimed/prepare/namespace.h"
 #include "daemons/runtimed/prepare/net.h"
@@ -309,7 +310,7 @@ static bool container_is_compared(const struct slot *slot)
 static void container_send_create(struct slot *slot, bool with_generation)
 {
 	struct create_network networks[JACO_NETWORKS_PER_SERVICE];
-	char files[FILES_DIR_BYTES], resolv[FILES_PATH_BYTES];
+	char files[FILES_DIR_BYTES], edits[EDITS_DIR_BYTES], resolv[FILES_PATH_BYTES];
 	struct create_input in;
 	struct jaco_err err = JACO_ERR_INIT;
 	jaco_auto(jaco_buf) struct jaco_buf body = JACO_BUF_INIT;
@@ -336,6 +337,8 @@ static void container_send_create(struct slot *slot, bool with_generation)
 					  in.service, in.image->postgres.data, &arena);
 	files_dir(slot, files);
 	in.files_dir = files;
+	edits_dir(slot->rt, slot->deployment, edits);
+	in.edits_dir = edits;
 	in.resolv_conf = files_resolv(slot, resolv) ? resolv : NULL;
 	if (container_check_sources(&in, &err) < 0 ||
 	    container_check_postgres(slot, in.image->postgres.major, &err) < 0 ||
@@ -360,14 +363,21 @@ static void container_on_prepared(struct slot *slot, const struct jaco_err *err)
 		container_send_create(slot, false);
 }
 
-void container_create(struct slot *slot)
+static void container_on_edits(struct slot *slot, const struct jaco_err *err)
 {
-	if (slot->service && slot->service->backup)
+	if (err)
+		outcome_bad(slot, err);
+	else if (slot->service && slot->service->backup)
 		backup_prepare(slot, container_on_prepared);
 	else if (files_need_secrets(slot, true))
 		files_fetch_secrets(slot, container_on_prepared);
 	else
 		container_send_create(slot, false);
+}
+
+void container_create(struct slot *slot)
+{
+	edits_prepare(slot, container_on_edits);
 }
 
 /* --- reconnecting networks --- */

@@ -15,6 +15,7 @@
 #include "daemons/runtimed/outside/kept.h"
 #include "daemons/runtimed/outside/look.h"
 #include "daemons/runtimed/outside/retained.h"
+#include "daemons/runtimed/prepare/edits.h"
 #include "daemons/runtimed/prepare/old_proxy.h"
 #include "daemons/runtimed/slot/attended.h"
 #include "daemons/runtimed/slot/budget.h"
@@ -171,6 +172,7 @@ static void fill_gen(const struct slot *slot, struct addresses *a, struct wire_o
 	gen->diagnosis = diagnose_findings(slot);
 	gen->look = change_find_look(slot);
 	gen->work = work_find_report(slot);
+	gen->unsaved = edits_find_unsaved(slot);
 	gen->attended = is_up && attended_until_ms(slot) > now;
 	gen->revived = is_up && slot->was_stopped_outside;
 	gen->copied = (uint64_t)slot->copied_wall_ms;

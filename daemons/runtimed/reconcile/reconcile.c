@@ -33,6 +33,7 @@
 #include "daemons/runtimed/operation/operation.h"
 #include "daemons/runtimed/outside/kept.h"
 #include "daemons/runtimed/outside/look.h"
+#include "daemons/runtimed/prepare/edits.h"
 #include "daemons/runtimed/prepare/files.h"
 #include "daemons/runtimed/prepare/gate.h"
 #include "daemons/runtimed/prepare/namespace.h"
@@ -808,6 +809,7 @@ void reconcile(struct runtimed *rt)
 	seed_sweep(rt, false);
 	unpack_sweep(rt);
 	files_sweep(rt);
+	edits_sweep(rt);
 	feed_sweep(rt, false);
 	questions_sweep(rt, false);
 	grant_sweep(rt);

@@ -63,13 +63,14 @@ const struct jaco_service_row runtimed_methods[] = {
 	{NULL, NULL}};
 #include "daemons/runtimed/loss/former_call.h"
 #include "daemons/runtimed/loss/loss.h"
+#include "daemons/runtimed/prepare/edits.h"
 #include "daemons/runtimed/slot/quote.h"
 #include "libjaco/wire/pass_end.h"
 
 const char *const runtimed_topics[] = {
 	"/cluster/meta", "/node/",           "/deployment/", "/revision/", "/replica/", "/subnet/",
 	"/obs/node/",    "/obs/replica/",    "/operation/",  "/expected/", "/standby/", "/cron/",
-	"/counter/",     JACO_DATA_PREFIXES, "/grant/",      NULL,
+	"/counter/",     JACO_DATA_PREFIXES, "/grant/",      "/edit/",     NULL,
 };
 
 /* The view may already be that of another cluster, before it has announced the change. */
@@ -228,6 +229,7 @@ void runtimed_cleanup(struct runtimed *rt)
 	old_proxy_close(rt);
 	jaco_life_settle(rt->loop); /* before what they use goes */
 	spec_fini(&rt->specs);
+	edits_close(rt);
 	quote_close(rt);
 	if (rt->has_ipamd)
 		jaco_client_close(&rt->ipamd);

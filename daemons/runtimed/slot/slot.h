@@ -226,6 +226,7 @@ struct slot {
 	enum plan_step busy;
 	struct engine_call *call;
 	struct jaco_pending *rpc;
+	size_t edit_at; /* the next file for prepare/edits.h */
 	void (*prepared)(struct slot *slot, const struct jaco_err *err); /* callback for prepare/ */
 	struct jaco_buf last_log; /* for telemetry/log_archive.h, with its callback */
 	void (*after_log)(struct slot *slot);

@@ -96,6 +96,7 @@ struct runtimed {
 	struct jaco_strmap nets_by_name;
 	LIST_HEAD(, old_proxy) old_proxies;
 	LIST_HEAD(, attended) attended;
+	struct edits *edits;
 	LIST_HEAD(, quote) quotes;
 	bool is_files_swept;
 	TAILQ_HEAD(, feed) feeds;

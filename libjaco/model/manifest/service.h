@@ -236,6 +236,7 @@ struct jaco_attachment {
 struct jaco_file {
 	const char *name; /* key under top-level configs or secrets */
 	bool is_secret;
+	bool is_kept;            /* a mount without :ro: containers change it, data/edits.h */
 	bool is_external;        /* content is `jaco secret` value engine_name of this deployment */
 	const char *engine_name; /* top-level name:, else name */
 	const char *target;      /* absolute path in the container */

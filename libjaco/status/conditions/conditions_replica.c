@@ -47,6 +47,18 @@ static void replica_add_kept(struct jaco_conditions *list, const struct wire_rep
 			    "service", replica->service));
 }
 
+static void replica_add_unsaved(struct jaco_conditions *list, const struct wire_replica *replica,
+				const char *path)
+{
+	struct jaco_conditions_item *one = jaco_conditions_item_add(
+		list, JACO_CONDITIONS_FILE_UNSAVED, NULL, replica->id, path, 0);
+
+	one->deployment = replica->deployment;
+	one->remedy = jaco_conditions_item_remedy(
+		list, "save it with `jaco cp {replica}:{path} .`, and mount its directory instead",
+		JACO_VALUES("replica", replica->id, "path", path));
+}
+
 /* A fault that the program itself may have caused. */
 static void replica_add_fault(struct jaco_conditions *list, enum jaco_conditions_id id,
 			      const struct wire_replica *replica, const char *cause, uint64_t since)
@@ -79,6 +91,8 @@ static void replica_check_generation(struct jaco_conditions *list,
 				  seen->oom_killed);
 	if (seen->kept)
 		replica_add_kept(list, replica, seen->kept);
+	if (seen->unsaved)
+		replica_add_unsaved(list, replica, seen->unsaved);
 	if (seen->not_followed)
 		replica_add_pull_error(list, replica, image, seen->not_followed);
 }

@@ -12,6 +12,7 @@ import subprocess
 import pytest
 
 import lab_cluster
+from conditions import advised
 from lab import COMMAND_S, JACO, TOP, sh, wait_for
 from lab_terminal import Terminal
 
@@ -125,6 +126,45 @@ def test_file_with_content_is_never_replaced_by_an_empty_one(cluster):
     shutil.copy(project.files / "geo.db", project.on_node)
     wait_for("the replica", lambda: cluster.n1.running("geo", 1))
     cluster.n1.delete("geo")
+
+
+def test_changes_to_a_text_file_outlive_its_container_and_its_node(cluster):
+    def read():
+        return project.run("cat /config/users.yml")
+
+    project = Project(cluster, "login")
+    users = project.files / "users.yml"
+    users.write_text("ann\n")
+    project.describe(["./users.yml:/config/users.yml"])
+    project.apply()
+    project.run("echo bob >>/config/users.yml")
+    project.jaco("restart", "login", "--wait")
+    assert read() == "ann\nbob\n"
+    old = project.node()
+    cluster.n1.do("node", "drain", old)
+    cluster.n1.do("node", "uncordon", old)
+    wait_for("the file on the other node", lambda: project.node() != old and read() == "ann\nbob\n")
+    project.describe(["./users.yml:/config/users.yml"], environment={"RELEASE": "2"})
+    project.apply()
+    assert read() == "ann\nbob\n"
+
+    users.write_text("ann\ncy\n")
+    assert "jaco cp login/app:/config/users.yml" in project.jaco("apply", status=65).stderr
+    project.apply("--no-adopt")
+    assert read() == "ann\ncy\n"
+    project.jaco("rollback", "login", "--wait")
+    assert read() == "ann\nbob\n"
+
+    project.run("busybox head -c 300000 /dev/zero >>/config/users.yml")
+    alarm = wait_for("the alarm", lambda: cluster.n1.condition("file_unsaved", "login"))
+    project.jaco(*advised(alarm, "jaco cp")[1:])
+    (project.files / "config").mkdir()
+    users.rename(project.on_node / "users.yml")
+    shutil.copytree(project.on_node, project.on_node / "config")
+    project.describe(["./config:/config"])
+    project.apply("--no-adopt")
+    assert len(read()) == 300008 and not cluster.n1.condition("file_unsaved", "login")
+    cluster.n1.delete("login")
 
 
 def test_files_that_another_checkout_lacks_do_not_become_directories(cluster):

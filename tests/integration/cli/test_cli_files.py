@@ -86,8 +86,8 @@ def test_text_files_are_inlined_even_for_writable_mounts(work):
     (work / "conf.d" / "a.conf").write_text("a")
     for volumes in ("./nginx.conf:/etc/nginx.conf", "{type: bind, source: ./nginx.conf, target: /etc/nginx.conf}",
                     "./nginx.conf:/a, ./nginx.conf:/b"):
-        n, said = config(volumes, ", tmpfs: [/run], read_only: false")
-        assert n == volumes.count("./") and said.count("changes to it; add :ro") == said.count("\n") == 1, said
+        assert config(volumes, ", tmpfs: [/run], read_only: false") == (volumes.count("./"), "")
+        assert jaco(work, "config").stdout.count("x-jaco-kept") == volumes.count("./")
     # databases run what lies there
     for source in "nginx.conf:/docker-entrypoint-initdb.d/1.sql", "conf.d:/docker-entrypoint-initdb.d/":
         assert config("./" + source) == (1, ""), source
@@ -109,7 +109,7 @@ def test_text_files_are_inlined_even_for_writable_mounts(work):
     # it takes no room from what is only read
     (work / "long").write_text("a" * 128 * 1024)
     n, said = config(", ".join("./long:/%d%s" % (i, ":ro" if i > 2 else "") for i in range(6)))
-    assert n == 3 and "mounts it read-only" in said and "loses its changes" not in said, said
+    assert n == 3 and "mounts it read-only" in said, said
     # nor from the rest of the document, which has a bound
     (work / "big").write_text("a" * 400000)
     big = ", configs: [big]}}\nconfigs: {big: {file: ./big"
@@ -171,7 +171,8 @@ def test_file_stays_inlined_or_mounted_as_in_the_previous_revision(run):
     assert run("diff", "--exit-code").returncode == 0
     # what came as a copy goes on as one
     apply("{type: bind, source: ./a.conf, target: /b, content: own}")
-    assert "apply sends" in apply("./a.conf:/b")
+    apply("./a.conf:/b")
+    assert "content:" in run("config").stdout
     assert "volumes" not in apply("./a.conf:/c") and "content:" not in run("config").stdout
 
 

@@ -876,7 +876,7 @@ def test_a_preview_gets_the_files_of_the_checkout(work, run):
     (work / "compose.yaml").write_text(
         "services: {web: {image: x, volumes: ['./app.conf:/app.conf', './data:/data']}}\n")
     r = run("apply", "--preview", "pr-1", "--no-wait")
-    assert r.returncode == 0 and "apply sends %s/app.conf to the nodes" % work in r.stderr, r
+    assert r.returncode == 0 and "a=1" in run("get", "deployment", "shop-pr-1", "-o", "json").stdout, r
     assert "source is" not in r.stderr, r  # data is replaced by an empty volume
 
 

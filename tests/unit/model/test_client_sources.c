@@ -117,15 +117,19 @@ static const char *project_apply(struct project *project, const char *content,
 #define APPLIES(content, holders, expected)                                                        \
 	assert_string_equal(project_apply(&project, content, JACO_HOLDERS_##holders), expected)
 
-JT_CASE(missing_file_is_not_mounted_until_it_exists)
+JT_CASE(missing_file_is_refused_if_it_is_read_and_else_not_mounted)
 {
 	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
 
 	for (int is_read_only = 0; is_read_only < 2; is_read_only++) {
 		struct project project = {&arena, "app.yml", is_read_only ? ":ro" : ""};
 
-		APPLIES(NULL, NONE, "nothing");
-		assert_string_equal(project.said, "./app.yml does not exist, so it is not mounted");
+		APPLIES(NULL, NONE, is_read_only ? "create it, or remove the mount" : "nothing");
+		assert_string_equal(project.said,
+				    is_read_only
+					    ? "./app.yml does not exist, so a would start "
+					      "without its settings"
+					    : "./app.yml does not exist, so it is not mounted");
 		APPLIES("title: shop", NONE, "copy");
 		APPLIES(NULL, NONE, "get the file from whoever applied last, or remove the mount");
 		assert_string_equal(project.said,
@@ -180,7 +184,7 @@ JT_CASE(binary_file_is_sent_read_only_unless_it_may_be_data)
 	APPLIES(BINARY, NONE, "required");
 }
 
-JT_MAIN(JT_RUN(missing_file_is_not_mounted_until_it_exists),
+JT_MAIN(JT_RUN(missing_file_is_refused_if_it_is_read_and_else_not_mounted),
 	JT_RUN(missing_source_stays_mounted_if_it_may_be_data),
 	JT_RUN(deployed_path_is_replaced_only_if_no_node_has_the_file),
 	JT_RUN(binary_file_is_sent_read_only_unless_it_may_be_data))

@@ -2,11 +2,12 @@
  *
  * client_mounts.c - bind mounts of what lies beside the compose file.  A replica may run on a node
  * that has no such file.  What it only reads is sent: in the document if it is small, else as an
- * image.  So is a text that it might write, of which each container has a copy, unless the file
+ * image.  So is a text that it might write, whose changes the cluster keeps, unless the file
  * itself is on every node that may run it, or the containers of the last revision wrote to it.
  * Other files are sent read-only, except databases.  A writable directory is data
  * (client_directories.c).  What an import found outside Git stays on its node (client_sources.c).
- * A file that exists nowhere is not mounted.  The rest stays a path of the node, with a warning. */
+ * A writable file that exists nowhere is not mounted, and a read-only one is an error.
+ * The rest stays a path of the node, with a warning. */
 #include <stdio.h>
 #include <string.h>
 
@@ -267,6 +268,8 @@ static bool ship(struct jaco_client *client, const struct jaco_yaml_entry *servi
 		jaco_client_set_content(client, file, &documents[i]);
 		jaco_yaml_set_text(client->arena, file, "x-jaco-mode", file->pos,
 				   jaco_arena_printf(client->arena, "%04o", parcel.files[i].mode));
+		if (is_copy && !client->options->preview)
+			jaco_yaml_set_text(client->arena, file, "x-jaco-kept", file->pos, "true");
 		if (is_file)
 			*item = *file;
 		else
@@ -598,6 +601,28 @@ static void fold_source(struct folding *folding, const struct jaco_yaml_entry *s
 		jaco_client_pin(client->arena, service->value, node);
 }
 
+/* The image would start with its own settings, and without the access rules in that file.  Under
+ * docker compose, such a container does not start. */
+static void fold_tell_absent(struct folding *folding, struct jaco_pos pos, const char *service,
+			     const struct source *source)
+{
+	struct jaco_client *client = folding->client;
+
+	if (jaco_client_is_lost_copy(client, service, source->path, source->target))
+		return;
+	if (source->is_read_only || jaco_mounts_is_input(source->target))
+		jaco_findings_error(
+			client->findings, JACO_VALIDATION_FAILED, pos,
+			jaco_arena_printf(client->arena, "services.%.63s.volumes", service),
+			"create it, or remove the mount",
+			"%.200s does not exist, so %.63s would start without its settings",
+			jaco_client_relative(client, source->path), service);
+	else
+		tell_unsent(folding, pos, service, source->path,
+			    "does not exist, so it is not mounted",
+			    "create it, empty if the container fills it, and apply again");
+}
+
 /* The engine would make a directory of it, and an empty file must not stand in for settings. */
 static void fold_drop_absent(struct folding *folding, const struct jaco_yaml_entry *service)
 {
@@ -624,12 +649,7 @@ static void fold_drop_absent(struct folding *folding, const struct jaco_yaml_ent
 		    is_inside_written(folding, source.path) ||
 		    !jaco_client_is_absent_file(client, service->key, source.path, source.target))
 			continue;
-		tell_unsent(
-			folding, item->pos, service->key, source.path,
-			"does not exist, so it is not mounted",
-			source.is_read_only
-				? "create it and apply again"
-				: "create it, empty if the container fills it, and apply again");
+		fold_tell_absent(folding, item->pos, service->key, &source);
 		memmove(&volumes->entries[i], &volumes->entries[i + 1],
 			(--volumes->n - i) * sizeof(*volumes->entries));
 	}
@@ -714,14 +734,6 @@ static void fold_writer(struct folding *folding, const struct jaco_yaml_entry *s
 			send_as_image(folding, service, at);
 		else
 			fold_read_only(folding, service, at);
-	} else if (!source.is_script) {
-		tell(client, pos, service->key,
-		     "add :ro if the container only reads it, or write an absolute path of the "
-		     "node",
-		     &folding->told,
-		     "apply sends %.200s to the nodes: each new container starts with this copy, "
-		     "and loses its changes to it",
-		     source.path);
 	}
 }
 

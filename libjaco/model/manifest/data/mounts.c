@@ -44,13 +44,18 @@ bool jaco_mounts_is_named_like_file(const char *path)
 	       !jaco_ascii_is_digit(dot[1]);
 }
 
-/* What the target alone says of a writable mount; DATA: it may hold the database. */
-static enum jaco_mounts_role mounts_target_role(const char *target)
+bool jaco_mounts_is_input(const char *target)
 {
 	static const char *const inputs[] = {"/etc", "/usr/local/etc",
 					     "/docker-entrypoint-initdb.d", NULL};
 
-	return mounts_is_below(target, inputs)  ? JACO_MOUNTS_INPUT
+	return mounts_is_below(target, inputs);
+}
+
+/* What the target alone says of a writable mount; DATA: it may hold the database. */
+static enum jaco_mounts_role mounts_target_role(const char *target)
+{
+	return jaco_mounts_is_input(target)     ? JACO_MOUNTS_INPUT
 	       : jaco_mounts_is_scratch(target) ? JACO_MOUNTS_SCRATCH
 						: JACO_MOUNTS_DATA;
 }

@@ -31,6 +31,9 @@ const char *jaco_mounts_backup_name(const struct jaco_mount *mount);
 /* Is @target, a path in a container, a place for logs, sockets or temporary files? */
 bool jaco_mounts_is_scratch(const char *target);
 
+/* Is @target, a path in a container, a place for configuration? */
+bool jaco_mounts_is_input(const char *target);
+
 /* Is @path one of the two files of the time zone, which not every distribution has? */
 bool jaco_mounts_is_time_zone(const char *path);
 
