@@ -177,10 +177,15 @@ static void routes_print_added(struct cli *cli, const struct routes *routes)
 	for (size_t i = 0; i < list->n; i++) {
 		const struct jaco_yaml_node *route = list->entries[i].value;
 		const struct jaco_yaml_node *path = jaco_yaml_get(route, "path");
+		const char *to = jaco_yaml_text(jaco_yaml_get(route, "redirect"), "to");
 
-		out_say(cli, "%s: added %s%s to %s, port %s", routes->path,
-			jaco_yaml_get(route, "domain")->text, path ? path->text : "",
-			jaco_yaml_get(route, "service")->text, jaco_yaml_get(route, "port")->text);
+		if (to)
+			out_say(cli, "%s: added %s%s, a redirect to %s", routes->path,
+				jaco_yaml_text(route, "domain"), path ? path->text : "", to);
+		else
+			out_say(cli, "%s: added %s%s to %s, port %s", routes->path,
+				jaco_yaml_text(route, "domain"), path ? path->text : "",
+				jaco_yaml_text(route, "service"), jaco_yaml_text(route, "port"));
 	}
 	for (size_t i = 0; i < routes->found.left_out.n; i++)
 		fprintf(stderr, "left out: %s\n",
@@ -195,33 +200,16 @@ static int routes_write(struct cli *cli, const struct routes *routes, struct jac
 	return 0;
 }
 
-static bool routes_has_domain(const struct jaco_yaml_node *list, const char *domain)
-{
-	for (size_t i = 0; list && i < list->n; i++) {
-		const char *own = jaco_yaml_text(list->entries[i].value, "domain");
-
-		if (own && jaco_str_eq_nocase(own, domain))
-			return true;
-	}
-	return false;
-}
-
 int routes_import(struct cli *cli, const struct manifest_request *files,
-		  const struct jaco_yaml_node *more, struct jaco_err *err)
+		  struct jaco_yaml_node *known, struct jaco_err *err)
 {
 	struct routes routes;
 	int rc = routes_read(cli, files, &routes, err);
 
 	if (rc != 0 || routes.found.proxies.n)
 		return rc;
-	for (size_t i = 0; i < more->n; i++) {
-		struct jaco_yaml_node *route = more->entries[i].value;
-		const char *domain = jaco_yaml_text(route, "domain");
-
-		if (!routes_has_domain(routes.old, domain) &&
-		    !routes_has_domain(routes.found.routes, domain))
-			jaco_yaml_append(&cli->arena, routes.found.routes, NULL, route->pos, route);
-	}
+	if (known)
+		routes.found = (struct jaco_label_routes){.routes = known};
 	return routes_write(cli, &routes, err);
 }
 

@@ -8,7 +8,8 @@
 
 /* Translate the compose file's routes for another proxy, add them to the jaco.yaml of
  * @files, and print what cannot be translated.  Adds none if that proxy is itself a service
- * in the file.  The list @more has further routes, of which those with a new domain are added.
+ * in the file.  The list @known, unless it is NULL, is added instead: it comes from the proxy's own
+ * configuration, which may have rules that no label shows.
  * Errors: as manifest_resolve(). */
 int routes_import(struct cli *cli, const struct manifest_request *files,
-		  const struct jaco_yaml_node *more, struct jaco_err *err);
+		  struct jaco_yaml_node *known, struct jaco_err *err);

@@ -6,6 +6,8 @@
 
 #include <string.h>
 
+#include "libjaco/base/limits.h"
+
 struct insertion {
 	const struct jaco_document *jaco;
 	struct jaco_arena *arena;
@@ -150,6 +152,10 @@ int routes_insert(const struct jaco_document *jaco, const struct jaco_yaml_node 
 		if (insert_try(&insertion, jaco->n, &text))
 			return 0;
 	}
+	if (out->n > JACO_YAML_BYTES_MAX)
+		return jaco_err_set(err, JACO_LIMIT_EXCEEDED,
+				    "with the new routes, %s would be larger than %u MiB",
+				    jaco->name, (unsigned)JACO_YAML_BYTES_MAX >> 20);
 	return jaco_err_set(err, JACO_VALIDATION_FAILED,
 			    "%s has no place for more routes. Run jaco routes without --write and "
 			    "copy them",

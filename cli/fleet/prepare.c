@@ -576,7 +576,7 @@ static void prepare_note_port(struct cli *cli, const char *host, int port)
 		      NULL);
 	user = jaco_arena_strndup(&cli->arena, jaco_buf_str(&output),
 				  strcspn(jaco_buf_str(&output), "\n"));
-	fanout_print("note: %.100s has port %d. JACO serves no domain there until you stop it",
+	fanout_print("note: %.100s has port %d. JACO serves no domain there yet",
 		     *user ? user : "another program", port);
 	fanout_print("to move its sites first, run on this server: jaco import");
 }

@@ -13,7 +13,7 @@
 #include "cli/import/import.h"
 #include "cli/import/import_compare.h"
 #include "cli/import/project.h"
-#include "cli/import/proxy.h"
+#include "cli/import/proxy_step.h"
 #include "cli/import/stack.h"
 #include "cli/terminal/out.h"
 #include "libjaco/base/auto.h"
@@ -50,9 +50,10 @@ static bool import_is_only_proxy(const json_t *containers, const char *project)
 
 static int import_list_projects(struct cli *cli, const char *engine, struct jaco_err *err)
 {
-	json_auto_t *containers = import_inspect(cli, engine, "container", PROJECT_LABEL, err);
+	json_auto_t *containers = import_inspect(cli, engine, "container", NULL, err);
 	const char *listed = "|";
 	const json_t *item;
+	struct proxy proxy;
 	size_t i;
 
 	if (!containers)
@@ -62,16 +63,18 @@ static int import_list_projects(struct cli *cli, const char *engine, struct jaco
 		const char *name = import_label(item, "project");
 		const char *mark = jaco_arena_printf(&cli->arena, "|%s|", name);
 
-		if (strstr(listed, mark))
+		if (!*name || strstr(listed, mark))
 			continue;
 		listed = jaco_arena_printf(&cli->arena, "%s%s|", listed, name);
 		out_say(cli, "%s in %s: %s", name, import_label(item, "project.working_dir"),
 			import_is_only_proxy(containers, name)
-				? "JACO replaces this proxy; import the others, then stop it"
+				? "JACO replaces this proxy; import the others"
 				: jaco_arena_printf(&cli->arena, "jaco import %s", name));
 	}
 	if (stack_list(cli, engine) == 0 && !listed[1])
 		out_say(cli, "there is no docker compose project or Swarm stack on this machine");
+	proxy = proxy_find(cli, engine, NULL, containers);
+	proxy_step_print(cli, &proxy);
 	return 0;
 }
 
@@ -101,7 +104,7 @@ static struct wire_strs import_list_behind(struct cli *cli, const struct import 
 static struct wire_strs import_list_quiet(struct cli *cli, const struct import *import,
 					  const struct project *project)
 {
-	const json_t *proxy = project_is_behind_proxy(project) ? project->proxy : NULL;
+	const json_t *proxy = project_is_behind_proxy(project) ? project->proxy.container : NULL;
 	struct wire_strs names = import_list_behind(cli, import, proxy);
 
 	if (proxy)
@@ -150,24 +153,27 @@ static const char *import_join(struct cli *cli, const char *const *words, size_t
 	return text;
 }
 
-/* It is no part of the question, so that --yes and --dry-run show it too. */
-static void import_warn_outage(struct cli *cli, const struct import *import,
-			       const struct project *project)
+/* The sites are down until the proxy stops, which it cannot while it serves other projects.  The
+ * warning is no part of the question, so that --yes and --dry-run show it too. */
+static int import_check_outage(struct cli *cli, const struct import *import,
+			       const struct project *project, struct jaco_err *err)
 {
-	const json_t *proxy = project->proxy;
-	struct wire_strs behind = import_list_behind(cli, import, proxy);
+	struct wire_strs behind = import_list_behind(cli, import, project->proxy.container);
 	const char *text = jaco_arena_printf(
-		&cli->arena, "%s will be down from this import until you stop %s, because %s",
+		&cli->arena, "%s loses %s with this import, because %s", project->proxy.name,
 		jaco_changes_list(import->sites.items, import->sites.n, DOMAINS_WIDTH, &cli->arena),
-		import_container_name(proxy), project->old_proxy.obstacle);
+		project->old_proxy.obstacle);
 
-	if (behind.n > import->n)
-		text = jaco_arena_printf(
-			&cli->arena,
-			"%s. To import all projects behind it at once, run: jaco import %s", text,
-			import_join(cli, behind.v, behind.n));
 	fflush(stdout);
-	fprintf(stderr, "warning: %s\n", out_printable(&cli->arena, text));
+	if (behind.n == import->n) {
+		fprintf(stderr, "warning: %s. They will be down until JACO has ports 80 and 443\n",
+			out_printable(&cli->arena, text));
+		return 0;
+	}
+	fprintf(stderr, "To import all projects behind it at once, run: jaco import %s\n",
+		out_printable(&cli->arena, import_join(cli, behind.v, behind.n)));
+	return jaco_err_set(err, JACO_CONFLICT, "not imported: %s, and it still serves others",
+			    text);
 }
 
 /* --- the command --- */
@@ -227,8 +233,10 @@ static int import_confirm(struct cli *cli, struct import *import, struct jaco_er
 			cut_off = project;
 		}
 	}
-	if (cut_off)
-		import_warn_outage(cli, import, cut_off);
+	if (cut_off && import_check_outage(cli, import, cut_off, err) < 0)
+		return jaco_err_pass(err);
+	if (cli_opt(cli, "dry-run") && import->v[0].proxy.unknown)
+		proxy_step_print(cli, &import->v[0].proxy);
 	if (cli_opt(cli, "dry-run"))
 		return 0;
 	question = jaco_arena_printf(
@@ -243,6 +251,7 @@ static int import_confirm(struct cli *cli, struct import *import, struct jaco_er
 /* One at a time, so that a failure leaves the later projects running. */
 static int import_deploy_all(struct cli *cli, const struct import *import, struct jaco_err *err)
 {
+	const struct proxy *proxy = &import->v[0].proxy;
 	size_t n = 0;
 	int rc = 0;
 
@@ -256,8 +265,9 @@ static int import_deploy_all(struct cli *cli, const struct import *import, struc
 		out_say(cli,
 			"the remaining projects are unchanged. To continue, run: jaco import %s",
 			import_join(cli, import->names.v + n, import->n - n));
-	if (rc >= 0 || n > 1)
-		project_print_proxy_step(cli, &import->v[n - 1]);
+	if ((rc >= 0 || n > 1) &&
+	    !wire_strs_has(&import->names, import_label(proxy->container, "project")))
+		proxy_step_print(cli, proxy);
 	return rc;
 }
 

@@ -49,7 +49,7 @@ static const char *networks_advise(struct cli *cli, const json_t *container, con
 	const char *again = "To connect them again";
 
 	if (proxy_is_known(container))
-		return "JACO replaces this proxy: the routes work once you stop it";
+		return "JACO replaces this proxy";
 	if (proxy_has_ports(container))
 		again = "Unless it is only a reverse proxy, which JACO replaces";
 	return jaco_arena_printf(&cli->arena, "%s, run next: jaco import %s", again, project);

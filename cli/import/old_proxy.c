@@ -21,7 +21,8 @@
 /* The state directory of this machine's runtimed; NULL: this command cannot write there. */
 static const char *old_proxy_find_dir(struct cli *cli)
 {
-	const char *root = cli_opt(cli, "root"), *named = getenv("JACO_CONFIG"), *dir;
+	const char *root = cli_opt(cli, "root") ? cli_opt(cli, "root") : getenv("JACO_ROOT");
+	const char *named = getenv("JACO_CONFIG"), *dir;
 	struct jaco_config config;
 
 	if (cli->is_remote ||

@@ -19,7 +19,7 @@
 #include "cli/import/anonymous.h"
 #include "cli/import/import_compare.h"
 #include "cli/import/networks.h"
-#include "cli/import/proxy.h"
+#include "cli/import/proxy_routes.h"
 #include "cli/terminal/out.h"
 #include "cli/volume/inventory.h"
 #include "libjaco/base/auto.h"
@@ -204,7 +204,8 @@ static void project_infer_profiles(struct cli *cli, struct project *project)
 }
 
 /* Volumes are adopted by name, so files that name another volume would start an empty database. */
-static int project_check_files(struct cli *cli, const struct project *project, struct jaco_err *err)
+static int project_check_files(struct cli *cli, const struct project *project,
+			       const struct jaco_manifest **out, struct jaco_err *err)
 {
 	struct jaco_findings findings = JACO_FINDINGS_INIT(&cli->arena);
 	struct jaco_resolved resolved;
@@ -212,6 +213,7 @@ static int project_check_files(struct cli *cli, const struct project *project, s
 
 	if (rc < 0)
 		return manifest_refuse(cli, &findings, "not imported", err);
+	*out = resolved.manifest;
 	findings = (struct jaco_findings)JACO_FINDINGS_INIT(&cli->arena);
 	if (!jaco_str_eq(resolved.manifest->deployment, project->deployment))
 		jaco_findings_error(&findings, JACO_CONFLICT,
@@ -247,7 +249,7 @@ static void project_note_no_route(struct cli *cli, const struct project *project
 				  &JACO_ERR_INIT);
 
 	if (rc < 0 || resolved.manifest->n_routes > 0 ||
-	    (!project->proxy && project_publishes(resolved.manifest)))
+	    (!project->proxy.name && project_publishes(resolved.manifest)))
 		return;
 	out_say(cli, "note: no domain leads to %s. If it is a website, add its route to %s:",
 		project->deployment, project->request.files.path);
@@ -266,10 +268,19 @@ bool project_is_behind_proxy(const struct project *project)
 
 	json_array_foreach(project->of.containers, i, item)
 	{
-		if (proxy_serves(project->proxy, item))
+		if (proxy_serves(project->proxy.container, item))
 			return true;
 	}
 	return false;
+}
+
+/* The proxy reaches it by its name, or at a port that is published on one address. */
+static bool project_is_reached(const struct project *project, const struct jaco_service *service)
+{
+	for (size_t i = 0; i < service->n_ports; i++)
+		if (service->ports[i].mode == JACO_PORT_HOST)
+			return true;
+	return jaco_strings_has(&project->old_proxy.services, service->name);
 }
 
 /* Entries of jaco.yaml for the services behind the proxy that nothing else keeps on @node. */
@@ -277,18 +288,17 @@ static const char *project_list_pins(struct cli *cli, const struct project *proj
 				     const char *node)
 {
 	struct jaco_findings findings = JACO_FINDINGS_INIT(&cli->arena);
-	const struct jaco_strings *names = &project->old_proxy.services;
 	struct jaco_resolved resolved;
 	const char *pins = "";
 
 	if (manifest_resolve(cli, &project->request.files, &findings, &resolved, &JACO_ERR_INIT) <
 	    0)
 		return pins; /* the plan reports it */
-	for (size_t i = 0; i < names->n; i++) {
-		const struct jaco_service *service =
-			jaco_manifest_service(resolved.manifest, names->items[i]);
+	for (size_t i = 0; i < resolved.manifest->n_services; i++) {
+		const struct jaco_service *service = &resolved.manifest->services[i];
 
-		if (service && !service->placement_is_set && !service->is_stateful)
+		if (project_is_reached(project, service) && !service->placement_is_set &&
+		    !service->is_stateful && !service->job)
 			pins = jaco_arena_printf(
 				&cli->arena,
 				"%s  - {name: \"%s\", placement: hosts, hosts: [\"%s\"]}\n", pins,
@@ -301,8 +311,7 @@ static const char *project_list_pins(struct cli *cli, const struct project *proj
 static int project_pin_services(struct cli *cli, const struct project *project,
 				struct jaco_err *err)
 {
-	const struct wire_cluster_info *info =
-		project->old_proxy.path ? cli_cluster(cli, NULL) : NULL;
+	const struct wire_cluster_info *info = project->proxy.is_up ? cli_cluster(cli, NULL) : NULL;
 	const char *pins =
 		info && info->members.n > 1 ? project_list_pins(cli, project, info->host) : "";
 	const char *path = project->request.files.path, *text;
@@ -315,12 +324,13 @@ static int project_pin_services(struct cli *cli, const struct project *project,
 		return jaco_err_pass(err);
 	if (jaco_str_starts(text, "services") || strstr(text, "\nservices") ||
 	    !(jaco_str_starts(text, "deployment:") || strstr(text, "\ndeployment:"))) {
-		fprintf(stderr,
-			"warning: the old proxy reaches no other node. To keep its sites on %s, "
-			"add "
-			"to the services of %s:\n%s",
-			info->host, out_printable(&cli->arena, path), pins);
-		return 0;
+		fprintf(stderr, "Add this to the services of %s:\n%s",
+			out_printable(&cli->arena, path), pins);
+		return jaco_err_set(
+			err, JACO_VALIDATION_FAILED,
+			"not imported: %s reaches only %s, but its sites could start on "
+			"another node",
+			project->proxy.name, info->host);
 	}
 	jaco_buf_printf(
 		&now,
@@ -449,18 +459,6 @@ static void project_print_next_steps(struct cli *cli, const struct project *proj
 			project->deployment, project->of.engine, names);
 }
 
-void project_print_proxy_step(struct cli *cli, const struct project *project)
-{
-	const char *engine = project->of.engine, *proxy = import_container_name(project->proxy);
-
-	if (project->proxy && import_is_up(project->proxy))
-		out_say(cli,
-			"JACO takes ports 80 and 443 when %s stops, and HTTPS pauses until the "
-			"certificates are issued. Once all its sites are imported, run: %s update "
-			"--restart=no %s && %s stop %s",
-			proxy, engine, proxy, engine, proxy);
-}
-
 int project_deploy(struct cli *cli, struct project *project, struct jaco_err *err)
 {
 	size_t n_planned = project->request.anonymous.n;
@@ -491,6 +489,7 @@ int project_deploy(struct cli *cli, struct project *project, struct jaco_err *er
 int project_prepare(struct cli *cli, struct project *project, const json_t *all,
 		    struct jaco_err *err)
 {
+	const struct jaco_manifest *manifest = NULL;
 	int rc;
 
 	if (project_check_data(cli, project, err) < 0 ||
@@ -502,12 +501,12 @@ int project_prepare(struct cli *cli, struct project *project, const json_t *all,
 	project->request.files.is_imported = true;
 	project_add_file_options(cli, project);
 	project_infer_profiles(cli, project);
-	rc = project_check_files(cli, project, err);
+	rc = project_check_files(cli, project, &manifest, err);
 	if (rc != 0)
 		return rc;
-	project->proxy = proxy_find(&project->of, all);
+	project->proxy = proxy_find(cli, project->of.engine, project->of.name, all);
 	return routes_import(cli, &project->request.files,
-			     proxy_read_routes(cli, &project->of, project->proxy), err);
+			     proxy_routes_make(cli, &project->proxy, &project->of, manifest), err);
 }
 
 int project_plan(struct cli *cli, struct project *project, const json_t *all,
@@ -520,8 +519,8 @@ int project_plan(struct cli *cli, struct project *project, const json_t *all,
 		    0)
 		return jaco_err_pass(err);
 	project_keep_hostnames(cli, project);
-	project->old_proxy = old_proxy_plan(cli, &project->of, project->deployment, project->proxy,
-					    &project->request.networks);
+	project->old_proxy = old_proxy_plan(cli, &project->of, project->deployment,
+					    project->proxy.container, &project->request.networks);
 	if (project_pin_services(cli, project, err) < 0)
 		return jaco_err_pass(err);
 	rc = deploy_plan(cli, project->request, err);

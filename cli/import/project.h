@@ -6,6 +6,7 @@
 #include "cli/deploy/deploy.h"
 #include "cli/import/import_compare.h"
 #include "cli/import/old_proxy.h"
+#include "cli/import/proxy.h"
 
 #define PROJECT_LABEL "label=com.docker.compose.project"
 
@@ -14,8 +15,8 @@ struct project {
 	const char *deployment;
 	const char *dir, *files, *env_files; /* "a.yaml,b.yaml" */
 	const char *options;                 /* options that later commands also need, or "" */
-	const json_t *proxy;                 /* another container with port 80 or 443, or NULL */
 	const char *overlay, *old_overlay;   /* path of jaco.yaml; its text before, NULL: none */
+	struct proxy proxy;
 	struct old_proxy old_proxy;
 	struct deploy_request request;
 };
@@ -46,6 +47,3 @@ const char *project_running_names(struct cli *cli, const struct project *project
  * that is safe. */
 int project_stop(struct cli *cli, const struct project *project, struct jaco_err *err);
 int project_deploy(struct cli *cli, struct project *project, struct jaco_err *err);
-
-/* Print how to stop the proxy, if it runs. */
-void project_print_proxy_step(struct cli *cli, const struct project *project);

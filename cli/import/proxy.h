@@ -1,12 +1,25 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * proxy.h - finds the reverse proxy in front of a compose project, and its routes to the
- * project. */
+ * proxy.h - finds the reverse proxy that has ports 80 and 443 of this machine, and its sites. */
 #pragma once
 
+#include <sys/types.h>
+
 #include "cli/command/cli.h"
+#include "cli/import/caddy/sites.h"
 #include "cli/import/import_compare.h"
-#include "libjaco/model/manifest/yaml/yaml.h"
+
+struct proxy {
+	const char *name;        /* of its container or program; NULL: there is no proxy */
+	const json_t *container; /* NULL: it has none */
+	pid_t pid;               /* 0: it is not on the host's network */
+	const char *unit;        /* of systemd, or NULL */
+	bool is_up;
+	const char *unknown; /* why its sites are unknown; NULL: @sites has them all */
+	struct sites sites;
+	const char *engine;
+	const json_t *all; /* the containers of @engine */
+};
 
 /* Does @container publish port 80 or 443 when it runs? */
 bool proxy_has_ports(const json_t *container);
@@ -14,15 +27,11 @@ bool proxy_has_ports(const json_t *container);
 /* Does it also have the image of a program that is rarely anything but a reverse proxy? */
 bool proxy_is_known(const json_t *container);
 
-/* A container of another project among @all that has those ports, preferably a running one; or
- * NULL. */
-const json_t *proxy_find(const struct import_project *project, const json_t *all);
+/* The program outside @project (NULL: any) that has those ports, or else a stopped container among
+ * @all that is known as a proxy. */
+struct proxy proxy_find(struct cli *cli, const char *engine, const char *project,
+			const json_t *all);
 
 /* Does @container run, in a network of the running @proxy, and belong to another compose project?
  * @proxy may be NULL. */
 bool proxy_serves(const json_t *proxy, const json_t *container);
-
-/* The routes to @project in the mounted Caddyfile of @proxy, which may be NULL, as a list in the
- * format of jaco.yaml.  Prints the sites that cannot be translated. */
-struct jaco_yaml_node *proxy_read_routes(struct cli *cli, const struct import_project *project,
-					 const json_t *proxy);

@@ -1,7 +1,7 @@
 # One libFuzzer target per parser, replayed over its corpus (suite fuzz-replay).  A line per target.
 fuzz_deps = {
     'amend': [dep_cli],
-    'caddyfile': [dep_cli],
+    'caddy': [dep_cli],
     'compose': [dep_model],
     'dotenv': [dep_rules, dep_model],
     'interpolate': [dep_model],

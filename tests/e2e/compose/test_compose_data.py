@@ -286,16 +286,20 @@ def test_more_replicas_spread_an_imported_directory(cluster, tmp_path):
     n1.delete("site")
 
 
-NGINX = """daemon off; master_process off; pid /dev/shm/pid; user root; events {}
-http { access_log off; resolver 127.0.0.11 valid=1s ipv6=off; resolver_timeout 1s; proxy_connect_timeout 1s;
-  client_body_temp_path /dev/shm; proxy_temp_path /dev/shm; fastcgi_temp_path /dev/shm; uwsgi_temp_path /dev/shm;
-  scgi_temp_path /dev/shm;
-  server { listen 80; server_name ~^(?<site>[a-z]+)[.]test$; location / { proxy_pass http://$site-web:8080; } } }
+CADDYFILE = """http://blog.test {
+    reverse_proxy {$BLOG}
+}
+http://www.blog.test {
+    redir http://blog.test{uri}
+}
+http://wiki.test {
+    reverse_proxy wiki-web:8080
+}
 """
 
 
 def test_the_old_proxy_serves_an_imported_site_until_it_stops(cluster, tmp_path):
-    """The machine's nginx in a container, which looks up names for each request, as Caddy does."""
+    """The machine's Caddy in a container."""
     n1 = cluster.n1
     jaco = (JACO, "--root", n1.root)
 
@@ -319,21 +323,22 @@ def test_the_old_proxy_serves_an_imported_site_until_it_stops(cluster, tmp_path)
         return sorted(c["Name"] for c in n1.api.call("GET", "/networks/proxy")["Containers"].values())
 
     n1.api.call("POST", "/images/jaco/test:1/tag?repo=behind&tag=1", ok=(201,))     # only n1 has it
+    n1.api.call("POST", "/images/jaco/test:1/tag?repo=caddy&tag=2", ok=(201,))
     plain = {"image": "behind:1", "stop_signal": "SIGKILL", "restart": "always"}
     web = {name: dict(plain, networks={"default": {}, "proxy": {"aliases": [name + "-web"]}})
            for name in ("blog", "wiki")}
     write("blog", web=web["blog"], db=plain)
     write("wiki", web=web["wiki"])
     (tmp_path / "edge").mkdir()
-    libraries = re.findall(r"/\S+", inside("edge", "ldd", "/usr/sbin/nginx"))       # the loader is the last one
-    for path in "/usr/sbin/nginx", *libraries:
+    libraries = re.findall(r"/\S+", inside("edge", "ldd", "/usr/bin/caddy"))        # the loader is the last one
+    for path in "/usr/bin/caddy", *libraries:
         shutil.copy(path, tmp_path / "edge")
-    write("edge", nginx=dict(plain, networks=["proxy"], ports=["80:80"], user="0", volumes=[".:/edge:ro"],
+    write("edge", caddy=dict(plain, image="caddy:2", networks=["proxy"], ports=["80:80"], user="0",
+                             volumes=[".:/edge:ro"],
+                             environment={"XDG_CONFIG_HOME": "/config", "BLOG": "blog-web:8080"},
                              entrypoint=["/edge/" + os.path.basename(libraries[-1]), "--library-path", "/edge",
-                                         "/edge/nginx", "-e", "stderr", "-c", "/edge/nginx.conf"]))
-    (tmp_path / "edge/nginx.conf").write_text(NGINX)
-    (tmp_path / "blog/jaco.yaml").write_text(
-        "deployment: blog\nroutes: [{domain: blog.test, service: web, port: 8080, tls: off}]\n")
+                                         "/edge/caddy", "run", "--config", "/edge/Caddyfile"]))
+    (tmp_path / "edge/Caddyfile").write_text(CADDYFILE)
     n1.stop()       # the proxy has had port 80 since before JACO
     inside("edge", "docker", "network", "create", "proxy")
     for name in "blog", "wiki", "edge":
@@ -344,6 +349,7 @@ def test_the_old_proxy_serves_an_imported_site_until_it_stops(cluster, tmp_path)
 
     said = inside("blog", *jaco, "import", "blog", "--yes", "--wait")
     assert "blog/web stays in the Docker network proxy" in said and "warning" not in said, said
+    assert "  wiki.test: no route: it needs jaco import wiki\n" in said, said
     answer("blog", "wiki")
     assert len(members()) == 3 and "blog_web_1" not in members(), members()     # without the database
     n1.do("restart", "blog/web", "--wait")
@@ -357,19 +363,20 @@ def test_the_old_proxy_serves_an_imported_site_until_it_stops(cluster, tmp_path)
     cluster.settle()
 
     # The proxy still runs, but its network is gone.  Without another one, it would give up port 80.
-    inside("edge", "sh", "-c", "docker network create spare && docker network connect spare edge_nginx_1 && "
-                               "docker network disconnect proxy edge_nginx_1")
+    inside("edge", "sh", "-c", "docker network create spare && docker network connect spare edge_caddy_1 && "
+                               "docker network disconnect proxy edge_caddy_1")
     n1.do("scale", "blog/web", "0", "--wait")
     wait_for("the end of the container", lambda: members() == ["wiki_web_1"], 30)
     inside("edge", "sh", "-c", "docker network disconnect proxy wiki_web_1 && docker network rm proxy")
     n1.do("scale", "blog/web", "--reset", "--wait")
-    inside("edge", "sh", "-c", "docker network create proxy && docker network connect proxy edge_nginx_1 && "
+    inside("edge", "sh", "-c", "docker network create proxy && docker network connect proxy edge_caddy_1 && "
                                "docker network connect proxy wiki_web_1")
     answer("blog")
     assert "lose each other" not in inside("wiki", *jaco, "import", "wiki", "--dry-run")
 
     inside("edge", "sh", "-c", said.rpartition("run: ")[2])
     answer("blog")
+    assert n1.http("www.blog.test")[0] == 302
     wait_for("the end of the membership", lambda: members() == ["wiki_web_1"], 30)
     path = n1.root + "/lib/runtimed/old-proxy.blog"
     shutil.copy(path, tmp_path / "record")
