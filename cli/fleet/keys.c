@@ -13,21 +13,23 @@
 #include "cli/fleet/install.h"
 #include "cli/terminal/out.h"
 #include "libjaco/base/str.h"
+#include "libjaco/base/strmap.h"
 #include "libjaco/base/time.h"
 #include "libjaco/io/sock.h"
+#include "libjaco/model/manifest/yaml/textfile.h"
 
 #define KEYS_FILE_MAX 65536
-#define KEYS_MAX      1024
 #define KEYS_ALNUM    "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789"
 
 struct keys_key {
 	const char *name, *fingerprint;
-	const char *record; /* see keys.sh */
+	const char *record; /* see keys.sh; NULL: only users without sudo have it */
 	uint64_t on;        /* a bit for each server that has it */
+	uint64_t as_root;   /* the same, where it has the rights of root */
 };
 
 struct keys {
-	struct keys_key *v;
+	struct keys_key **v;
 	size_t n;
 	uint64_t responding;
 };
@@ -54,29 +56,38 @@ static int keys_run(const char *host, const struct keys_change *change, struct j
 
 /* --- what the servers have --- */
 
-static void keys_note(struct cli *cli, struct keys *keys, const char *record, size_t server)
+static void keys_note(struct cli *cli, struct keys *keys, struct jaco_strmap *known,
+		      const char *record, size_t server)
 {
 	char name[65], fingerprint[65];
-	size_t at = 0;
+	struct keys_key *key;
+	const char *id;
+	int n;
 
-	if (sscanf(record, "%64[A-Za-z0-9._-] %64[A-Za-z0-9:+/]", name, fingerprint) != 2)
+	if (sscanf(record, "%64[A-Za-z0-9._-] %64[A-Za-z0-9:+/]%n", name, fingerprint, &n) != 2)
 		return;
-	while (at < keys->n && !(jaco_str_eq(keys->v[at].name, name) &&
-				 jaco_str_eq(keys->v[at].fingerprint, fingerprint)))
-		at++;
-	if (at == KEYS_MAX)
+	id = jaco_arena_strndup(&cli->arena, record, (size_t)n);
+	key = jaco_strmap_find(known, id);
+	if (!key) {
+		key = jaco_arena_alloc(&cli->arena, sizeof(*key));
+		key->name = jaco_arena_strdup(&cli->arena, name);
+		key->fingerprint = jaco_arena_strdup(&cli->arena, fingerprint);
+		jaco_strmap_put(known, id, key);
+		*JACO_ARENA_APPEND(&cli->arena, keys->v, keys->n) = key;
+	}
+	key->on |= 1ull << server;
+	if (!record[n])
 		return;
-	if (at == keys->n)
-		keys->v[keys->n++] = (struct keys_key){jaco_arena_strdup(&cli->arena, name),
-						       jaco_arena_strdup(&cli->arena, fingerprint),
-						       jaco_arena_strdup(&cli->arena, record), 0};
-	keys->v[at].on |= 1ull << server;
+	key->as_root |= 1ull << server;
+	if (!key->record)
+		key->record = jaco_arena_strdup(&cli->arena, record);
 }
 
 /* One server after the other: a result of fanout_run() is a single short line. */
 static struct keys keys_gather(struct cli *cli, struct fanout_host *members, size_t n)
 {
-	struct keys keys = {.v = jaco_arena_alloc_n(&cli->arena, KEYS_MAX, sizeof(*keys.v))};
+	jaco_auto(jaco_strmap) struct jaco_strmap known = JACO_STRMAP_INIT;
+	struct keys keys = {.n = 0};
 
 	for (size_t i = 0; i < n && i < FANOUT_MAX; i++) {
 		jaco_auto(jaco_buf) struct jaco_buf output = JACO_BUF_INIT;
@@ -94,7 +105,7 @@ static struct keys keys_gather(struct cli *cli, struct fanout_host *members, siz
 		keys.responding |= 1ull << i;
 		for (char *line = output.n ? strtok_r(output.data, "\n", &save) : NULL; line;
 		     line = strtok_r(NULL, "\n", &save))
-			keys_note(cli, &keys, line, i);
+			keys_note(cli, &keys, &known, line, i);
 	}
 	return keys;
 }
@@ -105,31 +116,56 @@ static const char *keys_append(struct cli *cli, const char *list, const char *it
 	return list ? jaco_arena_printf(&cli->arena, "%s, %s", list, item) : item;
 }
 
+struct keys_servers {
+	struct fanout_host v[CONTEXT_SERVERS_MAX];
+	size_t n;
+	const char *failed; /* "a, b", or NULL; at first the nodes that have no address here */
+};
+
+static int keys_find_servers(struct cli *cli, struct keys_servers *out, struct jaco_err *err)
+{
+	struct fleet fleet;
+	int n;
+
+	*out = (struct keys_servers){.n = 0};
+	if (fleet_require(cli, &fleet, err) < 0 || (n = fleet_choose(cli, &fleet, out->v, err)) < 0)
+		return jaco_err_pass(err);
+	out->n = (size_t)n;
+	for (size_t i = 0; i < fleet.cluster.n_nodes; i++) {
+		size_t at = 0;
+
+		while (at < out->n && fleet.nodes[at] != &fleet.cluster.nodes[i])
+			at++;
+		if (at == out->n)
+			out->failed = keys_append(cli, out->failed, fleet.cluster.nodes[i].name);
+	}
+	return 0;
+}
+
 int server_key_list(struct cli *cli, struct jaco_err *err)
 {
 	static const struct out_column columns[] = {{"NAME", "name"},
 						    {"FINGERPRINT", "fingerprint"},
 						    {"MISSING ON", "missing_on"},
 						    {NULL, NULL}};
-	struct fanout_host members[CONTEXT_SERVERS_MAX] = {{.host = NULL}};
-	int n = fleet_members(cli, members, err);
 	struct wire_server_key_row *rows;
+	struct keys_servers servers;
 	struct keys keys;
 
-	if (n < 0)
-		return n;
-	keys = keys_gather(cli, members, (size_t)n);
+	if (keys_find_servers(cli, &servers, err) < 0)
+		return jaco_err_pass(err);
+	keys = keys_gather(cli, servers.v, servers.n);
 	rows = jaco_arena_alloc_n(&cli->arena, keys.n + 1, sizeof(*rows));
 	for (size_t i = 0; i < keys.n; i++) {
-		rows[i].name = keys.v[i].name;
-		rows[i].fingerprint = keys.v[i].fingerprint;
-		for (int j = 0; j < n; j++)
-			if ((keys.responding & ~keys.v[i].on) >> j & 1)
+		rows[i].name = keys.v[i]->name;
+		rows[i].fingerprint = keys.v[i]->fingerprint;
+		for (size_t j = 0; j < servers.n; j++)
+			if ((keys.responding & ~keys.v[i]->on) >> j & 1)
 				rows[i].missing_on =
-					keys_append(cli, rows[i].missing_on, members[j].host);
+					keys_append(cli, rows[i].missing_on, servers.v[j].host);
 	}
 	out_rows(cli, &wire_server_key_row_desc, rows, keys.n, columns);
-	return __builtin_popcountll(keys.responding) < n;
+	return servers.failed || (size_t)__builtin_popcountll(keys.responding) < servers.n;
 }
 
 /* --- new servers --- */
@@ -140,13 +176,13 @@ const char *keys_find_common(struct cli *cli, struct fanout_host *members, size_
 	struct keys keys = keys_gather(cli, members, n);
 
 	for (size_t i = 0; i < keys.n; i++)
-		if (keys.v[i].on == keys.responding)
-			jaco_buf_printf(&records, "%s\n", keys.v[i].record);
-		else
+		if (keys.v[i]->as_root == keys.responding)
+			jaco_buf_printf(&records, "%s\n", keys.v[i]->record);
+		else if (keys.v[i]->as_root)
 			fprintf(stderr,
 				"Warning: an SSH key of %s is not copied, because some servers "
 				"lack it. See: jaco server key list\n",
-				keys.v[i].name);
+				keys.v[i]->name);
 	return jaco_arena_strdup(&cli->arena, jaco_buf_str(&records));
 }
 
@@ -175,11 +211,11 @@ static void keys_warn_of_others(struct cli *cli, const char *common, const char 
 	struct keys own = keys_gather(cli, &(struct fanout_host){.host = host}, 1);
 
 	for (size_t i = 0; i < own.n; i++)
-		if (!strstr(common, own.v[i].fingerprint))
+		if (!strstr(common, own.v[i]->fingerprint))
 			fprintf(stderr,
 				"Warning: %s can log in to %s, but not to all other servers. "
 				"See: jaco server key list\n",
-				own.v[i].name, host);
+				own.v[i]->name, host);
 }
 
 void keys_copy(struct cli *cli, const char *keys, const char *host)
@@ -209,35 +245,22 @@ static int keys_check_name(const char *name, struct jaco_err *err)
 		name, JACO_LOGIN_MAX);
 }
 
-/* Sets @out_failed to the members that did not make the @change, or to NULL.  Returns the number of
- * those that had an affected key before. */
-static int keys_change_all(struct cli *cli, struct keys_change *change, const char **out_failed,
-			   struct jaco_err *err)
+/* Adds those that did not make the @change to @servers->failed.  Returns the number of those that
+ * had an affected key before. */
+static int keys_change_all(struct cli *cli, struct keys_change *change,
+			   struct keys_servers *servers, struct jaco_err *err)
 {
-	struct fanout_host members[CONTEXT_SERVERS_MAX] = {{.host = NULL}};
-	struct fleet fleet;
-	int n, n_changed = 0;
+	int n_changed = 0;
 
-	*out_failed = NULL;
-	if (fleet_require(cli, &fleet, err) < 0 ||
-	    (n = fleet_choose(cli, &fleet, members, err)) < 0 ||
-	    fanout_run(cli, members, (size_t)n, keys_change_one, change, err) < 0)
+	if (fanout_run(cli, servers->v, servers->n, keys_change_one, change, err) < 0)
 		return jaco_err_pass(err);
-	for (int i = 0; i < n; i++) {
-		if (members[i].has_failed)
-			*out_failed = keys_append(cli, *out_failed, members[i].host);
-		n_changed += members[i].result != NULL;
+	for (const struct fanout_host *one = servers->v; one < servers->v + servers->n; one++) {
+		if (one->has_failed)
+			servers->failed = keys_append(cli, servers->failed, one->host);
+		n_changed += one->result != NULL;
 		/* the shared connection may have logged in with this key, before it had the name */
-		if (members[i].result && change->records)
-			ssh_close(members[i].host);
-	}
-	for (size_t i = 0; i < fleet.cluster.n_nodes; i++) {
-		int at = 0;
-
-		while (at < n && fleet.nodes[at] != &fleet.cluster.nodes[i])
-			at++;
-		if (at == n) /* this machine has no address for it */
-			*out_failed = keys_append(cli, *out_failed, fleet.cluster.nodes[i].name);
+		if (one->result && jaco_str_eq(change->action, "add"))
+			ssh_close(one->host);
 	}
 	return n_changed;
 }
@@ -246,12 +269,17 @@ int server_key_add(struct cli *cli, struct jaco_err *err)
 {
 	jaco_auto(jaco_buf) struct jaco_buf text = JACO_BUF_SECRET(0), records = JACO_BUF_INIT;
 	struct keys_change change = {.action = "check", .name = cli_arg(cli, 0)};
-	const char *path = cli_arg(cli, 1), *failed;
+	const char *path = cli_arg(cli, 1);
+	struct keys_servers servers;
 
 	if (keys_check_name(change.name, err) < 0)
 		return jaco_err_pass(err);
 	if (program_read_input(path, KEYS_FILE_MAX, &text, err) >= 0) {
-		change.records = jaco_buf_str(&text);
+		const char *data = jaco_buf_str(&text);
+		size_t n = text.n;
+
+		jaco_textfile_decode(&cli->arena, &data, &n);
+		change.records = jaco_arena_strndup(&cli->arena, data, n);
 		(void)keys_run(NULL, &change, &records, err);
 	}
 	if (err->code != JACO_OK) {
@@ -260,13 +288,14 @@ int server_key_add(struct cli *cli, struct jaco_err *err)
 	}
 	change.action = "add";
 	change.records = jaco_buf_str(&records);
-	if (keys_change_all(cli, &change, &failed, err) < 0)
+	if (keys_find_servers(cli, &servers, err) < 0 ||
+	    keys_change_all(cli, &change, &servers, err) < 0)
 		return jaco_err_pass(err);
-	if (failed)
+	if (servers.failed)
 		return jaco_err_set(err, JACO_UNAVAILABLE,
 				    "the key of %s was not added on %s. Fix the errors above and "
 				    "run the same command again",
-				    change.name, failed);
+				    change.name, servers.failed);
 	out_say(cli,
 		"%s has the rights of root on all servers. From the next login, jaco audit shows "
 		"this name.",
@@ -325,28 +354,48 @@ static void keys_print_tokens(struct cli *cli, const char *name)
 	}
 }
 
+/* Another server may have the same key without the name. */
+static const char *keys_find_records(struct cli *cli, struct keys_servers *servers,
+				     const char *name)
+{
+	jaco_auto(jaco_buf) struct jaco_buf records = JACO_BUF_INIT;
+	struct keys keys = keys_gather(cli, servers->v, servers->n);
+
+	for (size_t i = 0; i < keys.n; i++)
+		if (keys.v[i]->record && jaco_str_eq(keys.v[i]->name, name))
+			jaco_buf_printf(&records, "%s\n", keys.v[i]->record);
+	return jaco_arena_strdup(&cli->arena, jaco_buf_str(&records));
+}
+
 int server_key_remove(struct cli *cli, struct jaco_err *err)
 {
 	struct keys_change change = {.action = "remove", .name = cli_arg(cli, 0)};
-	const char *failed;
+	struct keys_servers servers;
 	int n_changed;
 
-	if (keys_check_name(change.name, err) < 0 ||
-	    (n_changed = keys_change_all(cli, &change, &failed, err)) < 0)
+	if (keys_check_name(change.name, err) < 0 || keys_find_servers(cli, &servers, err) < 0)
 		return jaco_err_pass(err);
+	change.records = keys_find_records(cli, &servers, change.name);
+	n_changed = keys_change_all(cli, &change, &servers, err);
+	if (n_changed < 0)
+		return n_changed;
 	if (n_changed)
 		out_say(cli,
 			"Open SSH sessions of %s continue. Whatever %s has read or installed as "
 			"root remains, such as secrets and other keys.",
 			change.name, change.name);
-	else if (!failed)
-		fprintf(stderr, "Warning: no server has a key of %s. See: jaco server key list\n",
-			change.name);
 	fflush(stdout);
 	keys_print_tokens(cli, change.name);
-	return failed ? jaco_err_set(err, JACO_UNAVAILABLE,
-				     "%s may still log in to %s. Fix the errors above and run the "
-				     "same command again",
-				     change.name, failed)
-		      : 0;
+	if (servers.failed)
+		return jaco_err_set(err, JACO_UNAVAILABLE,
+				    "%s may still log in to %s. Fix the errors above and run the "
+				    "same command again",
+				    change.name, servers.failed);
+	return n_changed
+		       ? 0
+		       : jaco_err_set(err, JACO_PATH_NOT_FOUND,
+				      "no server has a key named %s. See: jaco server key list. To "
+				      "name a key that was added by hand, run: jaco server key add "
+				      "%s FILE",
+				      change.name, change.name);
 }

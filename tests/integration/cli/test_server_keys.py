@@ -1,9 +1,12 @@
 # SPDX-License-Identifier: Apache-2.0
 """What jaco server key does to authorized_keys.  tests/e2e/servers/test_installed.py logs in with the result."""
+import base64
 import json
 import os
+import pathlib
 import shutil
 import subprocess
+import tempfile
 
 import pytest
 
@@ -28,14 +31,27 @@ class Team(Fleet):
             self.machines[host] = {**self.serve(host), **cluster("n%d" % i, {"ssh": "a"}, {"ssh": "b"})}
 
     def serve(self, host):
-        answer = self.programs(host, getent="echo root:x:0:0::%s/%s:/bin/sh" % (self.path, host),
-                               sshd="echo authorizedkeysfile .ssh/authorized_keys .ssh/authorized_keys2")
+        answer = self.programs(host, getent='grep "^${2:+$2:}" %s/%s/passwd' % (self.path, host),
+                               sshd="echo authorizedkeysfile .ssh/authorized_keys .ssh/authorized_keys2",
+                               sudo='[ "$4" = deploy ]')
+        (self.path / host / "passwd").write_text("root:x:0:0::%s/%s:/bin/sh\n" % (self.path, host))
         self.file(host).parent.mkdir()
         self.file(host).write_text(self.keys["owner"])
         return {"authorized_keys": answer, "dial-stdio": {"status": 1}}
 
     def file(self, host):
         return self.path / host / ".ssh" / "authorized_keys"
+
+    def add_user(self, host, name, uid, text=""):
+        """Only "deploy" has sudo.  Returns the user's authorized_keys."""
+        file = self.homes / host / name / ".ssh/authorized_keys"
+        file.parent.mkdir(parents=True)
+        file.write_text(text)
+        for path in file, file.parent, file.parent.parent:
+            os.chown(path, uid, uid)
+        with open(self.path / host / "passwd", "a") as passwd:
+            passwd.write("%s:x:%d:%d::%s:/bin/sh\n" % (name, uid, uid, file.parent.parent))
+        return file
 
     def key(self, *words):
         done = self.jaco("server", "key", *words)
@@ -53,7 +69,11 @@ class Team(Fleet):
 
 @pytest.fixture
 def team(tmp_path):
-    return Team(tmp_path)
+    team = Team(tmp_path)
+    with tempfile.TemporaryDirectory() as homes:    # other users cannot enter tmp_path
+        os.chmod(homes, 0o755)
+        team.homes = pathlib.Path(homes)
+        yield team
 
 
 def test_keys_come_and_go_without_a_trace(team):
@@ -69,13 +89,16 @@ def test_keys_come_and_go_without_a_trace(team):
     before = real.stat()
     (team.path / "rfc").write_bytes(subprocess.check_output(["ssh-keygen", "-ef", team.path / "ann.pub"]))
     assert team.key("add", "ann", "rfc").count("already has") == 2 and real.stat().st_ino == before.st_ino
+    for encoding in "utf-16", "utf-16-le", "utf-8-sig":
+        (team.path / "saved").write_text(team.keys["ann"], encoding=encoding, newline="\r\n")
+        assert team.key("add", "ann", "saved").count("already has") == 2
     assert team.listed() == [("ann", None)] * 2 and b"\r" not in team.file("b").read_bytes()
     with open(real, "a") as f:
         f.write(team.keys["ann"])
     assert team.key("remove", "ann").count("removed 2 keys of ann") == 2
     assert real.read_bytes() == foreign and team.file("a").is_symlink()
     assert (real.stat().st_mode & 0o777, real.stat().st_uid, real.stat().st_gid) == (0o640, 1234, 99)
-    assert team.key("remove", "ann").count("has no key of ann") == 2
+    assert team.refused("remove", "ann").count("has no key of ann") == 2
     assert os.listdir(team.file("b").parent) == ["authorized_keys"]
 
 
@@ -123,12 +146,57 @@ def test_nobody_removes_the_key_of_the_own_session(team):
     assert team.listed() == [("boss", None)]
 
 
-def test_a_copy_in_the_second_file_of_sshd_is_reported(team):
+def test_a_key_is_removed_wherever_sshd_reads_it(team):
+    """It has its name only under another user of one server."""
+    ann, other = team.keys["ann"], team.keys["ann2"]
+    own = team.add_user("a", "deploy", 61001, other)
+    team.machines["a"]["authorized_keys"]["shell"]["SUDO_USER"] = "deploy"
     team.key("add", "ann", "ann.pub")
-    team.file("a").with_name("authorized_keys2").write_text(team.keys["ann"])
-    team.file("b").with_name("authorized_keys2").write_text("# " + team.keys["ann"] + team.keys["ann2"])
-    said = team.refused("remove", "ann")
-    assert "authorized_keys2" in said and "may still log in to a." in said and team.listed() == []
+    del team.machines["a"]["authorized_keys"]["shell"]["SUDO_USER"]
+    team.file("b").write_text(team.keys["owner"] + ann)
+    files = [team.file("a").with_name("authorized_keys2"), team.add_user("b", "ann", 61002), team.homes / "ann.61002"]
+    team.programs("b", sshd='[ "$3" != user=ann ] || echo authorizedkeysfile %s/%%u.%%U' % team.homes)
+    for file in files:
+        file.write_text("# " + ann + "no-pty " + ann + other)
+    assert team.listed() == [("ann", "b")]
+    assert "deleted from %s: no-pty %s" % (files[1], ann) in team.key("remove", "ann")
+    assert {file.read_text() for file in files} == {"# " + ann + other}
+    assert own.read_text() == other and team.file("b").read_text() == team.keys["owner"]
+    assert [file.stat().st_uid for file in (own, *files)] == [61001, 0, 61002, 0]
+
+
+def test_a_user_without_sudo_gains_nothing_from_a_name_or_a_link(team):
+    team.key("add", "ann", "ann.pub")
+    named = team.file("a").read_text().splitlines()[1].removesuffix(team.keys["ann"].strip())
+    for host in "ab":
+        team.add_user(host, "eve", 61003,
+                      named + team.keys["owner"] + named.replace("=ann", "=eve") + team.keys["ann2"])
+    private = team.homes / "private"
+    private.write_text(team.keys["ann"])
+    private.chmod(0o600)
+    link = team.add_user("a", "mal", 61004)
+    link.unlink()
+    link.symlink_to(private)
+    os.mkfifo(link.with_name("authorized_keys2"))
+    team.key("remove", "ann")
+    assert team.file("a").read_text() == team.keys["owner"] and private.read_text() == team.keys["ann"]
+    team.key("add", "ann", "ann.pub")
+    private.chmod(0o644)
+    assert "cannot change %s" % link in team.refused("remove", "ann") and private.read_text() == team.keys["ann"]
+    assert team.file("a").read_text() == team.keys["owner"]
+    team.machines["c"] = {**team.serve("c"), **machine(),
+                          "cluster status": {"out": json.dumps({"initialised": False, "host": "n3"})}}
+    team.jaco("server", "add", "--package", "dist", "c")
+    assert team.file("c").read_text() == team.keys["owner"] and team.asked("set -- list")[-1] == "c"
+
+
+def test_the_list_is_complete(team):
+    team.key("add", "ann", "ann.pub")
+    named = team.file("a").read_text().splitlines()[1].removesuffix(team.keys["ann"].strip())
+    start = base64.b64decode(team.keys["ann"].split()[1])[:-32]
+    team.file("a").write_text("".join("%sssh-ed25519 %s\n" % (named, base64.b64encode(start + os.urandom(32)).decode())
+                                      for _ in range(1311)))
+    assert len(team.listed()) == 1311 + 1
 
 
 def test_a_full_disk_leaves_the_file_as_it_was(team):
