@@ -69,24 +69,43 @@ find_place() {
 is_real() { [ "$(realpath -m -- "$1")" = "$(realpath -ms -- "$1")" ]; }
 
 # The administrator may link a directory of tree/ to another disk, if no container mounts its parent.
+is_own_link() { [[ $1 == "$tree" && -n ${mounted[$2]:-} ]] && { [ "$2" = . ] || ! is_in_use "${2%/*}"; }; }
+
 check_path() {
-	[[ $1 == "$tree" && -n ${mounted[$2]:-} ]] && { [ "$2" = . ] || ! is_in_use "${2%/*}"; } && return
-	is_real "$1/$2" || die "$1${2#.} is behind a symbolic link. Remove the link, or mount its target, and push again."
+	is_own_link "$1" "$2" || is_real "$1/$2" ||
+		die "$1${2#.} is behind a symbolic link. Remove the link, or mount its target, and push again."
+}
+
+# A container may also swap in a link after a check.  So root changes only a directory that it holds open, and whose path
+# the kernel confirms: the effect of RESOLVE_NO_SYMLINKS.  Sets the variable $1 to a path that stays with directory $2.
+# The caller is a subshell, whose end closes it.
+hold() {
+	local fd
+	{ exec {fd}<"$2/."; } 2>/dev/null && [ "$(readlink "/proc/self/fd/$fd"; echo .)" = "$(realpath -ms -- "$2"; echo .)" ] &&
+		printf -v "$1" /proc/self/fd/%d/. "$fd"
 }
 
 # Creates the directory $2 in the root $1, with the owners and modes that it and its parents have in the root $3.
-make_directory() {
+make_directory() (
 	[ ! -e "$1/$2" ] || return 0
-	make_directory "$1" "${2%/*}" "$3"
-	mkdir "$1/$2"
-	copy_owner "$3/$2" "$1/$2"
-}
+	make_directory "$1" "${2%/*}" "$3" && hold parent "$1/${2%/*}" && mkdir "${parent:?}/${2##*/}" && copy_owner "$3/$2" "$1/$2"
+)
 
-copy_owner() {
-	[ -d "$1" ] && [ ! -L "$1" ] || return 0
-	chown -h --reference="$1" "$2"
-	chmod --reference="$1" "$2"
-}
+copy_owner() (
+	hold from "$1" && hold to "$2" || return 0
+	chown --reference="$from" "$to" && chmod --reference="$from" "$to"
+)
+
+# Gives the root $1 what it lacks of the committed path $2.  Each part is copied where no container sees it, then moved.
+add_committed() (
+	if [ ! -e "$1/$2" ] && [ ! -L "$1/$2" ]; then
+		hold parent "$1/${2%/*}" && rm -rf "files/$new/part" && cp -aT "checkout/$2" "files/$new/part" &&
+			mv -T "files/$new/part" "${parent:?}/${2##*/}"
+	elif [ -d "checkout/$2" ] && [ ! -L "checkout/$2" ] && [ -d "$1/$2" ] && [ ! -L "$1/$2" ]; then
+		shopt -s dotglob nullglob
+		for part in "checkout/$2"/*; do add_committed "$1" "${part#checkout/}" || return; done
+	fi
+)
 
 # Copies the committed files at path $2 into version $1.  Existing files stay.
 copy_committed() {
@@ -95,9 +114,13 @@ copy_committed() {
 	[ -e "checkout/$2" ] || [ -L "checkout/$2" ] || return 0
 	check_path "$root" "$2"
 	mkdir -p "$root"
-	make_directory "$root" "${2%/*}" checkout
-	# newer versions of cp fail if they skip a file
-	cp -anT "checkout/$2" "$root/$2" || [ -e "$root/$2" ]
+	if [ "$1" = "$new" ] || { is_own_link "$root" "$2" && ! is_real "$root/$2"; }; then # no container writes there
+		make_directory "$root" "${2%/*}" "$repository/checkout" || mkdir -p "$root/${2%/*}"
+		# newer versions of cp fail if they skip a file
+		cp -anT "checkout/$2" "$root/$2" || [ -e "$root/$2" ]
+	elif ! make_directory "$root" "${2%/*}" "$repository/checkout" || ! add_committed "$root" "$2"; then
+		die "Cannot copy the committed files to $root${2#.}."
+	fi
 }
 
 # The pushed commit has none of the stored env file, but containers that mount it get it.
@@ -162,7 +185,8 @@ link_file() {
 	# Two names for a write-ahead log would let SQLite replay an outdated one.
 	[[ $2 != *-wal ]] || [ -n "${3:-}" ] || refuse_database "$from" "${2%-wal}"
 	is_real "${to%/*}" && is_real "$from/${2%/*}" && make_directory "$root" "${2%/*}" "$from" && [ ! -d "$to" ] || return 0
-	ln -PfT -- "$from/$2" "$to"
+	(hold from "$from/${2%/*}" && hold to "${to%/*}" && ln -PfT -- "$from/${2##*/}" "$to/${2##*/}") ||
+		die "Cannot keep $from/${2#./}. Push again."
 	linked[$2]=yes
 }
 
@@ -271,8 +295,8 @@ update_place() {
 		mkdir -p "files/$new/root"
 		copy_committed "$new" "$1"
 		copy_env "$1"
-		[ -e "files/$new/root/$1" ] || make_directory "files/$new/root" "$1" "$root"
-		copy_owner "$root/$1" "files/$new/root/$1"
+		[ -e "files/$new/root/$1" ] || make_directory "$repository/files/$new/root" "$1" "$root"
+		copy_owner "$root/$1" "$repository/files/$new/root/$1"
 	fi
 }
 
@@ -287,7 +311,7 @@ print_place() {
 	[ "$1" != . ] && [ ! -f "$source" ] && is_in_use "${1%/*}" || return 0
 	find_place "${1%/*}"
 	find_root "$id"
-	! is_real "$root/$1" || mkdir -p "$root/$1"
+	! is_real "$root/$1" || make_directory "$root" "$1" "$root"
 }
 
 place_all() {

@@ -13,11 +13,13 @@ SCRIPT = pathlib.Path(__file__).parents[3] / "cli" / "fleet" / "mounts.sh"
 class Repository:
     def __init__(self, path):
         self.path, self.n, self.places = path.resolve(), 0, {}
+        self.env = dict(os.environ, PATH="%s/bin:%s" % (self.path, os.environ["PATH"]))
         self.shell("git init -q --bare; mkdir files")
         shutil.copy(SCRIPT, path / "hooks" / "mounts")
 
     def shell(self, script, *args):
-        return subprocess.run(["sh", "-ec", script, "sh", *args], cwd=self.path, capture_output=True, text=True)
+        return subprocess.run(["sh", "-ec", script, "sh", *args], cwd=self.path, capture_output=True, text=True,
+                              env=self.env)
 
     def prepare(self, files, *mounts):
         """What the hook and jaco apply do before the rollout."""
@@ -27,7 +29,8 @@ class Repository:
             write(self.path / "checkout" / name, text)
         done = self.shell("v=$1; shift; mkdir files/$v; ln -sfn $v files/new; echo . >files/$v/project; "
                           "GIT_INDEX_FILE=$PWD/files/$v/index git --work-tree=checkout add -A; "
-                          'bash hooks/mounts place "$@"', "v%d" % self.n, *["+" + m for m in mounts],
+                          'bash hooks/mounts place "$@"', "v%d" % self.n,
+                          *[m if m[0] == "@" else "+" + m for m in mounts],
                           *["=%s" % source for source in self.places.values()])
         if done.returncode == 0:
             self.places = {k: pathlib.Path(v) for k, v in (line.split("\t") for line in done.stdout.splitlines())}
@@ -122,3 +125,37 @@ def test_symlinks_in_container_writable_paths_are_not_followed(repository):
     repository["src/logs"].symlink_to("/etc")
     done = repository.prepare({"src/main": "1"}, "./data", "./src", "./src/logs")
     assert done.returncode and "src/logs is behind a symbolic link" in done.stderr, done
+
+
+SWAP = """#!/bin/sh
+PATH=${{PATH#*:}}
+case "$*" in *sub* | */proc/*) [ -L {0} ] || {{ mv {0} {0}.away; ln -s {1} {0}; }} ;; esac
+exec {2} "$@"
+"""
+
+
+@pytest.mark.parametrize("program, side", [("ln", "old"), ("ln", "new"), ("mkdir", "new"), ("chmod", "new"),
+                                           ("cp", "tree")])
+def test_a_link_that_is_swapped_in_after_the_check_leads_root_nowhere(repository, program, side):
+    """A container replaces a directory just before root runs @program."""
+    private = repository.path / "private"
+    write(private / "state", "secret")
+    if program == "chmod":
+        (private / "deep").mkdir(0o700)
+    repository.push({"app/main": "1", "app/sub/code": "1"}, "./app", "./data")
+    old = repository["app"]
+    assert repository.prepare({"app/main": "2", "app/sub/code": "2"}, "./app", "./data").returncode == 0
+    name = "sub/state" if program == "ln" else "sub/deep/state"
+    write(old / name, "data")
+    os.utime(old / name, (2 ** 32, 2 ** 32))
+    swapped = {"old": old, "new": repository["app"], "tree": repository["data"]}[side] / "sub"
+    swapped.mkdir(parents=True, exist_ok=True)
+    before = [(path, path.stat().st_mode, path.stat().st_nlink) for path in sorted(private.rglob("*"))]
+    write(repository.path / "bin" / program, SWAP.format(swapped, private, program))
+    (repository.path / "bin" / program).chmod(0o755)
+    if side == "tree":
+        repository.prepare({"data/sub/new": ""}, "@./data")
+    else:
+        repository.shell("bash hooks/mounts finish")
+    assert swapped.is_symlink() and (private / "state").read_text() == "secret"
+    assert [(path, path.stat().st_mode, path.stat().st_nlink) for path in sorted(private.rglob("*"))] == before
