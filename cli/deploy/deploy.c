@@ -33,11 +33,12 @@
 
 #define EXIT_CHANGES 10
 
-/* Warn before anything changes, and let a user at a terminal stop.  Scripts continue.  The apply
- * itself reports any error. */
-static int deploy_confirm(struct cli *cli, struct wire_apply req,
+/* Warn before anything changes, and let a user at a terminal stop.  The apply itself reports
+ * any error, and refuses what needs an answer. */
+static int deploy_confirm(struct cli *cli, struct wire_apply *real,
 			  const struct jaco_manifest *manifest, struct jaco_err *err)
 {
+	struct wire_apply req = *real;
 	struct wire_deployment current;
 	bool may_ask = ask_is_possible(cli);
 	bool may_remove = may_ask && revision_current(cli, manifest->deployment, true, &current);
@@ -57,13 +58,21 @@ static int deploy_confirm(struct cli *cli, struct wire_apply req,
 		plan_print(cli, &got);
 	if (warnings_print_databases(cli, &got) > 0 && !warning)
 		warning = "Clients with the new values fail until that is done.";
-	if (may_ask && variables_warn_undone(cli, &got) > 0 && !warning)
-		warning = "This undoes the change of another person.";
+	if (may_ask && variables_warn_undone(cli, &got) > 0)
+		warning = jaco_arena_printf(&cli->arena,
+					    "%s%sThis undoes the change of another person.",
+					    warning ? warning : "", warning ? " " : "");
 	if (!warning || !may_ask)
 		return 0;
 	rc = cli_confirm(cli, jaco_arena_printf(&cli->arena, "%s Apply now?", warning), "yes", err);
+	if (rc == 0 && got.undone.n > 0)
+		return jaco_err_set(err, JACO_VALIDATION_FAILED,
+				    "not applied. To update an env file, run: jaco env export %s "
+				    "--into FILE",
+				    got.deployment);
 	if (rc == 0)
 		return jaco_err_set(err, JACO_VALIDATION_FAILED, "not applied");
+	real->confirmed = rc > 0 && got.undone.n > 0;
 	return rc < 0 ? rc : 0;
 }
 
@@ -231,7 +240,7 @@ static int apply(struct cli *cli, struct deploy_request *request, struct traffic
 	if (rc == 0 && request->files.is_strict)
 		rc = check_strict(cli, req, &resolved, &findings, err);
 	if (rc == 0 && !dry_run)
-		rc = deploy_confirm(cli, req, resolved.manifest, err);
+		rc = deploy_confirm(cli, &req, resolved.manifest, err);
 	if (rc == 0 && !dry_run)
 		rc = adopt_stop_users(cli, &adoption, &req, err);
 	if (findings.n)
@@ -295,7 +304,7 @@ int deploy_plan(struct cli *cli, struct deploy_request request, struct jaco_err 
 	out_say(cli, "%s: %s; plan %.12s", got.deployment, plan_describe(&got),
 		got.plan ? got.plan : "-");
 	plan_print_overrides(cli, &got, files.manifest);
-	variables_print_kept(cli, &got);
+	variables_print_kept(cli, &got, &files);
 	if (files.manifest->is_protected)
 		(void)advise_storage(cli, files.manifest, &got);
 	return got.changed && request.has_exit_code ? EXIT_CHANGES : 0;
@@ -326,7 +335,7 @@ int deploy_submit(struct cli *cli, struct deploy_request request, struct jaco_er
 	out_say(cli, "%s: revision %llu %s", got.deployment, (unsigned long long)got.revision,
 		plan_describe_result(&got));
 	plan_print_overrides(cli, &got, files.manifest);
-	variables_print_kept(cli, &got);
+	variables_print_kept(cli, &got, &files);
 	if (plan_changes_protection(&got))
 		advise_backup(cli, files.manifest, &got);
 	if (got.changed && (files.manifest->has_backup || files.manifest->is_protected))

@@ -195,19 +195,45 @@ static const char *env_guess_service(struct cli *cli)
 	return n == 1 ? found : "SERVICE";
 }
 
+/* A plain jaco apply would deploy the original of a copy, or give the copy the values of .env. */
+static const char *env_name_apply(struct cli *cli, const struct wire_variables *now)
+{
+	const char *name = env_get_deployment(cli), *text = "jaco apply";
+	struct wire_strs files = {.n = 0};
+	struct wire_deployment record;
+
+	if (!revision_current(cli, name, true, &record) || (!record.original && !record.preview_of))
+		return text;
+	if (record.preview_of)
+		text = jaco_arena_printf(
+			&cli->arena, "%s --preview %s", text,
+			name + JACO_MIN(strlen(record.preview_of) + 1, strlen(name)));
+	if (record.original)
+		text = jaco_arena_printf(&cli->arena, "%s --name %s", text,
+					 record.preview_of ? record.preview_of : name);
+	for (size_t i = 0; i < now->list.n; i++)
+		if (now->list.v[i].file && !now->list.v[i].passed &&
+		    !jaco_str_eq(now->list.v[i].file, ".env"))
+			wire_strs_add(&files, now->list.v[i].file, &cli->arena);
+	for (size_t i = 0; i < files.n; i++)
+		text = jaco_arena_printf(&cli->arena, "%s --env-file %s", text,
+					 jaco_variables_name_file(files.v[i]));
+	return text;
+}
+
 static void env_explain_one(struct cli *cli, const struct wire_variables *before,
 			    const struct wire_variables *now, const char *name, bool is_set)
 {
 	const struct wire_variable *one = env_find(now, name), *old = env_find(before, name);
 
 	if (wire_strs_has(&now->built, name))
-		out_say(cli, "%s is used in a build. To build with it, run: jaco apply --build",
-			name);
+		out_say(cli, "%s is used in a build. To build with it, run: %s --build", name,
+			env_name_apply(cli, now));
 	else if (wire_strs_has(&now->applied, name))
 		out_say(cli,
 			"%s is used where the project's files are needed, such as in a mount or a "
-			"domain. To change it there, run: jaco apply",
-			name);
+			"domain. To change it there, run: %s",
+			name, env_name_apply(cli, now));
 	else if (is_set && one && one->users.n == 0 && now->complete)
 		out_say(cli,
 			"nothing uses %s. To pass it to a service, run: jaco env set %s/%s "

@@ -30,8 +30,9 @@
 #include "libjaco/model/manifest/variables/interpolate.h"
 #include "libjaco/model/manifest/yaml/read.h"
 #include "libjaco/model/manifest/yaml/yaml.h"
-#include "libjaco/wire/finding.h"
+#include "libjaco/rules/variables.h"
 #include "libjaco/rules/ways.h"
+#include "libjaco/wire/finding.h"
 #include "libjaco/wire/fits.h"
 #include "libjaco/wire/print.h"
 
@@ -399,6 +400,7 @@ int manifest_resolve_fitting(struct cli *cli, const struct manifest_request *req
 	if (manifest_resolve(cli, request, findings, out, err) < 0 ||
 	    jaco_ways_check(out->manifest, findings, err) < 0)
 		return -(int)err->code;
+	jaco_variables_check_sizes(out->manifest, out->tree, &out->variables, findings);
 	return jaco_fits_check(out->manifest, &out->jaco, &out->compose, findings, err);
 }
 

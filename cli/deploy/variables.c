@@ -174,17 +174,6 @@ static void variables_warn(struct cli *cli, const char *text)
 	fputs(jaco_buf_str(&out), stderr);
 }
 
-static bool variables_is_key(const struct jaco_variable *one)
-{
-	static const char *const words[] = {"KEY", "SECRET", "TOKEN", "PASS", "DSN", "CREDENTIAL"};
-	const char *login = strstr(one->value, "://");
-
-	for (size_t i = 0; *one->value && i < JACO_ARRAY_SIZE(words); i++)
-		if (strcasestr(one->name, words[i]))
-			return true;
-	return login && strchr(login, '@');
-}
-
 /* @original: its variables, as far as this caller may read them. */
 static bool variables_is_inherited(const struct wire_variables *original,
 				   const struct jaco_variable *one, bool has_env_file)
@@ -210,7 +199,7 @@ static void variables_warn_inherited(struct cli *cli, const struct jaco_resolved
 		const struct wire_variable *first =
 			own ? JACO_FIND(own->list.v, own->list.n, .name, one->name) : NULL;
 
-		if (!one->is_passed || !variables_is_key(one) ||
+		if (!one->is_passed || !jaco_variables_is_key(one->name, one->value) ||
 		    (first && first->origin == JACO_ORIGIN_SET))
 			continue;
 		original = original ? original : variables_fetch(cli, files->original);
@@ -248,32 +237,52 @@ void variables_print_sources(struct cli *cli, const struct jaco_resolved *files,
 
 size_t variables_warn_undone(struct cli *cli, const struct wire_applied *got)
 {
-	const char *undo = got->dry_run ? ""
-					: jaco_arena_printf(&cli->arena, "jaco rollback %s && ",
-							    got->deployment);
-
-	for (size_t i = 0; i < got->undone.n; i++) {
-		const char *text =
-			jaco_arena_printf(&cli->arena, "%s: your files undo the change by %s",
-					  got->undone.v[i].key, got->undone.v[i].value);
-
-		if (i + 1 == got->undone.n)
-			text = jaco_arena_printf(
-				&cli->arena,
-				"%s. If your .env is outdated, run: %sjaco env export %s >.env",
-				text, undo, got->deployment);
-		variables_warn(cli, text);
-	}
+	for (size_t i = 0; i < got->undone.n; i++)
+		variables_warn(cli, jaco_arena_printf(
+					    &cli->arena, "%s: your value undoes the change by %s",
+					    got->undone.v[i].key, got->undone.v[i].value));
 	return got->undone.n;
 }
 
-void variables_print_kept(struct cli *cli, const struct wire_applied *got)
+/* Without the cluster's values, a copy would get those of .env, which are its original's.  So only
+ * its own env file counts as yours. */
+static void variables_print_kept_in_copy(struct cli *cli, const struct wire_applied *got,
+					 const struct jaco_resolved *files)
+{
+	const char *path = cli_opt(cli, "env-file");
+	const struct wire_variables *stored = cli->variables;
+	struct wire_strs names = {.n = 0};
+
+	for (size_t i = 0; path && stored && i < files->variables.n; i++) {
+		const struct jaco_variable *one = &files->variables.items[i];
+		const struct wire_variable *set =
+			JACO_FIND(stored->list.v, stored->list.n, .name, one->name);
+
+		if (set && wire_dict_get(&got->kept_variables, one->name) && one->file &&
+		    !jaco_str_eq(one->file, ".env") && jaco_str_ends(path, one->file) &&
+		    !jaco_str_eq(one->value, set->value))
+			wire_strs_add(&names, one->name, &cli->arena);
+	}
+	if (names.n > 0)
+		out_say(cli,
+			"the cluster's value wins over yours for %s. To use yours, run: jaco env "
+			"set %s --env-file %s",
+			variables_join(cli, &names), got->deployment,
+			jaco_variables_name_file(path));
+}
+
+void variables_print_kept(struct cli *cli, const struct wire_applied *got,
+			  const struct jaco_resolved *files)
 {
 	const struct wire_dict *kept = &got->kept_variables;
 	const char *name = kept->n == 1 ? kept->v[0].key : "NAME";
 	const char *service = jaco_variables_find_service(name, &cli->arena);
 	struct wire_strs names = {.n = 0};
 
+	if (files->original || files->manifest->preview_of) {
+		variables_print_kept_in_copy(cli, got, files);
+		return;
+	}
 	for (size_t i = 0; i < kept->n; i++)
 		wire_strs_add(&names,
 			      jaco_arena_printf(&cli->arena, "%s (set by %s)", kept->v[i].key,

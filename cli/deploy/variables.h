@@ -20,4 +20,5 @@ void variables_print_sources(struct cli *cli, const struct jaco_resolved *files,
 size_t variables_warn_undone(struct cli *cli, const struct wire_applied *got);
 
 /* Say where a value that was set has won over the files. */
-void variables_print_kept(struct cli *cli, const struct wire_applied *got);
+void variables_print_kept(struct cli *cli, const struct wire_applied *got,
+			  const struct jaco_resolved *files);

@@ -66,9 +66,9 @@ agreement='' answer=''
 for option in "${GIT_PUSH_OPTION_0:-}" "${GIT_PUSH_OPTION_1:-}" "${GIT_PUSH_OPTION_2:+more}"; do
 	case $option in
 	'') ;;
-	upgrade) agreement=1 ;;
+	yes | upgrade) agreement=1 ;;
 	no-adopt) answer=1 ;;
-	*) die "The only push options are -o upgrade, which agrees to a major upgrade of PostgreSQL," \
+	*) die "The only push options are -o yes, which accepts what jaco apply --yes does, -o upgrade, which is the same," \
 		"and -o no-adopt, which lets a service start without its data." ;;
 	esac
 done

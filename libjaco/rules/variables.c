@@ -12,6 +12,7 @@
 #define SPENT_MAX  (32u << 20) /* bytes written, and names compared */
 #define PATH_BYTES 512         /* of variable_use.path */
 #define NAME_BYTES 255
+#define EXEC_BYTES 131072 /* MAX_ARG_STRLEN of Linux, for NAME=VALUE and its NUL */
 
 struct values_entry {
 	const struct wire_variable *variable;
@@ -30,6 +31,31 @@ const char *jaco_variables_make_path(const char *service, const char *name,
 				     struct jaco_arena *arena)
 {
 	return jaco_arena_printf(arena, "\nservices\n%s\nenvironment\n%s", service, name);
+}
+
+const char *jaco_variables_name_file(const char *file)
+{
+	size_t n = 0;
+
+	while (jaco_ascii_is_alnum(file[n]) || (file[n] && strchr(n ? "._/-" : "._/", file[n])))
+		n++;
+	return n > 0 && n <= 100 && !file[n] ? file : "FILE";
+}
+
+bool jaco_variables_is_key(const char *name, const char *value)
+{
+	static const char *const words[] = {"KEY",  "KEYS",       "SECRET",     "TOKEN",
+					    "PASS", "PASSWD",     "PASSWORD",   "PASSPHRASE",
+					    "DSN",  "CREDENTIAL", "CREDENTIALS"};
+	const char *login = strstr(value, "://");
+
+	if (!*value || jaco_str_eq_nocase(value, "true") || jaco_str_eq_nocase(value, "false"))
+		return false;
+	for (size_t i = 0; i < JACO_ARRAY_SIZE(words); i++)
+		for (const char *at = name; (at = strcasestr(at, words[i])); at++)
+			if (strchr("_.-0123456789", at[strlen(words[i])]))
+				return true;
+	return login && strchr(login, '@');
 }
 
 /* --- the table --- */
@@ -253,6 +279,21 @@ struct jaco_expansion jaco_variables_expand(struct jaco_values *values,
 	return out;
 }
 
+struct jaco_strmap jaco_variables_list_used(const struct wire_variables *table,
+					    struct jaco_arena *arena)
+{
+	jaco_auto(jaco_values) struct jaco_values values = jaco_variables_open(table, arena);
+	struct jaco_strmap used = JACO_STRMAP_INIT;
+
+	for (size_t i = 0; i < table->uses.n; i++) {
+		struct wire_strs names = jaco_variables_expand(&values, &table->uses.v[i]).names;
+
+		for (size_t k = 0; k < names.n; k++)
+			jaco_strmap_put(&used, names.v[k], arena);
+	}
+	return used;
+}
+
 bool jaco_variables_is_current(const struct jaco_expansion *expansion,
 			       const struct jaco_yaml_node *node)
 {
@@ -410,4 +451,77 @@ int jaco_variables_check(const char *name, const char *value, struct jaco_err *e
 			"base64",
 			name);
 	return 0;
+}
+
+/* " (BIG from .env)" for the longest of @sources in @text, or "". */
+static const char *variables_name_source(const struct jaco_variables *sources, const char *text,
+					 struct jaco_arena *arena)
+{
+	const struct jaco_variable *found = NULL;
+	size_t n = strlen(text) / 8;
+
+	for (size_t i = 0; sources && i < sources->n; i++)
+		if (strlen(sources->items[i].value) > n && strstr(text, sources->items[i].value)) {
+			found = &sources->items[i];
+			n = strlen(found->value);
+		}
+	if (!found)
+		return "";
+	return jaco_arena_printf(arena, " (%.100s from %.200s)", found->name,
+				 found->file                           ? found->file
+				 : found->origin == JACO_ORIGIN_OPTION ? "--set"
+								       : "the shell");
+}
+
+struct variables_sizes {
+	const struct jaco_variables *sources;
+	struct jaco_findings *findings;
+	const struct jaco_service *service;
+	const struct jaco_yaml_node *node; /* of @service; NULL: it is derived from another */
+};
+
+/* @name is NULL for an argument. */
+static void variables_check_size(const struct variables_sizes *sizes, const char *key,
+				 const char *name, const char *text)
+{
+	size_t n_max =
+		EXEC_BYTES - 1 - (name ? JACO_MIN(strlen(name), (size_t)EXEC_BYTES / 2) + 1 : 0);
+	const struct jaco_yaml_node *node = jaco_yaml_get(sizes->node, key);
+	struct jaco_arena *arena = sizes->findings->arena;
+
+	if (strlen(text) <= n_max)
+		return;
+	if (name && jaco_yaml_get(node, name))
+		node = jaco_yaml_get(node, name);
+	jaco_findings_error(
+		sizes->findings, JACO_LIMIT_EXCEEDED, node ? node->pos : sizes->service->pos,
+		jaco_arena_printf(arena, "services.%s.%s", sizes->service->name, key),
+		"pass it as a file, with secrets or configs",
+		"%.100s%s has %zu bytes, and Linux starts no program with more than %zu",
+		name ? name : "an argument", variables_name_source(sizes->sources, text, arena),
+		strlen(text), n_max);
+}
+
+void jaco_variables_check_sizes(const struct jaco_manifest *manifest,
+				const struct jaco_yaml_node *root,
+				const struct jaco_variables *sources,
+				struct jaco_findings *findings)
+{
+	for (size_t i = 0; i < manifest->n_services; i++) {
+		const struct jaco_service *s = &manifest->services[i];
+		const struct variables_sizes sizes = {
+			sources, findings, s,
+			jaco_yaml_get(jaco_yaml_get(root, "services"), s->name)};
+
+		for (size_t k = 0; sizes.node && k < s->environment.n; k++)
+			variables_check_size(&sizes, "environment", s->environment.items[k].key,
+					     s->environment.items[k].value);
+		for (size_t k = 0; sizes.node && k < s->entrypoint.n; k++)
+			variables_check_size(&sizes, "entrypoint", NULL, s->entrypoint.items[k]);
+		for (size_t k = 0; k < s->command.n; k++)
+			variables_check_size(&sizes, "command", NULL, s->command.items[k]);
+		for (size_t k = 0; k < s->healthcheck.test.n; k++)
+			variables_check_size(&sizes, "healthcheck", NULL,
+					     s->healthcheck.test.items[k]);
+	}
 }

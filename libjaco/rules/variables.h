@@ -12,6 +12,7 @@
 #pragma once
 
 #include "libjaco/base/strmap.h"
+#include "libjaco/model/manifest/manifest.h"
 #include "libjaco/model/manifest/yaml/yaml.h"
 #include "libjaco/wire/wire.h"
 
@@ -61,6 +62,16 @@ struct jaco_expansion jaco_variables_expand(struct jaco_values *values,
 struct jaco_expansion jaco_variables_evaluate(struct jaco_values *values,
 					      const struct wire_variable *variable);
 
+/* The names on which the uses of @table depend, as keys. */
+struct jaco_strmap jaco_variables_list_used(const struct wire_variables *table,
+					    struct jaco_arena *arena);
+
+/* @file for a command in advice; "FILE" if a shell would not take it as it is. */
+const char *jaco_variables_name_file(const char *file);
+
+/* Is it probably a password or a key? */
+bool jaco_variables_is_key(const char *name, const char *value);
+
 /* Is @expansion what @node has? */
 bool jaco_variables_is_current(const struct jaco_expansion *expansion,
 			       const struct jaco_yaml_node *node);
@@ -107,3 +118,10 @@ const char *jaco_variables_get_part(const char *path, unsigned depth, struct jac
 
 /* Errors: VALIDATION_FAILED, LIMIT_EXCEEDED.  They never show the value, which may be NULL. */
 int jaco_variables_check(const char *name, const char *value, struct jaco_err *err);
+
+/* Add LIMIT_EXCEEDED for each variable and argument in @manifest that execve(2) would refuse.
+ * @root is its compose document; @sources, or NULL, has the variables that it was made from. */
+void jaco_variables_check_sizes(const struct jaco_manifest *manifest,
+				const struct jaco_yaml_node *root,
+				const struct jaco_variables *sources,
+				struct jaco_findings *findings);

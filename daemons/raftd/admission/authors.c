@@ -22,6 +22,13 @@ static const char *authors_digest(const char *text, struct jaco_arena *arena)
 	return jaco_arena_strndup(arena, digest, DIGEST_DIGITS);
 }
 
+bool authors_has_had(const struct wire_variable *variable, const char *text,
+		     struct jaco_arena *arena)
+{
+	return jaco_str_eq(variable->text, text) ||
+	       wire_strs_has(&variable->former, authors_digest(text, arena));
+}
+
 /* @old may be NULL. */
 static void authors_update_one(const struct authors *authors, const struct wire_variable *old,
 			       struct wire_variable *now, struct wire_dict *undone)
@@ -52,8 +59,8 @@ static void authors_update_one(const struct authors *authors, const struct wire_
 		wire_strs_add(&now->former, old->former.v[i], arena);
 	if (old && now->origin != JACO_ORIGIN_OPTION && old->origin != JACO_ORIGIN_OPTION &&
 	    old->author && !jaco_str_eq(old->author, authors->person) &&
-	    wire_strs_has(&old->former, authors_digest(now->text, arena)) &&
-	    undone->n < UNDONE_MAX && !wire_dict_get(undone, now->name))
+	    authors_has_had(old, now->text, arena) && undone->n < UNDONE_MAX &&
+	    !wire_dict_get(undone, now->name))
 		wire_dict_add(undone, now->name, old->author, arena);
 }
 
@@ -91,4 +98,88 @@ struct wire_dict authors_update(const struct authors *authors, struct wire_varia
 	table->list.v = all;
 	table->list.n = n;
 	return undone;
+}
+
+bool authors_is_read(const struct wire_variables *table, const struct jaco_strmap *used,
+		     const struct wire_variable *variable)
+{
+	if (!variable->passed)
+		return jaco_strmap_find(used, variable->name) ||
+		       wire_strs_has(&table->applied, variable->name) ||
+		       wire_strs_has(&table->built, variable->name);
+	for (size_t i = 0; i < table->uses.n; i++)
+		if (jaco_str_eq(table->uses.v[i].file, variable->file))
+			return true;
+	return false;
+}
+
+/* The entry of @name that this apply changes, and that both revisions read; or NULL. */
+static const struct wire_variable *authors_find_stale(const struct apply *apply, const char *name,
+						      const struct jaco_strmap *used_before,
+						      const struct jaco_strmap *used_now)
+{
+	const struct wire_variables *now = &apply->variables, *set = &apply->env.record;
+
+	if (JACO_FIND(set->list.v, set->list.n, .name, name))
+		return NULL;
+	for (const struct wire_variable *one = now->list.v; one < now->list.v + now->list.n; one++)
+		if (jaco_str_eq(one->name, name) && one->time == apply->facts->now_ms &&
+		    authors_is_read(now, used_now, one) &&
+		    authors_is_read(&apply->old_variables, used_before, one))
+			return one;
+	return NULL;
+}
+
+static int authors_refuse(const struct apply *apply, const struct wire_variable *stale,
+			  struct jaco_err *err)
+{
+	const char *name = apply->files.deployment, *file = stale->file ? stale->file : "";
+	const char *cure = jaco_arena_printf(apply->arena, "jaco env export %s --into %s", name,
+					     jaco_variables_name_file(file));
+
+	if (apply->req->pushed)
+		cure = jaco_arena_printf(apply->arena,
+					 "jaco env export %s --into FILE && jaco server git %s "
+					 "--env-file FILE",
+					 name, name);
+	else if (!*file)
+		cure = jaco_arena_printf(apply->arena, "jaco env get %s %s", name, stale->name);
+	jaco_err_set(
+		err, JACO_CONFLICT,
+		"nothing was changed: %.100s would undo the change of %.100s by %.100s. If it is "
+		"outdated, run: %s",
+		*file ? file : "this shell or pipeline", stale->name,
+		wire_dict_get(&apply->undone, stale->name), cure);
+	jaco_err_detail(err, "hint", "to undo that change, %s",
+			apply->req->pushed ? "run: git push -o yes" : "add --yes");
+	return jaco_err_pass(err);
+}
+
+/* Shells differ by design, as in the name of a branch, so only their keys are refused. */
+int authors_check_undone(struct apply *apply, struct jaco_err *err)
+{
+	jaco_auto(jaco_strmap) struct jaco_strmap before = JACO_STRMAP_INIT, now = JACO_STRMAP_INIT;
+	const struct wire_variable *refused = NULL;
+	struct wire_dict undone = {.n = 0};
+
+	if (apply->undone.n == 0)
+		return 0;
+	before = jaco_variables_list_used(&apply->old_variables, apply->arena);
+	now = jaco_variables_list_used(&apply->variables, apply->arena);
+	for (size_t i = 0; i < apply->undone.n; i++) {
+		const struct wire_pair *pair = &apply->undone.v[i];
+		const struct wire_variable *one =
+			authors_find_stale(apply, pair->key, &before, &now);
+
+		if (!one)
+			continue;
+		wire_dict_add(&undone, pair->key, pair->value, apply->arena);
+		if (!refused &&
+		    (one->file || jaco_variables_is_key(one->name, one->text ? one->text : "")))
+			refused = one;
+	}
+	apply->undone = undone;
+	return refused && !apply->req->confirmed && !apply->req->dry_run
+		       ? authors_refuse(apply, refused, err)
+		       : 0;
 }

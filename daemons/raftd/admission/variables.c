@@ -10,6 +10,7 @@
 #include "daemons/raftd/admission/original.h"
 #include "daemons/raftd/admission/override.h"
 #include "daemons/raftd/admission/rollback.h"
+#include "daemons/raftd/admission/variables_copy.h"
 #include "libjaco/base/str.h"
 #include "libjaco/model/manifest/advice.h"
 #include "libjaco/model/manifest/variables/interpolate.h"
@@ -172,31 +173,18 @@ static int variables_check_services(const struct apply *apply, const struct wire
 	return 0;
 }
 
-static bool variables_is_used(const struct wire_variables *table, const char *name,
-			      struct jaco_arena *arena)
-{
-	jaco_auto(jaco_values) struct jaco_values values = jaco_variables_open(table, arena);
-
-	for (size_t i = 0; i < table->uses.n; i++) {
-		struct wire_strs names = jaco_variables_expand(&values, &table->uses.v[i]).names;
-
-		if (wire_strs_has(&names, name))
-			return true;
-	}
-	return false;
-}
-
 /* The command would succeed, and a leaked key would stay in use. */
 static int variables_check_known(const struct apply *apply, const struct wire_env_set *req,
 				 struct jaco_err *err)
 {
 	const struct wire_variables *old = &apply->old_variables;
+	jaco_auto(jaco_strmap) struct jaco_strmap used =
+		jaco_variables_list_used(old, apply->arena);
 
 	for (size_t i = 0; !old->complete && !req->confirmed && i < req->set.n; i++) {
 		const char *name = req->set.v[i].key;
 
-		if (old->open.n > 0 || strchr(name, '/') ||
-		    variables_is_used(old, name, apply->arena))
+		if (old->open.n > 0 || strchr(name, '/') || jaco_strmap_find(&used, name))
 			continue;
 		jaco_err_set(
 			err, JACO_VALIDATION_FAILED,
@@ -427,7 +415,7 @@ static int variables_refuse_blank(const struct filling *filling, const char *nam
 	return jaco_err_set(
 		err, JACO_VALIDATION_FAILED,
 		"%.100s is not set, so %.63s would lose its value. Apply with the "
-		"whole .env, or run: jaco env set %s %.100s%s. To empty it, add --set %.100s=",
+		"whole env file, or run: jaco env set %s %.100s%s. To empty it, add --set %.100s=",
 		name, jaco_variables_get_part(path, 1, filling->arena),
 		filling->apply->files.deployment, name,
 		filling->apply->old_variables.complete ? "" : " --yes", name);
@@ -652,7 +640,8 @@ int variables_fill(struct apply *apply, struct jaco_err *err)
 			return jaco_err_pass(err);
 	}
 	variables_make_table(&filling);
-	if (variables_fill_all(&filling, err) < 0)
+	if (variables_fill_all(&filling, err) < 0 || authors_check_undone(apply, err) < 0 ||
+	    variables_copy_check(apply, err) < 0)
 		return jaco_err_pass(err);
 	if (before && apply->env.record.list.n + filling.base.list.n + apply->rollback.paths.n > 0)
 		variables_list_refilled(apply, before);
@@ -680,7 +669,7 @@ static bool variables_is_needed(const struct jaco_service *before, const struct 
 }
 
 /* Nothing in the files names such a variable, so any other may have become obsolete. */
-int variables_check_dropped(struct apply *apply, struct jaco_err *err)
+static int variables_check_dropped(struct apply *apply, struct jaco_err *err)
 {
 	const struct wire_variables *old = &apply->old_variables, *sent = apply->req->variables;
 	struct wire_strs warned = {.n = 0};
@@ -715,6 +704,15 @@ int variables_check_dropped(struct apply *apply, struct jaco_err *err)
 	return 0;
 }
 
+/* A stored revision may have a larger value, in a service that it does not run. */
+int variables_check(struct apply *apply, struct jaco_err *err)
+{
+	if (apply->cause->is_by_user || apply->cause->env)
+		jaco_variables_check_sizes(apply->manifest, apply->files.compose_tree, NULL,
+					   &apply->findings);
+	return variables_check_dropped(apply, err);
+}
+
 /* --- the revision --- */
 
 int variables_mask(struct apply *apply, struct jaco_err *err)
@@ -733,16 +731,9 @@ int variables_mask(struct apply *apply, struct jaco_err *err)
 
 void variables_describe(struct apply *apply, struct wire_applied *plan)
 {
-	const struct wire_variables *set = &apply->env.record;
-
 	plan->kept_variables = apply->kept_variables;
-	for (size_t i = 0; i < apply->undone.n && plan->changed; i++) {
-		const struct wire_pair *one = &apply->undone.v[i];
-
-		if (JACO_FIND(set->list.v, set->list.n, .name, one->key))
-			continue;
-		wire_dict_add(&plan->undone, one->key, one->value, apply->arena);
-	}
+	if (plan->changed)
+		plan->undone = apply->undone;
 }
 
 struct wire_bin variables_seal(const struct apply *apply, bool is_kept)

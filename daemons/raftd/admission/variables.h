@@ -15,8 +15,9 @@
  * LIMIT_EXCEEDED, and INTERNAL for a record that cannot be opened. */
 int variables_fill(struct apply *apply, struct jaco_err *err);
 
-/* Rule 3 for an env_file, once the manifest is final.  Errors: VALIDATION_FAILED. */
-int variables_check_dropped(struct apply *apply, struct jaco_err *err);
+/* Once the manifest is final: rule 3 for an env_file, and findings for values that are too large.
+ * Errors: VALIDATION_FAILED. */
+int variables_check(struct apply *apply, struct jaco_err *err);
 
 /* Replace the scalars that contain a value that was set with their masks, and seal them. */
 int variables_mask(struct apply *apply, struct jaco_err *err);

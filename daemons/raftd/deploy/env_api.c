@@ -3,6 +3,7 @@
  * env_api.c - serves env.set and env.get: the variables of a deployment. */
 #include <string.h>
 
+#include "daemons/raftd/admission/authors.h"
 #include "daemons/raftd/admission/env.h"
 #include "daemons/raftd/admission/masked.h"
 #include "daemons/raftd/admission/override.h"
@@ -16,7 +17,8 @@
 #include "libjaco/rules/provenance.h"
 #include "libjaco/rules/variables.h"
 
-#define USERS_MAX 64 /* of variable.users */
+#define USERS_MAX   64   /* of variable.users */
+#define REMOVED_MAX 1024 /* of variables.spare */
 
 /* @out_current: the revision in force, or NULL. */
 static struct api_facts *env_api_read(struct raftd *raftd, struct jaco_call *call, const char *name,
@@ -223,6 +225,24 @@ static struct wire_variable env_api_describe(const struct jaco_call *call,
 		.users = name->users};
 }
 
+/* The lines that the env files have lost, and that would take effect again. */
+static void env_api_add_removed(const struct wire_variables *table, struct wire_variables *answer,
+				struct jaco_arena *arena)
+{
+	jaco_auto(jaco_strmap) struct jaco_strmap used = jaco_variables_list_used(table, arena);
+	size_t n = 0;
+
+	for (size_t i = 0; i < table->list.n && n < REMOVED_MAX; i++) {
+		const struct wire_variable *one = &table->list.v[i];
+
+		n += !one->text;
+		if (!one->text && authors_is_read(table, &used, one))
+			*JACO_ARENA_APPEND(arena, answer->spare.v,
+					   answer->spare.n) = (struct wire_variable){
+				.name = one->name, .origin = one->origin, .file = one->file};
+	}
+}
+
 static void env_api_answer(struct jaco_call *call, const struct wire_variables *table,
 			   struct wire_bin pushed)
 {
@@ -238,6 +258,7 @@ static void env_api_answer(struct jaco_call *call, const struct wire_variables *
 		if (table->list.v[i].text && table->list.v[i].origin != JACO_ORIGIN_BUILTIN)
 			*JACO_ARENA_APPEND(call->arena, answer.list.v, answer.list.n) =
 				env_api_describe(call, &values, &names, &table->list.v[i]);
+	env_api_add_removed(table, &answer, call->arena);
 	if (!call->read_only)
 		answer.pushed = pushed;
 	jaco_call_reply(call, raftd_env_get, &answer);
