@@ -2,17 +2,22 @@
  *
  * env_list.c - jaco env list, get and export: show the variables that are in force. */
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "cli/commands.h"
 #include "cli/deploy/pushed.h"
+#include "cli/deploy/save.h"
 #include "cli/follow/revision.h"
 #include "cli/terminal/out.h"
 #include "libjaco/base/str.h"
+#include "libjaco/io/fs.h"
 #include "libjaco/model/manifest/variables/dotenv.h"
 #include "libjaco/rules/variables.h"
+#include "libjaco/status/report/changes.h"
 
-#define ROUNDS 6 /* bounds the chains of references that an export keeps */
+#define NAMES_WIDTH 200
+#define PUSHED_FILE "server git"
 
 static const struct out_column env_columns[] = {
 	{"NAME", "name"}, {"FROM", "file"},     {"CHANGED BY", "author"},
@@ -74,7 +79,7 @@ static void env_add_pushed(struct cli *cli, struct wire_variables *all)
 		list[all->list.n++] = (struct wire_variable){.name = pairs.items[i].key,
 							     .value = pairs.items[i].value,
 							     .origin = JACO_ORIGIN_FILE,
-							     .file = "server git",
+							     .file = PUSHED_FILE,
 							     .passed = true,
 							     .project = true};
 	all->list.v = list;
@@ -90,7 +95,6 @@ static int env_read(struct cli *cli, struct wire_variables *out, struct jaco_err
 		return jaco_err_pass(err);
 	if (!pushed_checkout(cli))
 		env_add_pushed(cli, out);
-	env_choose(cli, out);
 	if (pushed_checkout(cli))
 		return 0;
 	if (!exists && out->list.n == 0)
@@ -119,6 +123,7 @@ int env_list(struct cli *cli, struct jaco_err *err)
 
 	if (env_read(cli, &all, err) < 0)
 		return jaco_err_pass(err);
+	env_choose(cli, &all);
 	for (size_t i = 0; i < all.list.n; i++) {
 		struct wire_variable *row = &all.list.v[i];
 
@@ -152,6 +157,7 @@ int env_get(struct cli *cli, struct jaco_err *err)
 
 	if (env_read(cli, &all, err) < 0)
 		return jaco_err_pass(err);
+	env_choose(cli, &all);
 	for (const struct wire_variable *row = all.list.v; row < all.list.v + all.list.n; row++)
 		if (jaco_str_eq(row->name, name) && (!found || env_rank(row) < env_rank(found)))
 			found = row;
@@ -182,53 +188,167 @@ static bool env_has_reference(const struct wire_variable *one)
 	return false;
 }
 
-/* A URL keeps its ${PASSWORD}, or the next jaco env set would miss it.  So it follows that line. */
-static void env_add_lines(struct cli *cli, const struct wire_variable *rows, size_t n,
-			  struct jaco_buf *out)
+/* Other env files than the project's hold variables of their own. */
+static bool env_is_in_other_file(const struct wire_variable *one)
 {
-	jaco_auto(jaco_vars) struct jaco_vars done = JACO_VARS_INIT(&cli->arena);
+	return one->passed && !one->project;
+}
 
-	for (int round = 0; round <= ROUNDS; round++)
-		for (const struct wire_variable *row = rows; row < rows + n; row++) {
-			if (jaco_vars_get(&done, row->name))
-				continue;
-			if (!env_has_reference(row) || round == ROUNDS)
-				jaco_dotenv_add_line(out, row->name, row->value);
-			else if (round == 0 || !jaco_dotenv_add_written(out, row->name, row->text,
-									row->value, &done))
-				continue;
-			jaco_vars_set(&done, row->name, row->value);
+/* The lines of an env file.  Of those with one name, the first counts. */
+struct env_lines {
+	struct jaco_dotenv_line *v;
+	size_t n;
+	struct wire_strs others; /* env files whose variables are left out */
+};
+
+static void env_add_line(struct cli *cli, struct env_lines *lines, const struct wire_variable *one)
+{
+	if (!jaco_variables_find_service(one->name, &cli->arena))
+		*JACO_ARENA_APPEND(&cli->arena, lines->v, lines->n) = (struct jaco_dotenv_line){
+			one->name, one->value, env_has_reference(one) ? one->text : NULL};
+}
+
+/* The name under which @all has the env file @path, which is relative to jaco.yaml; or NULL. */
+static const char *env_find_file(const struct wire_variables *all, const char *path)
+{
+	const char *found = NULL;
+
+	for (size_t i = 0; path && i < all->list.n; i++) {
+		const char *file = all->list.v[i].file;
+
+		if (file && jaco_str_ends(path, file) && (!found || strlen(file) > strlen(found)) &&
+		    (jaco_str_eq(path, file) || path[strlen(path) - strlen(file) - 1] == '/'))
+			found = file;
+	}
+	return found;
+}
+
+/* The .env of a copy is that of its original too, which must not get the values of the copy. */
+static bool env_is_file_of_original(struct cli *cli, const char *path)
+{
+	struct wire_deployment record;
+	const char *original;
+
+	if (!path || !(jaco_str_eq(path, ".env") || jaco_str_ends(path, "/.env")) ||
+	    !revision_current(cli, cli_arg(cli, 0), true, &record))
+		return false;
+	original = record.preview_of ? record.preview_of : record.original;
+	return original && revision_current(cli, original, true, NULL);
+}
+
+/* The variables that belong into @path; for NULL or an unknown file, those of the project. */
+static struct env_lines env_choose_lines(struct cli *cli, struct wire_variables all,
+					 const char *path)
+{
+	const char *file = env_find_file(&all, path);
+	bool is_shared = env_is_file_of_original(cli, path), is_project = !is_shared;
+	struct env_lines lines = {.n = 0};
+
+	for (const struct wire_variable *one = all.list.v; one < all.list.v + all.list.n; one++) {
+		const struct wire_variable *first =
+			JACO_FIND(all.list.v, all.list.n, .name, one->name);
+
+		if (file && jaco_str_eq(one->file, file)) {
+			if (!is_shared)
+				env_add_line(cli, &lines,
+					     first->origin == JACO_ORIGIN_SET ? first : one);
+			else if (!env_has_reference(one))
+				env_add_line(cli, &lines, one);
+			is_project &= !env_is_in_other_file(one);
+		} else if (env_is_in_other_file(one)) {
+			wire_strs_add(&lines.others, one->file, &cli->arena);
 		}
+	}
+	env_choose(cli, &all);
+	for (size_t i = 0; is_project && i < all.list.n; i++)
+		if (!all.list.v[i].file || jaco_str_eq(all.list.v[i].file, PUSHED_FILE) ||
+		    (!file && !env_is_in_other_file(&all.list.v[i])))
+			env_add_line(cli, &lines, &all.list.v[i]);
+	for (size_t i = 0; path && i < all.spare.n; i++)
+		if (file ? jaco_str_eq(all.spare.v[i].file, file)
+			 : jaco_str_eq(all.spare.v[i].file, path))
+			env_add_line(cli, &lines, &all.spare.v[i]);
+	if (is_shared)
+		fprintf(stderr,
+			"%s is also that of the original, so it gets no value that only %s has\n",
+			out_printable(&cli->arena, path), cli_arg(cli, 0));
+	return lines;
+}
+
+static const char *env_on_shell_name(void *, const char *name)
+{
+	return getenv(name);
+}
+
+static int env_merge(struct cli *cli, const char *path, const struct env_lines *lines,
+		     struct jaco_err *err)
+{
+	jaco_auto(jaco_buf) struct jaco_buf old = JACO_BUF_SECRET(0), text = JACO_BUF_SECRET(0);
+	const struct jaco_vars shell = {.find = env_on_shell_name};
+	struct jaco_strings changed = {.n = 0};
+
+	if ((jaco_fs_exists(path) && jaco_fs_read(path, 2 * JACO_YAML_BYTES_MAX, &old, err) < 0) ||
+	    jaco_dotenv_merge(&(struct jaco_document){path, old.data, old.n}, lines->v, lines->n,
+			      &shell, &cli->arena, &text, &changed, err) < 0 ||
+	    (changed.n > 0 && save_file(path, &text, 0600, err) < 0))
+		return jaco_err_wrap(err, "%s is unchanged", path);
+	if (changed.n == 0)
+		out_say(cli, "%s is up to date", path);
+	else
+		out_say(cli, "%s: updated %s", path,
+			jaco_changes_list(changed.items, changed.n, NAMES_WIDTH, &cli->arena));
+	return 0;
+}
+
+static int env_print(struct cli *cli, const struct env_lines *lines, struct jaco_buf *text,
+		     struct jaco_err *err)
+{
+	struct jaco_strings changed = {.n = 0};
+	json_t *object;
+
+	if (cli->format == CLI_JSON || cli->format == CLI_YAML) {
+		object = json_object();
+		for (size_t i = 0; i < lines->n; i++)
+			json_object_set_new(object, lines->v[i].name,
+					    json_string(lines->v[i].value));
+		out_json(cli, object, false);
+		return 0;
+	}
+	if (jaco_dotenv_merge(&(struct jaco_document){.name = "-"}, lines->v, lines->n, NULL,
+			      &cli->arena, text, &changed, err) < 0)
+		return jaco_err_pass(err);
+	if (fwrite(jaco_buf_str(text), 1, text->n, stdout) != text->n || fflush(stdout) != 0)
+		return jaco_err_errno(err, "cannot write the variables");
+	return 0;
 }
 
 int env_export(struct cli *cli, struct jaco_err *err)
 {
 	jaco_auto(jaco_buf) struct jaco_buf text = JACO_BUF_SECRET(0);
-	bool is_text = cli->format != CLI_JSON && cli->format != CLI_YAML;
-	json_auto_t *object = json_object();
-	struct wire_variable *rows;
+	const char *path = cli_opt(cli, "into");
+	struct env_lines lines = {.n = 0};
 	struct wire_variables all;
-	size_t n, n_own = 0;
 
+	if (path && !*path)
+		return jaco_err_set(err, JACO_VALIDATION_FAILED, "--into needs a file");
 	if (env_read(cli, &all, err) < 0)
 		return jaco_err_pass(err);
-	rows = all.list.v;
-	n = pushed_checkout(cli) ? 0 : all.list.n;
-	if (pushed_checkout(cli)) /* its hook needs the file as it was stored */
+	if (pushed_checkout(cli)) { /* its hook needs the file as it was stored */
 		jaco_buf_add(&text, all.pushed.data, all.pushed.n);
-	for (size_t i = 0; i < n; i++) {
-		if (!rows[i].value)
-			return env_refuse_values(cli, err);
-		if ((rows[i].passed && !rows[i].project) ||
-		    jaco_variables_find_service(rows[i].name, &cli->arena))
-			continue;
-		json_object_set_new(object, rows[i].name, json_string(rows[i].value));
-		rows[n_own++] = rows[i];
+		return env_print(cli, &lines, &text, err);
 	}
-	env_add_lines(cli, rows, n_own, &text);
-	if (!is_text)
-		out_json(cli, json_incref(object), false);
-	else if (fwrite(jaco_buf_str(&text), 1, text.n, stdout) != text.n || fflush(stdout) != 0)
-		return jaco_err_errno(err, "cannot write the variables");
+	for (size_t i = 0; i < all.list.n; i++)
+		if (!all.list.v[i].value)
+			return env_refuse_values(cli, err);
+	lines = env_choose_lines(cli, all, path);
+	if ((path ? env_merge(cli, path, &lines, err) : env_print(cli, &lines, &text, err)) < 0)
+		return jaco_err_pass(err);
+	for (size_t i = 0; i < lines.others.n; i++)
+		fprintf(stderr,
+			"the variables of %s are left out. For those, run: jaco env export %s "
+			"--into "
+			"%s\n",
+			out_printable(&cli->arena, lines.others.v[i]), cli_arg(cli, 0),
+			jaco_variables_name_file(lines.others.v[i]));
 	return 0;
 }

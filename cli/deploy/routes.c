@@ -4,14 +4,11 @@
  * into routes for jaco.yaml. */
 #include "cli/deploy/routes.h"
 
-#include <limits.h>
 #include <stdio.h>
-#include <stdlib.h>
-#include <sys/stat.h>
-#include <unistd.h>
 
 #include "cli/commands.h"
 #include "cli/deploy/routes_insert.h"
+#include "cli/deploy/save.h"
 #include "cli/terminal/out.h"
 #include "libjaco/base/str.h"
 #include "libjaco/io/fs.h"
@@ -152,22 +149,14 @@ static int routes_check(struct cli *cli, const struct routes *routes, const stru
 			    routes->path);
 }
 
-/* Preserves the file's owner and mode, and follows a symbolic link. */
 static int routes_save(struct cli *cli, const struct routes *routes, struct jaco_err *err)
 {
 	jaco_auto(jaco_buf) struct jaco_buf text = JACO_BUF_INIT;
-	char real[PATH_MAX];
-	struct stat st = {.st_mode = jaco_fs_apply_umask(0644)};
-	bool is_new = !realpath(routes->path, real) || stat(real, &st) < 0;
 
 	if (routes_insert(&routes->jaco, routes->found.routes, &cli->arena, &text, err) < 0 ||
-	    routes_check(cli, routes, &text, err) < 0 ||
-	    jaco_fs_replace(is_new ? routes->path : real, jaco_buf_str(&text), text.n,
-			    st.st_mode & 0777, err) < 0)
+	    routes_check(cli, routes, &text, err) < 0)
 		return jaco_err_pass(err);
-	if (!is_new && chown(real, st.st_uid, st.st_gid) < 0)
-		return jaco_err_errno(err, "%s", routes->path);
-	return 0;
+	return save_file(routes->path, &text, jaco_fs_apply_umask(0644), err);
 }
 
 static void routes_print_added(struct cli *cli, const struct routes *routes)

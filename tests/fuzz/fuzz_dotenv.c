@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * fuzz_dotenv.c - any bytes as an env file, with quotes and raw; as variables of a deployment that
- * refer to each other; and as a value that must survive its export. */
+ * refer to each other; and as a value that must survive its export, also into that file. */
 #include "libjaco/base/assert.h"
 #include "libjaco/base/str.h"
 #include "libjaco/model/manifest/variables/dotenv.h"
@@ -37,6 +37,23 @@ static void export(const char *value, struct jaco_arena *arena)
 	JACO_ASSERT(jaco_str_eq(jaco_vars_get(&vars, "KEY"), value));
 }
 
+static void merge(const uint8_t *data, size_t size, struct jaco_arena *arena)
+{
+	static const struct jaco_dotenv_line lines[] = {
+		{"URL", "a b@db", "${A}@db"}, {"A", "a b"}, {"B", "it's\n"}, {"C", NULL}};
+	jaco_auto(jaco_buf) struct jaco_buf out = JACO_BUF_INIT;
+	jaco_auto(jaco_vars) struct jaco_vars vars = JACO_VARS_INIT(arena);
+	struct jaco_strings changed = {.n = 0};
+
+	if (jaco_dotenv_merge(&(struct jaco_document){"f", (const char *)data, size}, lines,
+			      JACO_ARRAY_SIZE(lines), NULL, arena, &out, &changed,
+			      &JACO_ERR_INIT) < 0)
+		return;
+	JACO_ASSERT(jaco_dotenv_parse("f", jaco_buf_str(&out), out.n, &vars, &JACO_ERR_INIT) == 0);
+	for (size_t i = 0; i < JACO_ARRAY_SIZE(lines); i++)
+		JACO_ASSERT(jaco_str_eq(jaco_vars_get(&vars, lines[i].name), lines[i].value));
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
@@ -53,5 +70,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	(void)jaco_vars_list(&vars, &arena);
 	expand(jaco_vars_list(&raw, &arena), text, &arena);
 	export(text, &arena);
+	merge(data, size, &arena);
 	return 0;
 }

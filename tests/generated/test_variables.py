@@ -124,16 +124,52 @@ def test_other_env_files_are_kept_too(gen, file):
     assert (value(gen, "web", "KEY"), value(gen, "web", "OTHER")) == ("new", None)
 
 
-def test_copy_inherits_no_value_and_is_warned_of_the_keys_of_its_env_file(shop):
+COPY = "apply", "--name", "gen-staging", "--env-file", "staging.env"
+
+
+def keys(gen):
+    return sorted(event["env"]["KEY"] for event in gen.running("web"))
+
+
+def test_copy_gets_no_key_of_its_original_by_any_advice(shop):
     shop.save(project(), "")
     change(shop, "env", "set", "gen", "SIZE=7")
     write_env(shop, "KEY=test\nPASSWORD=test\nURL=none\n", "staging.env")
-    copy = "apply", "--name", "gen-staging", "--env-file", "staging.env"
-    assert "jaco env set gen-staging --env-file staging.env" in " ".join(change(shop, *copy)[0].split())
+    assert "jaco env set gen-staging --env-file FILE" in " ".join(shop.refuse(*COPY).split())
     change(shop, "env", "set", "gen-staging", "--env-file", "staging.env")
-    assert "warning" not in change(shop, *copy)[0]
-    assert sorted(event["env"]["KEY"] for event in shop.running("web")) == ["old", "test"]
+    said = change(shop, *COPY)[0]
+    assert "warning" not in said and "wins" not in said and keys(shop) == ["old", "test"]
     assert sorted(event["env"]["SIZE"] for event in shop.running("cache")) == ["1", "7"]
+    assert "would get the KEY of gen" in shop.refuse("env", "unset", "gen-staging", "KEY")
+    write_env(shop, "KEY=test\nPASSWORD=test\nURL=other\n", "staging.env")
+    change(shop, *re.search("run: jaco (.*)", change(shop, *COPY)[0])[1].split())
+    assert keys(shop) == ["old", "test"] and "<other>" in [one["env"]["LINK"] for one in shop.running("worker")]
+    shop.run("env", "export", "gen-staging", "--into", ".env")
+    assert pathlib.Path(shop.cluster.directory, ".env").read_text() == ENV
+
+
+def test_copy_keeps_its_own_env_file(gen):
+    write_env(gen, "KEY=live\nDSN=same\nDIR=a\n")
+    write_env(gen, "KEY=test\nDSN=same\nDIR=a\n", "staging.env")
+    gen.apply({"web": given(server(volumes=["/srv/${DIR}:/data:ro"]), KEY="${KEY}", DSN="${DSN}")})
+    change(gen, *COPY)
+    assert "add --env-file staging.env" in " ".join(gen.refuse(*COPY[:3]).split())
+    assert "run: jaco " + " ".join(COPY) in change(gen, "env", "set", "gen-staging", "DIR=b")[0]
+    assert keys(gen) == ["live", "test"]
+
+
+def test_customer_shares_keys_after_one_confirmation_until_it_has_its_own(shop):
+    shop.save(project(), "")
+    change(shop, "apply", "--name", "acme", "--yes")
+    write_env(shop, ENV.replace("old", "new") + "MAIL_KEY=added\n")
+    change(shop, "apply")
+    change(shop, "apply", "--name", "acme")
+    assert keys(shop) == ["new", "new"]
+    change(shop, "env", "set", "acme", "KEY=own")
+    shop.refuse("env", "set", "acme", "KEY", "--from", "2")
+    shop.refuse("rollback", "acme")
+    change(shop, "rollback", "acme", "--yes")
+    assert keys(shop) == ["new", "new"]
 
 
 def test_value_moves_with_its_service_and_waits_for_a_stopped_one(gen):
@@ -241,7 +277,7 @@ def advice(said):
 
 def test_copy_alone_gets_a_password_and_keeps_its_containers(shop):
     shop.apply(project(), SWITCHES)
-    copy = ("apply", "--name", "staging", "--set", "DOMAIN=staging.localhost")
+    copy = ("apply", "--name", "staging", "--set", "DOMAIN=staging.localhost", "--yes")
     change(shop, *copy)
     said, started = change(shop, "env", "set", "staging", "LOGINS=ops:%s, ann:%s" % (HASH, HASH))
     assert not started and HASH not in said and "nothing uses" not in said and "jaco apply" not in said

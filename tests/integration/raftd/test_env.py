@@ -50,15 +50,94 @@ def compose_for_nodes(node, name="shop"):
     return max((msgpack.unpackb(one["value"]) for one in entries), key=lambda one: one["number"])["compose"].decode()
 
 
-def test_apply_that_undoes_the_change_of_another_person_warns(hire):
-    bob, ann = hire("bob", "KEY=leaked\n"), hire("ann", "KEY=fresh\nADDED=1\n")
+def follow(person, done):
+    """Runs the first command that the error of @done advises."""
+    assert done.returncode, done
+    return person.ok(*" ".join(done.stderr.split("Hint:")[0].split()).partition("run: jaco ")[2].split())
+
+
+def test_apply_that_undoes_the_change_of_another_person_is_refused(hire):
+    bob = hire("bob", "KEY=leaked\nGONE=1\n", deployments=["shop"])
+    ann = hire("ann", "KEY=fresh\nADDED=1\n")
     assert "undo" not in said(bob.run("apply")) + said(ann.run("apply"))
     text = said(bob.run("diff"))
-    assert "KEY: your files undo the change by ann" in text and "ADDED: " in text and "fresh" not in text
-    assert "jaco rollback shop && jaco env export shop >.env" in said(bob.run("apply"))
-    bob.ok("rollback", "shop", "--to", "2")
-    pathlib.Path(bob.home, ".env").write_text(bob.ok("env", "export", "shop"))
-    assert "no change" in bob.ok("diff") and exported(bob) == {"KEY": "fresh", "ADDED": "1"}
+    assert "KEY: your value undoes the change by ann" in text and "ADDED: " in text and "fresh" not in text
+    follow(bob, bob.run("apply"))
+    assert "is up to date" in bob.ok("apply") and exported(bob) == {"KEY": "fresh", "ADDED": "1"}
+    pathlib.Path(bob.home, ".env").write_text("KEY=leaked\nADDED=1\n")
+    bob.ok("apply", "--yes")
+    assert exported(bob)["KEY"] == "leaked"
+
+
+def test_stale_key_of_a_pipeline_is_refused_but_no_edit_of_the_compose_file(hire):
+    ci, ann = hire("ci"), hire("ann", "EXTRA=1\n")
+    plain = "services: {web: {image: 'x:${TAG}', environment: {A: '${KEY}', B: '%s'}}}"
+    pathlib.Path(ci.home, "compose.yaml").write_text(plain % "")
+    pathlib.Path(ann.home, "compose.yaml").write_text(plain % "${EXTRA}")
+    ci.ok("apply", TAG="main", KEY="old")
+    ann.ok("apply", TAG="fix", KEY="new")
+    assert follow(ci, ci.run("apply", TAG="main", KEY="old")) == "new\n"
+    text = said(ci.run("apply", TAG="main", KEY="new"))
+    assert "TAG: " in text and "EXTRA" not in text
+    ann.ok("env", "export", "shop", "--into", ".env")
+    assert read(ann).startswith("EXTRA=1\n")
+    assert "EXTRA" not in said(ann.run("apply", TAG="main", KEY="new")).partition("warning")[2]
+
+
+def read(person, name=".env"):
+    return pathlib.Path(person.home, name).read_bytes().decode()
+
+
+def test_export_into_a_file_keeps_what_the_cluster_does_not_know(hire):
+    ann, reader = hire("ann"), hire("reader", "KEY=mine\n", read_only=True)
+    before = ('# ours\r\nAPP_KEY="two\r\nKEY=lines"\r\nKEY=first\r\nexport KEY="o\r\nld" # why\r\n'
+              "\r\nURL=${KEY}@db\r\nLAST=1")
+    home = pathlib.Path(ann.home)
+    (home / "compose.yaml").write_text(
+        "services: {web: {image: x, env_file: web.env, command: ['${URL}', '${NEW:-}']}}")
+    (home / "web.env").write_text("OWN=1\n")
+    (home / "real").write_bytes(before.encode())
+    (home / "real").chmod(0o640)
+    (home / ".env").symlink_to("real")
+    ann.ok("apply")
+    assert "is up to date" in ann.ok("env", "export", "shop", "--into", ".env") and read(ann) == before
+    ann.ok("env", "set", "shop", "KEY=pa$s", "NEW=n")
+    done = ann.run("env", "export", "shop", "--into", ".env")
+    assert read(ann) == before.replace('export KEY="o\r\nld" # why', '# export KEY="o\r\n# ld" # why\r\n'
+                                       "export KEY='pa$s'") + "\r\nNEW=n\r\n"
+    assert (home / ".env").is_symlink() and (home / "real").stat().st_mode & 0o777 == 0o640
+    (home / "web.env").unlink()
+    for text in said(done), said(ann.run("env", "export", "shop")):
+        ann.ok(*text.partition("run: jaco ")[2].split())
+    assert read(ann, "web.env") == "OWN=1\n" and (home / "web.env").stat().st_mode & 0o777 == 0o600
+    assert "is up to date" in ann.ok("apply")
+    reader.fails("permission_denied", 77, "no values", "env", "export", "shop", "--into", ".env")
+    assert ann.run("env", "export", "shpo", "--into", "web.env").returncode and read(ann, "web.env") == "OWN=1\n"
+    (home / "bad").write_text('A=1\nB="open\n')
+    ann.fails("validation_failed", 65, "line 2", "env", "export", "shop", "--into", "bad")
+    assert read(reader) == "KEY=mine\n" and read(ann, "bad") == 'A=1\nB="open\n'
+
+
+def test_value_that_no_program_could_get_is_refused_with_its_place(node, hire):
+    ann, large = hire("ann", "KEY=old\n"), "x" * (131072 - len("BIG="))
+    compose = pathlib.Path(ann.home, "compose.yaml")
+    pathlib.Path(ann.home, "big.env").write_text("BIG=" + large)
+    for keys, words, what in [("env_file: big.env", (), "BIG (BIG from big.env)"),
+                              ("environment: {COPY: '${BIG}'}", ("--env-file", "big.env"), "COPY (BIG from big.env)"),
+                              ("environment: [BIG=%s]" % large, (), "BIG has"),
+                              ("command: ['${A}${A}']", ("--set", "A=" + "x" * 65536), "(A from --set)")]:
+        compose.write_text("services:\n  web: {image: x, %s}" % keys)
+        for command in "validate", "apply":
+            done = ann.run(command, *words)
+            assert done.returncode and "compose.yaml:2:" in done.stderr and what in done.stderr, done.stderr[:500]
+    document = b"services: {web: {image: x, environment: [BIG=%s]}}"
+    fails("limit_exceeded", "BIG has", node.rpc().call, "deploy.apply", jaco=b"deployment: shop\n",
+          compose=document % large.encode())
+    node.rpc().call("deploy.apply", jaco=b"deployment: shop\n", compose=document % large[1:].encode())
+    assert subprocess.run(["true"], env={"BIG": large[1:], "PATH": os.environ["PATH"]}, check=False).returncode == 0
+    compose.write_text("services: {web: {image: x, environment: {MANY: '%s'}}}" % ("${KEY}" * 5))
+    ann.ok("apply")
+    assert "MANY has" in ann.run("env", "set", "shop", "KEY=" + "x" * 30000).stderr and exported(ann) == {"KEY": "old"}
 
 
 def test_value_that_was_set_is_sealed_and_shown_by_nothing_else(node, hire):

@@ -8,7 +8,10 @@
 #include "libjaco/base/buf.h"
 #include "libjaco/base/str.h"
 #include "libjaco/model/manifest/variables/interpolate.h"
+#include "libjaco/model/manifest/yaml/read.h"
 #include "libjaco/model/manifest/yaml/textfile.h"
+
+#define ROUNDS 6 /* bounds the chains of references that appended lines keep */
 
 struct cursor {
 	const char *name;
@@ -376,17 +379,191 @@ void jaco_dotenv_add_line(struct jaco_buf *out, const char *name, const char *va
 	dotenv_add_quoted(out, name, value, "\\\"$\n\r");
 }
 
-bool jaco_dotenv_add_written(struct jaco_buf *out, const char *name, const char *written,
-			     const char *value, struct jaco_vars *earlier)
+/* Append a line that keeps the references in @written, if @earlier lines make @value of it. */
+static bool dotenv_add_written(struct jaco_buf *out, const char *name, const char *written,
+			       const char *value, struct jaco_vars *earlier)
 {
 	jaco_auto(jaco_buf) struct jaco_buf line = JACO_BUF_SECRET(0);
 	jaco_auto(jaco_vars) struct jaco_vars read = JACO_VARS_INIT(earlier->arena);
 
-	read.outer = earlier;
+	read.last = earlier;
 	dotenv_add_quoted(&line, name, written, "\\\"\n\r");
 	if (jaco_dotenv_parse(name, jaco_buf_str(&line), line.n, &read, &JACO_ERR_INIT) < 0 ||
 	    !jaco_str_eq(jaco_vars_get(&read, name), value))
 		return false;
 	jaco_buf_add(out, line.data, line.n);
 	return true;
+}
+
+/* --- merging --- */
+
+struct dotenv_merge {
+	struct jaco_buf *out;
+	struct jaco_vars vars;     /* what @out sets so far */
+	struct jaco_strmap wanted; /* by name: the lines that are not settled yet */
+	struct jaco_strmap last;   /* by name: where the file assigns it last */
+	struct jaco_strings *changed;
+	bool is_crlf;
+};
+
+static void dotenv_merge_cleanup(struct dotenv_merge *merge)
+{
+	jaco_vars_fini(&merge->vars);
+	jaco_strmap_fini(&merge->wanted);
+	jaco_strmap_fini(&merge->last);
+}
+
+/* Returns false if that would lose the references of @line, and @may_flatten is false. */
+static bool dotenv_merge_put(struct dotenv_merge *merge, const struct jaco_dotenv_line *line,
+			     bool may_flatten)
+{
+	struct jaco_buf *out = merge->out;
+
+	if (!line->written ||
+	    !dotenv_add_written(out, line->name, line->written, line->value, &merge->vars)) {
+		if (line->written && !may_flatten)
+			return false;
+		jaco_dotenv_add_line(out, line->name, line->value);
+	}
+	if (merge->is_crlf) {
+		out->n--;
+		jaco_buf_add_str(out, "\r\n");
+	}
+	jaco_vars_set(&merge->vars, line->name, line->value);
+	return true;
+}
+
+static void dotenv_merge_end_line(struct dotenv_merge *merge)
+{
+	if (merge->out->n > 0 && merge->out->data[merge->out->n - 1] != '\n')
+		jaco_buf_add_str(merge->out, merge->is_crlf ? "\r\n" : "\n");
+}
+
+static void dotenv_merge_replace(struct dotenv_merge *merge, const struct jaco_dotenv_line *line,
+				 const char *start, const char *end)
+{
+	const char *first = start + strspn(start, " \t");
+
+	for (const char *at = start; at < end; at++) {
+		if (at == start || at[-1] == '\n')
+			jaco_buf_add_str(merge->out, "# ");
+		jaco_buf_add_char(merge->out, *at);
+	}
+	dotenv_merge_end_line(merge);
+	if (!jaco_strings_has(merge->changed, line->name))
+		jaco_strings_add(merge->vars.arena, merge->changed, line->name);
+	if (!line->value)
+		return;
+	if (jaco_str_starts(first, "export "))
+		jaco_buf_add_str(merge->out, "export ");
+	(void)dotenv_merge_put(merge, line, true);
+}
+
+/* Read one assignment, comment or empty line.  @out_key: what it assigns, or NULL. */
+static int dotenv_merge_step(struct cursor *cursor, const char **out_key, struct jaco_err *err)
+{
+	struct cursor peek;
+
+	*out_key = NULL;
+	skip_blanks(cursor);
+	peek = *cursor;
+	if (cursor->at < cursor->end && *cursor->at != '#' && *cursor->at != '\n') {
+		if (read_line(cursor, err) < 0)
+			return jaco_err_pass(err);
+		*out_key = read_key(&peek, err);
+	}
+	skip_line(cursor);
+	cursor->at += cursor->at < cursor->end;
+	cursor->line++;
+	return 0;
+}
+
+static int dotenv_merge_find_last(struct dotenv_merge *merge, struct cursor cursor,
+				  struct jaco_err *err)
+{
+	jaco_auto(jaco_vars) struct jaco_vars vars = {.arena = merge->vars.arena,
+						      .last = merge->vars.last};
+
+	cursor.vars = &vars;
+	while (cursor.at < cursor.end) {
+		const char *start = cursor.at, *key;
+
+		if (dotenv_merge_step(&cursor, &key, err) < 0)
+			return jaco_err_pass(err);
+		if (key)
+			jaco_strmap_put(&merge->last, key, (void *)start);
+	}
+	return 0;
+}
+
+static int dotenv_merge_next(struct dotenv_merge *merge, struct cursor *cursor,
+			     struct jaco_err *err)
+{
+	jaco_auto(jaco_vars) struct jaco_vars own = {.arena = merge->vars.arena,
+						     .last = &merge->vars};
+	const char *start = cursor->at, *key, *value;
+	const struct jaco_dotenv_line *line = NULL;
+	const struct jaco_vars_line *text;
+
+	cursor->vars = &own;
+	if (dotenv_merge_step(cursor, &key, err) < 0)
+		return jaco_err_pass(err);
+	value = key ? jaco_strmap_find(&own.entries, key) : NULL;
+	text = value ? jaco_strmap_find(&own.lines, key) : NULL;
+	line = key ? jaco_strmap_find(&merge->wanted, key) : NULL;
+	if (line && line->value)
+		line = jaco_strmap_find(&merge->last, key) == start
+			       ? jaco_strmap_remove(&merge->wanted, key)
+			       : NULL;
+	if (line && (!jaco_str_eq(value, line->value) ||
+		     (line->written && !jaco_str_eq(text ? text->written : NULL, line->written)))) {
+		dotenv_merge_replace(merge, line, start, cursor->at);
+		return 0;
+	}
+	jaco_buf_add(merge->out, start, (size_t)(cursor->at - start));
+	if (value)
+		jaco_vars_set(&merge->vars, key, value);
+	return 0;
+}
+
+/* A URL keeps its ${PASSWORD}, or a later value would miss it.  So it follows that line. */
+static void dotenv_merge_append(struct dotenv_merge *merge, const struct jaco_dotenv_line *lines,
+				size_t n)
+{
+	for (int round = 0; round <= ROUNDS; round++)
+		for (size_t i = 0; i < n; i++) {
+			if (!lines[i].value || (lines[i].written && round == 0) ||
+			    jaco_strmap_find(&merge->wanted, lines[i].name) != &lines[i])
+				continue;
+			dotenv_merge_end_line(merge);
+			if (!dotenv_merge_put(merge, &lines[i], round == ROUNDS))
+				continue;
+			(void)jaco_strmap_remove(&merge->wanted, lines[i].name);
+			jaco_strings_add(merge->vars.arena, merge->changed, lines[i].name);
+		}
+}
+
+int jaco_dotenv_merge(const struct jaco_document *file, const struct jaco_dotenv_line *lines,
+		      size_t n, const struct jaco_vars *shell, struct jaco_arena *arena,
+		      struct jaco_buf *out, struct jaco_strings *out_changed, struct jaco_err *err)
+{
+	jaco_auto(dotenv_merge) struct dotenv_merge merge = {
+		.out = out, .vars = {.arena = arena, .last = shell}, .changed = out_changed};
+	const char *text = jaco_arena_alloc(arena, file->n + 1); /* it ends with a NUL */
+	struct cursor cursor;
+
+	if (file->n > 0)
+		memcpy((char *)text, file->data, file->n);
+	if (begin(&cursor, file->name, text, file->n, &merge.vars, err) < 0 ||
+	    dotenv_merge_find_last(&merge, cursor, err) < 0)
+		return jaco_err_pass(err);
+	merge.is_crlf = strstr(cursor.at, "\r\n");
+	for (size_t i = 0; i < n; i++)
+		if (!jaco_strmap_find(&merge.wanted, lines[i].name))
+			jaco_strmap_put(&merge.wanted, lines[i].name, (void *)&lines[i]);
+	while (cursor.at < cursor.end)
+		if (dotenv_merge_next(&merge, &cursor, err) < 0)
+			return jaco_err_pass(err);
+	dotenv_merge_append(&merge, lines, n);
+	return 0;
 }

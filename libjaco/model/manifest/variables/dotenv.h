@@ -32,6 +32,16 @@ int jaco_dotenv_parse_raw(const char *name, const char *text, size_t n, struct j
 /* Append a line from which docker compose, and these readers, get exactly @value. */
 void jaco_dotenv_add_line(struct jaco_buf *out, const char *name, const char *value);
 
-/* Append a line that keeps the references in @written, if @earlier lines make @value of it. */
-bool jaco_dotenv_add_written(struct jaco_buf *out, const char *name, const char *written,
-			     const char *value, struct jaco_vars *earlier);
+struct jaco_dotenv_line {
+	const char *name;
+	const char *value;   /* NULL: the file must not set it */
+	const char *written; /* the same with references to other variables, or NULL */
+};
+
+/* Append @file to @out, in UTF-8, so that it gives each of @lines its value.  An assignment that
+ * has to change stays as a comment, and all other lines stay as they are.  @shell: what references
+ * mean that the file does not set; may be NULL.  Adds the names of the changes to @out_changed.
+ * Errors: as jaco_dotenv_parse(). */
+int jaco_dotenv_merge(const struct jaco_document *file, const struct jaco_dotenv_line *lines,
+		      size_t n, const struct jaco_vars *shell, struct jaco_arena *arena,
+		      struct jaco_buf *out, struct jaco_strings *out_changed, struct jaco_err *err);
