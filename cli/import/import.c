@@ -99,22 +99,6 @@ static struct wire_strs import_list_behind(struct cli *cli, const struct import 
 	return names;
 }
 
-/* The projects that need no warning about a shared network: they are imported too, or
- * they only share the proxy with it. */
-static struct wire_strs import_list_quiet(struct cli *cli, const struct import *import,
-					  const struct project *project)
-{
-	const json_t *proxy = project_is_behind_proxy(project) ? project->proxy.container : NULL;
-	struct wire_strs names = import_list_behind(cli, import, proxy);
-
-	if (proxy)
-		wire_strs_add(&names,
-			      *import_label(proxy, "project") ? import_label(proxy, "project")
-							      : import_container_name(proxy),
-			      &cli->arena);
-	return names;
-}
-
 /* The command caches what it reads of one deployment.  The next project must get none of that. */
 static void import_clear_caches(struct cli *cli, const struct import *import)
 {
@@ -182,15 +166,13 @@ static int import_check_outage(struct cli *cli, const struct import *import,
 static int import_check(struct cli *cli, const struct import *import, struct project *project,
 			struct jaco_err *err)
 {
-	struct wire_strs quiet;
 	int rc;
 
 	import_clear_caches(cli, import);
 	rc = project_prepare(cli, project, import->all, err);
 	if (rc != 0)
 		return rc;
-	quiet = import_list_quiet(cli, import, project);
-	return project_plan(cli, project, import->all, &quiet, err);
+	return project_plan(cli, project, import->all, &import->names, err);
 }
 
 /* If one of several projects fails its check, each gets its previous jaco.yaml back. */

@@ -6,10 +6,9 @@
 #include "cli/command/cli.h"
 #include "cli/import/import_compare.h"
 
-/* List in @out the networks that become shared networks of the cluster, and warn of the running
- * containers in them, which the import disconnects from @project.  @containers: all of the engine.
- * The projects and single containers in @quiet get no warning.
- * Errors: UNAVAILABLE. */
+/* List in @out the networks that become shared networks of the cluster.  @containers: all of the
+ * engine.  @imported: the projects of this command.
+ * Errors: CONFLICT - @project would lose a container that stays outside JACO; UNAVAILABLE. */
 int networks_find_shared(struct cli *cli, const struct import_project *project,
-			 const json_t *containers, const struct wire_strs *quiet,
+			 const json_t *containers, const struct wire_strs *imported,
 			 struct wire_strs *out, struct jaco_err *err);

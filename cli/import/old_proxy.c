@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "cli/command/program.h"
+#include "cli/import/caddy_config.h"
 #include "cli/import/import.h"
 #include "cli/import/proxy.h"
 #include "libjaco/base/auto.h"
@@ -134,6 +135,8 @@ static void old_proxy_describe(struct cli *cli, const char *deployment, json_t *
 	json_object_foreach(services, service, entry)
 	{
 		jaco_strings_add(arena, &plan->services, jaco_arena_strdup(arena, service));
+		jaco_strings_add(arena, &plan->networks,
+				 jaco_arena_strdup(arena, import_text(entry, "network")));
 		jaco_strings_add(arena, &plan->lines,
 				 jaco_arena_printf(
 					 arena,
@@ -142,12 +145,8 @@ static void old_proxy_describe(struct cli *cli, const char *deployment, json_t *
 					 "outside JACO",
 					 deployment, service, import_text(entry, "network"), name));
 	}
-	if (strstr(image, "traefik"))
-		jaco_strings_add(
-			arena, &plan->lines,
-			"note: Traefik must be told that network, for example with the label "
-			"traefik.docker.network");
-	else if (!strstr(image, "caddy") && !strstr(image, "nginx-proxy"))
+	if (!strstr(image, "traefik") && !strstr(image, "nginx-proxy") &&
+	    !caddy_config_is_caddy(proxy))
 		jaco_strings_add(
 			arena, &plan->lines,
 			jaco_arena_printf(

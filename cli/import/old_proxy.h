@@ -11,6 +11,7 @@ struct old_proxy {
 	const char *path, *record;    /* NULL: the proxy loses the services */
 	const char *obstacle;         /* why it does; NULL: it serves none of them */
 	struct jaco_strings services; /* that it keeps */
+	struct jaco_strings networks; /* one for each of those */
 	struct jaco_strings lines;    /* for the plan */
 };
 

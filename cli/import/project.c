@@ -261,17 +261,41 @@ static void project_note_no_route(struct cli *cli, const struct project *project
 
 /* --- the old proxy --- */
 
-bool project_is_behind_proxy(const struct project *project)
+static bool project_tells_traefik(const struct project *project, const struct jaco_service *service)
 {
-	const json_t *item;
+	const json_t *proxy = project->proxy.container, *word;
+	bool has_labels = false;
 	size_t i;
 
-	json_array_foreach(project->of.containers, i, item)
+	json_array_foreach(json_object_get(proxy, "Args"), i, word)
 	{
-		if (proxy_serves(project->proxy.container, item))
+		if (json_is_string(word) && strcasestr(json_string_value(word), "docker.network"))
 			return true;
 	}
-	return false;
+	for (i = 0; i < service->labels.n; i++)
+		has_labels |= jaco_str_starts(service->labels.items[i].key, "traefik.http.");
+	return !has_labels || jaco_pairs_get(&service->labels, "traefik.docker.network");
+}
+
+/* The service gets further networks, of which Traefik would choose any. */
+static int project_check_traefik(const struct project *project, struct jaco_err *err)
+{
+	const struct old_proxy *plan = &project->old_proxy;
+
+	if (!strstr(import_text(project->proxy.container, "Config/Image"), "traefik"))
+		return 0;
+	for (size_t i = 0; i < plan->services.n; i++) {
+		const struct jaco_service *service =
+			jaco_manifest_service(project->manifest, plan->services.items[i]);
+
+		if (service && !project_tells_traefik(project, service))
+			return jaco_err_set(
+				err, JACO_VALIDATION_FAILED,
+				"not imported: %s could lose %s. In the compose file, give "
+				"that service the label traefik.docker.network=%s",
+				project->proxy.name, service->name, plan->networks.items[i]);
+	}
+	return 0;
 }
 
 /* The proxy reaches it by its name, or at a port that is published on one address. */
@@ -393,6 +417,36 @@ static const char *import_restart_policy(struct cli *cli, const json_t *containe
 	return times ? jaco_arena_printf(&cli->arena, "%s:%lld", name, (long long)times) : name;
 }
 
+/* podman-restart.service starts even a stopped container with the policy "always", which would then
+ * write beside its successor. */
+static int project_check_restart(struct cli *cli, const struct project *project,
+				 struct jaco_err *err)
+{
+	const char *const is_enabled[] = {"systemctl", "is-enabled", "podman-restart.service",
+					  NULL};
+	const json_t *item;
+	char output[256];
+	size_t i;
+
+	json_array_foreach(project->of.containers, i, item)
+	{
+		const char *name = import_container_name(item);
+		const char *const update[] = {project->of.engine, "update", "--restart=always",
+					      name, NULL};
+
+		if (jaco_str_eq(import_restart_policy(cli, item), "always") &&
+		    program_first_line(is_enabled, output, sizeof(output)) &&
+		    !program_first_line(update, output, sizeof(output)))
+			return jaco_err_set(
+				err, JACO_CONFLICT,
+				"not imported: the next boot would start %s on the data of "
+				"its successor. First create it again with "
+				"restart: on-failure",
+				name);
+	}
+	return 0;
+}
+
 /* Disable the restart policies or, with @is_rollback, restore them: after a reboot, two containers
  * would otherwise share the data.  Podman before version 5 cannot do this, and reports an error. */
 static void project_set_restart_policy(struct cli *cli, const struct project *project,
@@ -489,10 +543,10 @@ int project_deploy(struct cli *cli, struct project *project, struct jaco_err *er
 int project_prepare(struct cli *cli, struct project *project, const json_t *all,
 		    struct jaco_err *err)
 {
-	const struct jaco_manifest *manifest = NULL;
 	int rc;
 
 	if (project_check_data(cli, project, err) < 0 ||
+	    project_check_restart(cli, project, err) < 0 ||
 	    import_write_overlay(cli, project->dir, project->deployment,
 				 strchr(project->env_files, ',') ? "" : project->env_files,
 				 err) < 0 ||
@@ -501,27 +555,28 @@ int project_prepare(struct cli *cli, struct project *project, const json_t *all,
 	project->request.files.is_imported = true;
 	project_add_file_options(cli, project);
 	project_infer_profiles(cli, project);
-	rc = project_check_files(cli, project, &manifest, err);
+	rc = project_check_files(cli, project, &project->manifest, err);
 	if (rc != 0)
 		return rc;
 	project->proxy = proxy_find(cli, project->of.engine, project->of.name, all);
-	return routes_import(cli, &project->request.files,
-			     proxy_routes_make(cli, &project->proxy, &project->of, manifest), err);
+	return routes_import(
+		cli, &project->request.files,
+		proxy_routes_make(cli, &project->proxy, &project->of, project->manifest), err);
 }
 
 int project_plan(struct cli *cli, struct project *project, const json_t *all,
-		 const struct wire_strs *quiet, struct jaco_err *err)
+		 const struct wire_strs *imported, struct jaco_err *err)
 {
 	int rc;
 
 	if (anonymous_find(cli, &project->of, true, &project->request.anonymous, err) < 0 ||
-	    networks_find_shared(cli, &project->of, all, quiet, &project->request.networks, err) <
-		    0)
+	    networks_find_shared(cli, &project->of, all, imported, &project->request.networks,
+				 err) < 0)
 		return jaco_err_pass(err);
 	project_keep_hostnames(cli, project);
 	project->old_proxy = old_proxy_plan(cli, &project->of, project->deployment,
 					    project->proxy.container, &project->request.networks);
-	if (project_pin_services(cli, project, err) < 0)
+	if (project_check_traefik(project, err) < 0 || project_pin_services(cli, project, err) < 0)
 		return jaco_err_pass(err);
 	rc = deploy_plan(cli, project->request, err);
 	if (rc != 0)

@@ -16,6 +16,7 @@ struct project {
 	const char *dir, *files, *env_files; /* "a.yaml,b.yaml" */
 	const char *options;                 /* options that later commands also need, or "" */
 	const char *overlay, *old_overlay;   /* path of jaco.yaml; its text before, NULL: none */
+	const struct jaco_manifest *manifest; /* of its files, before the import adds to them */
 	struct proxy proxy;
 	struct old_proxy old_proxy;
 	struct deploy_request request;
@@ -33,12 +34,9 @@ bool project_restore_overlay(struct cli *cli, const struct project *project);
 int project_prepare(struct cli *cli, struct project *project, const json_t *all,
 		    struct jaco_err *err);
 
-/* Does a running container share a network with the proxy? */
-bool project_is_behind_proxy(const struct project *project);
-
-/* Print the plan.  @quiet: as in networks_find_shared().  Returns 0 if it can be imported. */
+/* Print the plan.  @imported: the projects of this command.  Returns 0 if it can be imported. */
 int project_plan(struct cli *cli, struct project *project, const json_t *all,
-		 const struct wire_strs *quiet, struct jaco_err *err);
+		 const struct wire_strs *imported, struct jaco_err *err);
 
 /* Returns e.g. "shop_db_1 shop_web_1". */
 const char *project_running_names(struct cli *cli, const struct project *project);

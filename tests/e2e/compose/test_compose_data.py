@@ -234,12 +234,12 @@ def test_imported_projects_keep_their_networks_and_the_files_that_the_server_ren
         inside(name, "/usr/bin/docker-compose", "up", "-d")
 
     jaco = (JACO, "--root", n1.root)
-    said = inside("mail", *jaco, "import", "mail", "--dry-run")
-    assert "project base shares the network base_default" in said and "jaco import base" in said, said
+    assert "run: jaco import mail base" in inside("mail", "sh", "-c", '! "$@"', "sh", *jaco, "import", "mail", "--yes")
+    said = inside("mail", *jaco, "import", "mail", "base", "--dry-run")
     assert re.search(r"mount ./certs +the path %s/mail/certs on n1" % tmp_path, said), said
     assert re.search(r"mount ./main.cf +copy", said), said
     assert "base_default" not in n1.do("net")
-    assert "shares the network" not in inside("mail", *jaco, "import", "mail", "base", "--yes", "--wait")
+    inside("mail", *jaco, "import", "mail", "base", "--yes", "--wait")
     wait_for("the database", lambda: n1.do("exec", "mail/smtp", "--", "/bin/kit", "probe", "tcp", "db", "8080") or True)
 
     (tmp_path / "mail/certs/cert.pem").write_text("new\n")

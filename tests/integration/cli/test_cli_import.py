@@ -282,6 +282,56 @@ def test_site_stays_behind_the_proxy_unless_that_takes_its_default_route(run, im
     assert ("will be down" in done.stderr and "needs Docker 28" in done.stderr) != is_kept, done
 
 
+def refusal(run, *words, **env):
+    done = run("import", *words, "--yes", PATH=str(run.where), HERE=str(run.where), **env)
+    assert done.returncode and not (run.where / "stopped").exists(), done
+    return " ".join(done.stderr.split())
+
+
+def edit_site(run, **keys):
+    [site] = json.loads((run.where / "own.json").read_text())
+    for key, more in keys.items():
+        site[key].update(more)
+    (run.where / "own.json").write_text(json.dumps([site]))
+
+
+def test_project_is_not_cut_off_from_a_container_that_it_uses(run, imports, wiki):
+    os.makedirs(run.root + "/lib/runtimed", exist_ok=True)
+
+    def give(*entries):
+        edit_site(run, Config={"Env": entries})
+        (run.where / "site/compose.yaml").write_text(
+            json.dumps({"services": {"web": {"image": "x:1", "environment": entries}}}))
+    for entry in "DB_HOST=app", "URL=redis://me:x@wiki-app-1/0", "PEERS=a:1,app:80":
+        give(entry)
+        assert "run: jaco import site wiki" in refusal(run, "site", DOCKER_VERSION="28.0.0")
+    give("USER=app", "HOST=app.example.com", "URL=db://app:pw@web/app")
+    imports("site", "--dry-run", DOCKER_VERSION="28.0.0")
+    edit_listing(run, '"HostPort": "80"', '"HostPort": "81"')      # without a proxy, the network has no other purpose
+    edit_listing(run, '"HostPort": "443"', '"HostPort": "444"')
+    assert "docker network disconnect proxy caddy-caddy-1" in refusal(run, "site")
+
+
+def test_traefik_must_be_told_the_network(run, imports):
+    os.makedirs(run.root + "/lib/runtimed", exist_ok=True)
+    edit_listing(run, "caddy", "traefik")
+    compose = "services: {web: {image: 'x:1', labels: ['traefik.http.routers.a.rule=Host(`a.test`)'%s]}}"
+    (run.where / "site/compose.yaml").write_text(compose % "")
+    label = refusal(run, "site", DOCKER_VERSION="28.0.0").split()[-1]
+    (run.where / "site/compose.yaml").write_text(compose % (", " + label))
+    assert label == "traefik.docker.network=proxy"
+    assert "are unknown" in imports("site", "--yes", DOCKER_VERSION="28.0.0")
+
+
+def test_container_that_the_next_boot_would_start_is_refused(run, imports):
+    """This engine cannot change a restart policy, like Podman 4."""
+    edit_site(run, HostConfig={"RestartPolicy": {"Name": "always"}})
+    imports("site", "--dry-run")
+    (run.where / "systemctl").write_text("#!/bin/sh\necho enabled\n")
+    (run.where / "systemctl").chmod(0o755)
+    assert "the next boot would start site-web-1" in refusal(run, "site")
+
+
 @pytest.mark.parametrize("second", ["wiki", "site"])
 def test_nothing_changes_if_one_project_fails_its_check(run, wiki, second):
     (run.where / "site/jaco.yaml").write_text("deployment: site\n")
