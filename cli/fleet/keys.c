@@ -175,6 +175,8 @@ const char *keys_find_common(struct cli *cli, struct fanout_host *members, size_
 	jaco_auto(jaco_buf) struct jaco_buf records = JACO_BUF_INIT;
 	struct keys keys = keys_gather(cli, members, n);
 
+	if (!keys.responding)
+		return NULL;
 	for (size_t i = 0; i < keys.n; i++)
 		if (keys.v[i]->as_root == keys.responding)
 			jaco_buf_printf(&records, "%s\n", keys.v[i]->record);
@@ -205,26 +207,36 @@ static int keys_change_one(struct cli *cli, const char *host, void *ctx, struct 
 	return 0;
 }
 
-/* A former member, or a copy of one's disk, has missed the removals since then. */
-static void keys_warn_of_others(struct cli *cli, const char *common, const char *host)
+/* A former member, or a copy of one's disk, has missed the removals since then.  Without @common,
+ * nobody can tell which. */
+static void keys_remove_others(struct cli *cli, const char *common, const char *host)
 {
 	struct keys own = keys_gather(cli, &(struct fanout_host){.host = host}, 1);
+	struct wire_strs names = {.n = 0};
 
 	for (size_t i = 0; i < own.n; i++)
-		if (!strstr(common, own.v[i]->fingerprint))
+		if (own.v[i]->as_root && !(common && strstr(common, own.v[i]->fingerprint)))
+			wire_strs_add(&names, own.v[i]->name, &cli->arena);
+	for (size_t i = 0; i < names.n; i++)
+		if (!common ||
+		    fanout_run(cli, &(struct fanout_host){.host = host}, 1, keys_change_one,
+			       &(struct keys_change){.action = "remove", .name = names.v[i]},
+			       &JACO_ERR_INIT) != 0)
 			fprintf(stderr,
-				"Warning: %s can log in to %s, but not to all other servers. "
+				"Warning: %s can log in to %s, but maybe not to the other servers. "
 				"See: jaco server key list\n",
-				own.v[i]->name, host);
+				names.v[i], host);
 }
 
+/* A removal takes all keys of a name, so it comes first. */
 void keys_copy(struct cli *cli, const char *keys, const char *host)
 {
 	struct keys_change change = {.action = "add", .records = keys};
 	struct fanout_host member = {.host = host};
 
-	keys_warn_of_others(cli, keys, host);
-	if (*keys && fanout_run(cli, &member, 1, keys_change_one, &change, &JACO_ERR_INIT) != 0)
+	keys_remove_others(cli, keys, host);
+	if (keys && *keys &&
+	    fanout_run(cli, &member, 1, keys_change_one, &change, &JACO_ERR_INIT) != 0)
 		fprintf(stderr,
 			"Warning: %s lacks the named SSH keys. Add them with: jaco server key add "
 			"NAME FILE\n",
@@ -325,7 +337,8 @@ static void keys_on_audit(void *ctx, const void *msg)
 	}
 }
 
-static void keys_print_tokens(struct cli *cli, const char *name)
+/* A token that the person has issued may be that of a pipeline, so only the own one is revoked. */
+static void keys_end_tokens(struct cli *cli, const char *name)
 {
 	struct keys_issued issued = {.cli = cli, .name = name};
 	struct wire_audit_query query = {.follow = false};
@@ -345,8 +358,11 @@ static void keys_print_tokens(struct cli *cli, const char *name)
 		if (token->revoked ||
 		    (token->expires && token->expires < (uint64_t)jaco_time_wall_ms()))
 			continue;
-		if (is_own || jaco_str_eq(token->created_by, name) ||
-		    jaco_str_is_in(token->identity, issued.tokens.v, issued.tokens.n))
+		if (is_own && cli_call(cli, &wire_raftd_token_revoke,
+				       &(struct wire_token_ref){.identity = name}, NULL, NULL) >= 0)
+			out_say(cli, "token of %s revoked", name);
+		else if (is_own || jaco_str_eq(token->created_by, name) ||
+			 jaco_str_is_in(token->identity, issued.tokens.v, issued.tokens.n))
 			fprintf(stderr,
 				"Warning: %s %s the token %s, which is still valid. To revoke it, "
 				"run: jaco token revoke %s\n",
@@ -385,7 +401,8 @@ int server_key_remove(struct cli *cli, struct jaco_err *err)
 			"root remains, such as secrets and other keys.",
 			change.name, change.name);
 	fflush(stdout);
-	keys_print_tokens(cli, change.name);
+	if (n_changed || servers.failed)
+		keys_end_tokens(cli, change.name);
 	if (servers.failed)
 		return jaco_err_set(err, JACO_UNAVAILABLE,
 				    "%s may still log in to %s. Fix the errors above and run the "

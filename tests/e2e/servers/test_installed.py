@@ -209,10 +209,11 @@ def test_a_colleague_works_under_her_name_with_only_ssh_and_git(site):
     assert audited() >= {(kind, "ann") for kind in ("apply", "exec", "token_issue", "delete")}
 
     assert site.run("jaco server key add boss - <key.pub").count("named boss") == 2
-    site.run("jaco token issue --name other")
+    site.run("jaco token issue --name other; jaco token issue --name ann")
     assert ("token_issue", "boss") in audited()
     said = site.run("jaco server key remove bob -q; jaco server key remove ann")
     assert "jaco token revoke robot" in said and "revoke other" not in said and "Open SSH sessions" in said, said
+    assert "token of ann revoked" in said and site.attempt("jaco server key remove ann")[0] == 66
     assert as_ann("ssh -oBatchMode=yes $A true || ssh -oBatchMode=yes $B true")[0] == 255
     status, said = site.attempt("jaco server key remove boss")
     assert status and said.count("has the last key") == 2, said

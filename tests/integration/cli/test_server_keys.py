@@ -212,15 +212,15 @@ def test_a_full_disk_leaves_the_file_as_it_was(team):
         subprocess.run(["umount", folder], check=True)
 
 
-def test_a_server_that_returns_with_a_removed_key_is_reported(team):
+def test_a_server_that_returns_with_a_removed_key_loses_it(team):
     team.key("add", "ann", "ann.pub")
     team.key("add", "bob", "ann2.pub")
     team.machines["c"] = {**team.serve("c"), **machine(),
                           "cluster status": {"out": json.dumps({"initialised": False, "host": "n3"})}}
     shutil.copy(team.file("a"), team.file("c"))
     team.key("remove", "ann")
-    said = team.jaco("server", "add", "--package", "dist", "c").stderr
-    assert "ann can log in to c," in said and "bob" not in said, said
+    assert "removed 1 key of ann" in team.jaco("server", "add", "--package", "dist", "c").stdout
+    assert team.file("c").read_text() == team.file("a").read_text()
 
 
 def test_an_unreachable_server_is_named_and_its_old_key_does_not_spread(team):
