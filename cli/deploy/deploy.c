@@ -62,7 +62,7 @@ static int deploy_confirm(struct cli *cli, struct wire_apply *real,
 		warning = jaco_arena_printf(&cli->arena,
 					    "%s%sThis undoes the change of another person.",
 					    warning ? warning : "", warning ? " " : "");
-	if (!warning || !may_ask)
+	if (!warning)
 		return 0;
 	rc = cli_confirm(cli, jaco_arena_printf(&cli->arena, "%s Apply now?", warning), "yes", err);
 	if (rc == 0 && got.undone.n > 0)
@@ -72,7 +72,7 @@ static int deploy_confirm(struct cli *cli, struct wire_apply *real,
 				    got.deployment);
 	if (rc == 0)
 		return jaco_err_set(err, JACO_VALIDATION_FAILED, "not applied");
-	real->confirmed = rc > 0 && got.undone.n > 0;
+	real->confirmed |= rc > 0 && got.undone.n > 0;
 	return rc < 0 ? rc : 0;
 }
 

@@ -335,7 +335,7 @@ static int env_wait(struct cli *cli, const struct wire_env_set *req, const struc
 
 /* --- the release --- */
 
-/* A database does not take a new name from its variables.  Scripts continue. */
+/* A database does not take a new name from its variables. */
 static int env_confirm(struct cli *cli, struct wire_env_set req, struct jaco_err *err)
 {
 	struct wire_applied got;
@@ -344,8 +344,7 @@ static int env_confirm(struct cli *cli, struct wire_env_set req, struct jaco_err
 	req.dry_run = true;
 	if (cli_call(cli, &wire_raftd_env_set, &req, &got, err) < 0)
 		return jaco_err_pass(err);
-	if (warnings_has_refusal(&got) || warnings_print_databases(cli, &got) == 0 ||
-	    !ask_is_possible(cli))
+	if (warnings_has_refusal(&got) || warnings_print_databases(cli, &got) == 0)
 		return 0;
 	rc = cli_confirm(cli, "Clients with the new values fail until that is done. Continue?",
 			 "yes", err);

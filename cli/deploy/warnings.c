@@ -73,7 +73,7 @@ size_t warnings_print_databases(struct cli *cli, const struct wire_applied *got)
 {
 	size_t n = 0;
 
-	for (size_t i = 0; i < got->findings.n && !cli->is_quiet && cli->format == CLI_TABLE; i++) {
+	for (size_t i = 0; i < got->findings.n; i++) {
 		const struct wire_finding *one = &got->findings.v[i];
 		const char *service = wire_dict_get(&one->details, JACO_DETAIL_DATABASE), *text;
 
@@ -81,7 +81,8 @@ size_t warnings_print_databases(struct cli *cli, const struct wire_applied *got)
 			continue;
 		text = jaco_arena_printf(&cli->arena, "%s/%s: %s; %s", got->deployment, service,
 					 one->message, one->remedy);
-		fprintf(stderr, "warning: %s\n", out_printable(&cli->arena, text));
+		if (!cli->is_quiet && cli->format == CLI_TABLE)
+			fprintf(stderr, "warning: %s\n", out_printable(&cli->arena, text));
 		n++;
 	}
 	return n;

@@ -236,6 +236,17 @@ def test_env_file_keeps_the_password_of_a_database_and_warns_about_other_secrets
     assert "no longer gets" not in change(gen, "apply")[0] and value(gen, "db", "POSTGRES_PASSWORD") is None
 
 
+def test_new_name_or_password_of_a_database_needs_a_confirmation(gen):
+    write_env(gen, "POSTGRES_PASSWORD=first\nPOSTGRES_DB=shop\n")
+    gen.apply({"db": server(image="postgres:17", env_file=".env", volumes=["db:/var/lib/postgresql/data"])})
+    for line in "POSTGRES_PASSWORD=second", "POSTGRES_DB=other":
+        assert "--yes" in gen.refuse("env", "set", "gen", line, "-q")
+        write_env(gen, "POSTGRES_PASSWORD=first\nPOSTGRES_DB=shop\n%s\n" % line)
+        assert "--yes" in gen.refuse("apply")
+    assert len(gen.get("history", "gen")) == 1
+    change(gen, "apply", "--yes")
+
+
 def test_mistyped_deployment_gets_no_variables(shop):
     assert "did you mean gen?" in shop.refuse("env", "set", "gen2", "KEY=new")
     assert "its first apply gets" in shop.run("env", "set", "gen2", "KEY=new", "--yes")
