@@ -106,7 +106,6 @@ static void proxy_find_owner(struct cli *cli, const json_t *all, struct proxy *p
 {
 	jaco_auto(jaco_buf) struct jaco_buf text = JACO_BUF_INIT;
 	const json_t *item;
-	const char *unit;
 	size_t i;
 
 	(void)jaco_fs_read(jaco_arena_printf(&cli->arena, "/proc/%d/cgroup", (int)proxy->pid),
@@ -117,10 +116,13 @@ static void proxy_find_owner(struct cli *cli, const json_t *all, struct proxy *p
 		    strstr(jaco_buf_str(&text), import_text(item, "Id")))
 			proxy->container = item;
 	}
-	unit = strrchr(jaco_buf_str(&text), '/');
-	/* one that a shell has started may be in ssh.service */
-	if (unit && jaco_str_ends(unit, ".service\n") && strstr(unit, proxy->name))
-		proxy->unit = jaco_arena_strndup(&cli->arena, unit + 1, strlen(unit) - 2);
+	/* a program that a shell has started may be in ssh.service */
+	for (char *rest = text.data, *line; (line = strsep(&rest, "\n"));) {
+		const char *unit = strrchr(line, '/');
+
+		if (unit && jaco_str_ends(unit, ".service") && strstr(unit, proxy->name))
+			proxy->unit = jaco_arena_strdup(&cli->arena, unit + 1);
+	}
 }
 
 /* --- its sites --- */

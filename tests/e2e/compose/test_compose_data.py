@@ -372,7 +372,11 @@ def test_the_old_proxy_serves_an_imported_site_until_it_stops(cluster, tmp_path)
     inside("edge", "sh", "-c", "docker network create proxy && docker network connect proxy edge_caddy_1 && "
                                "docker network connect proxy wiki_web_1")
     answer("blog")
-    assert "lose each other" not in inside("wiki", *jaco, "import", "wiki", "--dry-run")
+    (tmp_path / "wiki/jaco.yaml").write_text("deployment: wiki\nservices:\n")
+    refused = inside("wiki", "sh", "-c", '! "$@"', "sh", *jaco, "import", "wiki", "--yes")
+    with open(tmp_path / "wiki/jaco.yaml", "a") as file:
+        file.write(re.search(r"  - .*placement: hosts.*\n", refused)[0])
+    inside("wiki", *jaco, "import", "wiki", "--dry-run")
 
     inside("edge", "sh", "-c", said.rpartition("run: ")[2])
     answer("blog")
