@@ -47,8 +47,9 @@ static void routes_print_notes(struct cli *cli, const struct jaco_label_routes *
 {
 	for (size_t i = 0; i < found->proxies.n; i++)
 		out_say(cli,
-			"%s is no longer needed: JACO's ingress does its work. Remove it from the "
-			"compose file",
+			"%s is no longer needed once each of its sites has a route; then remove it "
+			"from the compose file. Its own configuration was not read, and may have "
+			"further sites and access rules",
 			found->proxies.items[i]);
 	if (!found->routes->n && !found->left_out.n)
 		out_say(cli, "no labels or variables of Traefik, nginx-proxy or Caddy that are not "
