@@ -198,6 +198,7 @@ static bool env_is_in_other_file(const struct wire_variable *one)
 struct env_lines {
 	struct jaco_dotenv_line *v;
 	size_t n;
+	bool is_project;         /* it is the .env of the project */
 	struct wire_strs others; /* env files whose variables are left out */
 };
 
@@ -259,6 +260,7 @@ static struct env_lines env_choose_lines(struct cli *cli, struct wire_variables 
 			wire_strs_add(&lines.others, one->file, &cli->arena);
 		}
 	}
+	lines.is_project = is_project;
 	env_choose(cli, &all);
 	for (size_t i = 0; is_project && i < all.list.n; i++)
 		if (!all.list.v[i].file || jaco_str_eq(all.list.v[i].file, PUSHED_FILE) ||
@@ -280,19 +282,25 @@ static const char *env_on_shell_name(void *, const char *name)
 	return getenv(name);
 }
 
+/* A new file starts as the one of git push, which may have lines that no compose file uses. */
 static int env_merge(struct cli *cli, const char *path, const struct env_lines *lines,
-		     struct jaco_err *err)
+		     struct wire_bin pushed, struct jaco_err *err)
 {
 	jaco_auto(jaco_buf) struct jaco_buf old = JACO_BUF_SECRET(0), text = JACO_BUF_SECRET(0);
 	const struct jaco_vars shell = {.find = env_on_shell_name};
 	struct jaco_strings changed = {.n = 0};
+	bool is_new = !jaco_fs_exists(path);
 
-	if ((jaco_fs_exists(path) && jaco_fs_read(path, 2 * JACO_YAML_BYTES_MAX, &old, err) < 0) ||
+	if (is_new && lines->is_project)
+		jaco_buf_add(&old, pushed.data, pushed.n);
+	if ((!is_new && jaco_fs_read(path, 2 * JACO_YAML_BYTES_MAX, &old, err) < 0) ||
 	    jaco_dotenv_merge(&(struct jaco_document){path, old.data, old.n}, lines->v, lines->n,
 			      &shell, &cli->arena, &text, &changed, err) < 0 ||
-	    (changed.n > 0 && save_file(path, &text, 0600, err) < 0))
+	    ((changed.n > 0 || (is_new && text.n > 0)) && save_file(path, &text, 0600, err) < 0))
 		return jaco_err_wrap(err, "%s is unchanged", path);
-	if (changed.n == 0)
+	if (is_new && text.n > 0)
+		out_say(cli, "%s written", path);
+	else if (changed.n == 0)
 		out_say(cli, "%s is up to date", path);
 	else
 		out_say(cli, "%s: updated %s", path,
@@ -341,7 +349,8 @@ int env_export(struct cli *cli, struct jaco_err *err)
 		if (!all.list.v[i].value)
 			return env_refuse_values(cli, err);
 	lines = env_choose_lines(cli, all, path);
-	if ((path ? env_merge(cli, path, &lines, err) : env_print(cli, &lines, &text, err)) < 0)
+	if ((path ? env_merge(cli, path, &lines, all.pushed, err)
+		  : env_print(cli, &lines, &text, err)) < 0)
 		return jaco_err_pass(err);
 	for (size_t i = 0; i < lines.others.n; i++)
 		fprintf(stderr,

@@ -453,9 +453,9 @@ int jaco_variables_check(const char *name, const char *value, struct jaco_err *e
 	return 0;
 }
 
-/* " (BIG from .env)" for the longest of @sources in @text, or "". */
-static const char *variables_name_source(const struct jaco_variables *sources, const char *text,
-					 struct jaco_arena *arena)
+/* " (BIG from .env)" for the longest of @sources in the @text of @name, or "". */
+static const char *variables_name_source(const struct jaco_variables *sources, const char *name,
+					 const char *text, struct jaco_arena *arena)
 {
 	const struct jaco_variable *found = NULL;
 	size_t n = strlen(text) / 8;
@@ -467,7 +467,8 @@ static const char *variables_name_source(const struct jaco_variables *sources, c
 		}
 	if (!found)
 		return "";
-	return jaco_arena_printf(arena, " (%.100s from %.200s)", found->name,
+	name = jaco_str_eq(name, found->name) ? NULL : found->name;
+	return jaco_arena_printf(arena, " (%.100s%sfrom %.200s)", name ? name : "", name ? " " : "",
 				 found->file                           ? found->file
 				 : found->origin == JACO_ORIGIN_OPTION ? "--set"
 								       : "the shell");
@@ -498,8 +499,8 @@ static void variables_check_size(const struct variables_sizes *sizes, const char
 		jaco_arena_printf(arena, "services.%s.%s", sizes->service->name, key),
 		"pass it as a file, with secrets or configs",
 		"%.100s%s has %zu bytes, and Linux starts no program with more than %zu",
-		name ? name : "an argument", variables_name_source(sizes->sources, text, arena),
-		strlen(text), n_max);
+		name ? name : "an argument",
+		variables_name_source(sizes->sources, name, text, arena), strlen(text), n_max);
 }
 
 void jaco_variables_check_sizes(const struct jaco_manifest *manifest,

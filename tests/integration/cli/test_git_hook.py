@@ -95,5 +95,5 @@ def test_only_a_push_option_agrees_to_an_upgrade(tmp_path):
     repository.shell("git -C shop config receive.advertisePushOptions true")
     assert "--yes" not in repository.push("shop")
     assert "--wait --yes --name shop" in repository.push("shop", options="-o upgrade")
-    assert "--wait --yes --no-adopt --name shop" in repository.push("shop", options="-o no-adopt -o upgrade")
+    assert "--wait --yes --no-adopt --name shop" in repository.push("shop", options="-o no-adopt -o yes")
     assert "The only push options are" in repository.push("shop", options="-o force")

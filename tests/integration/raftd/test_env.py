@@ -122,7 +122,7 @@ def test_value_that_no_program_could_get_is_refused_with_its_place(node, hire):
     ann, large = hire("ann", "KEY=old\n"), "x" * (131072 - len("BIG="))
     compose = pathlib.Path(ann.home, "compose.yaml")
     pathlib.Path(ann.home, "big.env").write_text("BIG=" + large)
-    for keys, words, what in [("env_file: big.env", (), "BIG (BIG from big.env)"),
+    for keys, words, what in [("env_file: big.env", (), "BIG (from big.env)"),
                               ("environment: {COPY: '${BIG}'}", ("--env-file", "big.env"), "COPY (BIG from big.env)"),
                               ("environment: [BIG=%s]" % large, (), "BIG has"),
                               ("command: ['${A}${A}']", ("--set", "A=" + "x" * 65536), "(A from --set)")]:
