@@ -301,6 +301,7 @@ static struct wire_doctor_row check_ports(struct doctor *doctor)
 	return row("warning",
 		   jaco_arena_printf(&doctor->cli->arena, "another program uses %s",
 				     jaco_buf_str(&busy)),
+		   "a proxy can keep running until JACO has its sites: see jaco-deploy(7). Else "
 		   "stop it (`ss -ltnp` shows its name), or change the address in jacod.yaml");
 }
 

@@ -70,6 +70,7 @@ static void proxy_step_print_stop(struct cli *cli, const struct proxy *proxy, co
 {
 	const char *engine = proxy->engine, *name = proxy->name;
 	const char *stop = jaco_arena_printf(&cli->arena, "kill %d", (int)proxy->pid);
+	const struct wire_cluster_info *info = cli_cluster(cli, NULL);
 
 	if (proxy->container)
 		stop = jaco_arena_printf(&cli->arena, "%s update --restart=no %s && %s stop %s",
@@ -78,8 +79,8 @@ static void proxy_step_print_stop(struct cli *cli, const struct proxy *proxy, co
 		stop = jaco_arena_printf(&cli->arena, "systemctl disable --now %s", proxy->unit);
 	out_say(cli,
 		"When JACO takes ports 80 and 443 from %s, HTTPS pauses until the certificates are "
-		"issued. %s run: %s",
-		name, when, stop);
+		"issued. %s run: %s && jaco node take-ports %s",
+		name, when, stop, info ? info->host : "NODE");
 }
 
 void proxy_step_print(struct cli *cli, const struct proxy *proxy)

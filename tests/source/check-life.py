@@ -19,7 +19,7 @@ NO_STEP = {
     "cert dns": "needs a certificate authority; tests/integration has one",
     "cert renew": "needs a certificate authority; tests/integration has one",
     "import": "needs a project of docker compose, and then applies it; see tests/e2e/compose/test_stack.py",
-    "node take-ports": "needs an old proxy; see tests/e2e/compose/test_stack.py",
+    "node take-ports": "needs an old proxy; see tests/e2e/compose/test_compose_data.py",
     "routes": "--write changes only a file of the laptop",
     "context add": "changes only a file of the laptop",
     "context remove": "changes only a file of the laptop",

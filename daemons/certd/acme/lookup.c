@@ -122,7 +122,8 @@ int lookup_diagnose(const struct jaco_view *view, const char *domain, const char
 			  : lookup_find_blocked(view, address, &arena);
 	if (blocked)
 		return jaco_err_set(why, JACO_CERT_FAILED,
-				    "another program uses port 80 of %s; stop that program",
+				    "another program uses port 80 of %s; see jaco status for how "
+				    "to replace it",
 				    blocked);
 	return jaco_faults_set(why, id,
 			       JACO_VALUES("domain", domain, "address", address, "advice", advice));

@@ -378,7 +378,7 @@ def test_the_old_proxy_serves_an_imported_site_until_it_stops(cluster, tmp_path)
         file.write(re.search(r"  - .*placement: hosts.*\n", refused)[0])
     inside("wiki", *jaco, "import", "wiki", "--dry-run")
 
-    inside("edge", "sh", "-c", said.rpartition("run: ")[2])
+    inside("edge", "sh", "-c", said.rpartition("run: ")[2].replace("jaco ", " ".join(jaco) + " "))
     answer("blog")
     assert n1.http("www.blog.test")[0] == 302
     wait_for("the end of the membership", lambda: members() == ["wiki_web_1"], 30)

@@ -771,7 +771,7 @@ def test_a_compose_file_alone_gets_its_jaco_yaml_with_routes(work):
     assert (app / "jaco.yaml").read_text() == ("deployment: my-shop\nroutes:\n"
                                                "  - {domain: a.example.com, service: web, port: 8080}\n")
     r = jaco(app, "validate")
-    assert r.returncode == 65 and "remove this proxy" in r.stderr
+    assert r.returncode == 65 and "replaces this proxy" in r.stderr
 
 
 def test_routes_are_not_written_if_apply_would_refuse_the_result(work):

@@ -248,8 +248,8 @@ static void refuse(struct resolve *resolve, const struct jaco_service *s,
 
 	remedy = advise_own_https(resolve, s, port) ?: remedy;
 	if (jaco_service_is_proxy(s))
-		remedy = "remove this proxy, which JACO's ingress replaces; to add its routes to "
-			 "jaco.yaml, run: jaco routes --write";
+		remedy = "JACO's ingress replaces this proxy: give each of its sites a route, and "
+			 "then remove it. To translate its labels, run: jaco routes --write";
 	jaco_resolve_error(resolve, JACO_RESERVED_PORT, port->pos, s->name, "ports", remedy,
 			   "port %u belongs to JACO's ingress", port->published);
 }
