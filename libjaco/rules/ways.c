@@ -234,30 +234,3 @@ const char *jaco_ways_advise_port(const char *service, const struct jaco_port *p
 				 service, copy ? jaco_arena_printf(arena, "%s/", copy) : "",
 				 port->written, "off");
 }
-
-static void ways_refuse(const struct jaco_way *way, const struct jaco_port *port,
-			struct jaco_findings *findings)
-{
-	struct jaco_arena *arena = findings->arena;
-	const char *remedy = jaco_ways_advise_port(way->service, port, NULL, arena);
-
-	jaco_findings_error(findings, JACO_VALIDATION_FAILED, port->pos,
-			    jaco_arena_printf(arena, "services.%s.ports", way->service), remedy,
-			    "port %s lets everybody past the %s of %.200s",
-			    jaco_port_text(port->published, port->more, arena),
-			    way->bypassed->basic_auth.n > 0 ? "login" : "allow",
-			    jaco_ways_name(way->bypassed->domain, way->bypassed->path, arena));
-}
-
-int jaco_ways_check(const struct jaco_manifest *manifest, struct jaco_findings *findings,
-		    struct jaco_err *err)
-{
-	struct jaco_ways_change change = jaco_ways_read_manifest(manifest, findings->arena);
-	struct jaco_ways ways = jaco_ways_list(NULL, &change, findings->arena);
-
-	for (const struct jaco_way *way = ways.v; way < ways.v + ways.n; way++)
-		if (way->is_public && way->bypassed)
-			ways_refuse(way, &manifest->published[way->published - change.ports].port,
-				    findings);
-	return findings->n_errors > 0 ? jaco_findings_to_err(findings, err) : 0;
-}

@@ -75,7 +75,8 @@ const char *jaco_ways_find_original(const struct wire_deployment *record);
 const char *jaco_ways_advise_port(const char *service, const struct jaco_port *port,
 				  const char *copy, struct jaco_arena *arena);
 
-/* Refuse each public port of @manifest that leads past a login or an allow of its routes.
+/* Refuse each public port of @manifest that leads past a login or an allow of its routes, or to a
+ * database without a password; and each rule of a route that would protect nothing.
  * Errors: VALIDATION_FAILED, also in @findings. */
 int jaco_ways_check(const struct jaco_manifest *manifest, struct jaco_findings *findings,
 		    struct jaco_err *err);

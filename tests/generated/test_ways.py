@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Which ways past a login, an allow or a password JACO closes or refuses, and what the plan says, in the simulator."""
 import json
+import pathlib
 import re
 
 import pytest
@@ -89,3 +90,45 @@ def test_copies_and_previews_follow_the_password_until_they_get_their_own(gen): 
     assert list_locked() == ["web", "early", "gen-a.pr"]
     gen.run("password", "gen", "--off")
     assert list_locked() == ["early"]
+
+
+@pytest.mark.parametrize("image, keys, cure", [
+    ("redis:8", {}, {"command": ["redis-server", "--requirepass", "long-enough"]}),
+    ("postgres:17", {"environment": {"POSTGRES_HOST_AUTH_METHOD": "trust"}}, {"environment": {"POSTGRES_PASSWORD": "x"}}),
+    ("mariadb:11", {"environment": {"MYSQL_ALLOW_EMPTY_PASSWORD": "yes"}}, {"ports": ["10.0.0.1:5000:5000"]}),
+    ("mongo:8", {}, {"environment": {"MONGO_INITDB_ROOT_USERNAME": "root", "MONGO_INITDB_ROOT_PASSWORD": "x"}})])
+def test_database_without_a_password_gets_no_public_port(gen, image, keys, cure):  # noqa: F811
+    database = {"image": image, "environment": {}, "ports": ["5000:5000"], **keys}
+    gen.save({"db": database})
+    said = gen.refuse("validate")
+    assert "opens a database without a password" in said
+    for services, overlay in ({"db": database}, merge_advice(said)), ({"db": {**database, **cure}}, ""):
+        gen.save(services, overlay)
+        gen.run("validate")
+
+
+@pytest.mark.parametrize("route, reason", [
+    ("domain: a.test, path: /admin*, " + ALLOW, "so its rules would protect nothing"),
+    ("domain: '*.a.test', " + LOGIN, "would travel as plain text")])
+def test_rule_that_would_protect_nothing_is_refused(gen, route, reason):  # noqa: F811
+    gen.save({"web": server()})
+    pathlib.Path(gen.cluster.directory, "jaco.yaml").write_text(
+        "deployment: gen\nroutes: [{service: web, port: 80, %s}]\n" % route)
+    assert reason in gen.refuse("apply")
+
+
+def test_port_that_only_a_network_option_would_close_is_refused(gen):  # noqa: F811
+    def save(port):
+        pathlib.Path(gen.cluster.directory, "compose.yaml").write_text(json.dumps({
+            "services": {"web": server(ports=[port])},
+            "networks": {"default": {"driver_opts": {"com.docker.network.bridge.host_binding_ipv4": "127.0.0.1"}}}}))
+    gen.save({})
+    save("8080:80")
+    save(re.search('write "([^"]+)"', gen.refuse("apply"))[1])
+    gen.run("validate")
+
+
+def test_misspelled_login_service_does_not_stop_a_running_site(gen):  # noqa: F811
+    gen.apply({"web": server()}, ROUTES)
+    gen.save({"web": server()}, ROUTES.replace("80}", "80, forward_auth: 'http://login.sos:9091/'}"))
+    assert "would refuse all requests" in gen.refuse("apply") and not logins(gen)

@@ -71,6 +71,32 @@ static int exposure_check_proxy(const struct apply *apply, const struct jaco_way
 	return 0;
 }
 
+/* A first apply only warns, since deployments are applied and restored in any order. */
+static int exposure_check_login(const struct apply *apply, const struct wire_route *route,
+				struct jaco_err *err)
+{
+	const struct wire_route_auth *auth = route->forward_auth;
+	const struct jaco_view *view = apply->facts->view;
+
+	if (!auth || jaco_str_eq(auth->deployment, route->deployment) ||
+	    jaco_records_service(jaco_keys_find_deployment(view, auth->deployment), auth->service))
+		return 0;
+	JACO_VIEW_FOREACH_RECORD(view, jaco_keys_route(apply->arena, route->domain), wire_route,
+				 old)
+		if (jaco_str_eq(old->domain, route->domain) &&
+		    jaco_str_eq(old->path, route->path) &&
+		    !(old->forward_auth && jaco_str_eq(old->forward_auth->service, auth->service) &&
+		      jaco_str_eq(old->forward_auth->deployment, auth->deployment)))
+			return jaco_err_set(
+				err, JACO_CONFLICT,
+				"%.200s would refuse all requests, since its login service "
+				"%s/%s does not exist. Apply that first, or correct "
+				"forward_auth",
+				jaco_ways_name(route->domain, route->path, apply->arena),
+				auth->deployment, auth->service);
+	return 0;
+}
+
 /* Only a user's files are refused: a rollback or a new variable changes no rule. */
 int exposure_check(struct apply *apply, struct jaco_ways_change change, struct jaco_err *err)
 {
@@ -80,6 +106,9 @@ int exposure_check(struct apply *apply, struct jaco_ways_change change, struct j
 	for (size_t i = 0; i < apply->ways.n; i++)
 		if (apply->ways.v[i].kind == JACO_WAY_PROXY &&
 		    exposure_check_proxy(apply, &apply->ways.v[i], err) < 0)
+			return jaco_err_pass(err);
+	for (size_t i = 0; i < change.n_routes; i++)
+		if (exposure_check_login(apply, &change.routes[i], err) < 0)
 			return jaco_err_pass(err);
 	return jaco_ways_check(apply->manifest, &apply->findings, err);
 }

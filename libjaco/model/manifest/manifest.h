@@ -85,6 +85,7 @@ struct jaco_route {
 	uint16_t ask_port;
 	enum jaco_tls_mode tls;         /* acme: off already folded in */
 	const char *tls_cert, *tls_key; /* JACO_TLS_CERT: absolute paths on every node */
+	bool lacks_tls;                 /* a wildcard for which nobody has chosen tls */
 	bool strip_path;
 	const char *redirect_to; /* NULL: none */
 	uint16_t redirect_code;  /* 308 unless written */
@@ -126,6 +127,7 @@ struct jaco_network {
 	bool has_ipv6;    /* enable_ipv6: true; else only on nodes without IPv4 */
 	struct jaco_cidr subnet; /* of ipam:, host bits zero; bits 0: any */
 	const char *subnet6;     /* the same of IPv6, canonical; NULL: any */
+	const char *binding;     /* host_binding_ipv4, unless it is 0.0.0.0; or NULL */
 	bool is_pooled;          /* admission removed its written subnets and addresses */
 	const char *public_name; /* name:, by which deployments share it; NULL: it has none */
 	bool is_external;        /* it asks to join @public_name, instead of declaring it */

@@ -684,7 +684,8 @@ def test_an_override_that_is_not_read_is_said_first(work):
 
 def test_the_advice_closes_a_published_database(work):
     (work / "jaco.yaml").write_text("deployment: shop\n")
-    (work / "compose.yaml").write_text("services: {cache: {image: 'redis:7', ports: ['6379:6379']}}\n")
+    (work / "compose.yaml").write_text(
+        "services: {cache: {image: 'redis:7', command: --requirepass long-enough, ports: ['6379:6379']}}\n")
     warned = jaco(work, "validate", "--strict")  # which such files passed before
     assert warned.returncode == 0, warned
     (work / "jaco.yaml").write_text("deployment: shop\n" + warned.stderr.split("merge into jaco.yaml: ")[1])

@@ -203,19 +203,24 @@ static void read_ipam(struct jaco_read *read, const struct jaco_yaml_node *ipam,
 static void fill_network_options(struct jaco_read *read, const struct jaco_yaml_node *node,
 				 void *out)
 {
-	for (size_t i = 0; node->kind == JACO_YAML_MAP && i < node->n; i++)
-		if (jaco_str_ends(node->entries[i].key, ".host_binding_ipv4") ||
-		    (jaco_str_ends(node->entries[i].key, ".enable_icc") &&
-		     jaco_read_is_off(node->entries[i].value)))
-			jaco_read_warn(read, node->entries[i].pos,
-				       "this option is ignored, and closes nothing; write the "
-				       "address in ports:, or use separate networks");
+	for (size_t i = 0; node->kind == JACO_YAML_MAP && i < node->n; i++) {
+		const struct jaco_yaml_entry *option = &node->entries[i];
+
+		if (jaco_str_ends(option->key, ".host_binding_ipv4") &&
+		    !jaco_str_eq(option->value->text, "0.0.0.0"))
+			*(const char **)out = option->value->text;
+		if (jaco_str_ends(option->key, ".enable_icc") && jaco_read_is_off(option->value))
+			jaco_read_warn(read, option->pos,
+				       "this option is ignored, and closes nothing; use separate "
+				       "networks");
+	}
 }
 
 static const struct jaco_key_row network_rows[] = {
 	{"attachable", JACO_IGNORED, NULL},
 	{"driver", JACO_HONOURED, fill_driver},
-	{"driver_opts", JACO_HONOURED, fill_network_options},
+	{"driver_opts", JACO_HONOURED, fill_network_options,
+	 offsetof(struct network_form, net.n) + offsetof(struct jaco_network, binding)},
 	{"enable_ipv4", JACO_IGNORED, NULL},
 	{"enable_ipv6", JACO_HONOURED, jaco_fill_bool,
 	 offsetof(struct network_form, net.n) + offsetof(struct jaco_network, has_ipv6)},

@@ -234,7 +234,7 @@ static void add_content(struct jaco_read *read, struct jaco_service *service,
 	const struct jaco_mount *mount = &form->mount;
 	struct jaco_file file = {.name = mount->target,
 				 .target = mount->target,
-				 .is_kept = form->is_kept,
+				 .is_kept = form->mode.is_set ? form->is_kept : !mount->read_only,
 				 .mode = form->mode.is_set ? (uint32_t)form->mode.value : 0644,
 				 .pos = mount->pos};
 
@@ -242,10 +242,6 @@ static void add_content(struct jaco_read *read, struct jaco_service *service,
 	    !jaco_compose_take_content(read, mount->pos, content->text, form->encoding,
 				       &file.content, &file.content_bytes))
 		return;
-	if (!form->mode.is_set)
-		jaco_read_warn(read, mount->pos,
-			       "the file is written into each new container from content, not "
-			       "mounted: changes are not kept");
 	jaco_compose_add_file(read, service, &file);
 }
 

@@ -158,6 +158,7 @@ static void check_pairs(struct resolve *resolve)
 static void turn_tls_off(struct resolve *resolve, struct jaco_route *route)
 {
 	route->tls = JACO_TLS_OFF;
+	route->lacks_tls = true;
 	jaco_findings_warn(
 		resolve->read->findings, route->pos, "routes",
 		"write tls: auto and set the record that jaco cert dns prints, or tls: {cert: ..., "
