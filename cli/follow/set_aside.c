@@ -41,7 +41,8 @@ void set_aside_watch(struct set_aside *aside, struct cli *cli, const struct jaco
 static bool set_aside_has_old(const struct jaco_view *view, const struct wire_replica *replica,
 			      struct jaco_arena *arena)
 {
-	const char *prefix = jaco_keys_obs_replica(arena, jaco_arena_printf(arena, "%s@", replica->id));
+	const char *prefix =
+		jaco_keys_obs_replica(arena, jaco_arena_printf(arena, "%s@", replica->id));
 
 	JACO_VIEW_FOREACH_RECORD(view, prefix, wire_obs_replica, seen)
 		if (replica->generations.n > 0 && seen->generations.n > 0 &&

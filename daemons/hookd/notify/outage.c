@@ -13,9 +13,9 @@
 #include "libjaco/status/report/standby.h"
 #include "libjaco/wire/records.h"
 
-#define NAMES_WIDTH 40 /* of each list */
+#define NAMES_WIDTH 40    /* of each list */
 #define SHUTDOWN_MS 60000 /* a container that ended so shortly before its node went with it */
-#define PLACES_MAX  4  /* nodes that are named as the new place of services */
+#define PLACES_MAX  4     /* nodes that are named as the new place of services */
 
 #define DOWN     "Down"
 #define BEFORE   "Already down before"

@@ -33,19 +33,19 @@ JT_CASE(password_of_any_url_is_masked)
 
 JT_CASE(values_are_found_in_their_encodings_and_names_of_the_deployment_stay)
 {
-	struct jaco_pair variables[] = {{"DB_PASSWORD", "it's \"mine\"/1"},
-					{"ADMIN_PASS", "test"},
-					{"POSTGRES_PASSWORD", "postgres"},
-					{"KEY_FILE", "/run/secrets/key"},
-					{"LOG_LEVEL", "verbose"},
-					{"BROKER", "amqp://me:qu%40ntum@mq"}};
+	struct jaco_pair variables[] = {
+		{"DB_PASSWORD", "it's \"mine\"/1"}, {"ADMIN_PASS", "test"},
+		{"POSTGRES_PASSWORD", "postgres"},  {"KEY_FILE", "/run/secrets/key"},
+		{"LOG_LEVEL", "verbose"},           {"BROKER", "amqp://me:qu%40ntum@mq"}};
 	const char *command[] = {"redis-server", "--requirepass", "hunter22", "--port", "6379"};
 	const char *set[] = {"sk_live_123", "true", "debug", "shop"};
-	struct jaco_service service = {.name = "db",
-				       .image = "postgres:17",
-				       .environment = {variables, JACO_ARRAY_SIZE(variables)},
-				       .command = {.items = command, .n = JACO_ARRAY_SIZE(command)}};
-	struct jaco_manifest manifest = {.deployment = "shop", .services = &service, .n_services = 1};
+	struct jaco_service service = {
+		.name = "db",
+		.image = "postgres:17",
+		.environment = {variables, JACO_ARRAY_SIZE(variables)},
+		.command = {.items = command, .n = JACO_ARRAY_SIZE(command)}};
+	struct jaco_manifest manifest = {
+		.deployment = "shop", .services = &service, .n_services = 1};
 	static const char *const rows[][2] = {
 		{"key xsk_live_123x is revoked", "key x***x is revoked"},
 		{"it's \"mine\"/1; it's \\\"mine\\\"/1", "***; ***"},
@@ -65,7 +65,8 @@ JT_CASE(values_are_found_in_their_encodings_and_names_of_the_deployment_stay)
 
 JT_CASE(secret_is_found_line_by_line_and_inside_another)
 {
-	static const char settings[] = "{\n  \"api_token\": \"abcd1234\",\n  \"user\": \"ann\"\n}\n";
+	static const char settings[] =
+		"{\n  \"api_token\": \"abcd1234\",\n  \"user\": \"ann\"\n}\n";
 	struct mask mask = {.values.n = 0};
 
 	mask_add_secret(&mask, settings, sizeof(settings) - 1);
