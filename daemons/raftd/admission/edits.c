@@ -11,7 +11,7 @@
 #include "libjaco/model/manifest/data/edits.h"
 #include "libjaco/rules/gate.h"
 
-#define RECORDS_MAX 32 /* of a deployment; beyond them, those of earlier files are dropped */
+#define RECORDS_MAX 32 /* of a deployment; those of earlier releases make room */
 
 const char *edits_key(const char *deployment, const char *name, struct jaco_arena *arena)
 {
@@ -39,22 +39,26 @@ static bool edits_is_mounted(const struct jaco_manifest *manifest, const char *n
 	return false;
 }
 
-static void edits_drop_oldest(struct draft *txn, const struct api_facts *facts,
-			      const struct wire_deployment *deployment)
+static int edits_make_room(struct draft *txn, const struct api_facts *facts,
+			   const struct wire_deployment *deployment, struct jaco_err *err)
 {
 	const char *prefix = edits_key(deployment->name, "", txn->arena);
-	const struct jaco_manifest *manifest =
-		jaco_view_count(facts->view, prefix) >= RECORDS_MAX
-			? deploy_read_manifest(facts, deployment, &JACO_ERR_INIT)
-			: NULL;
+	const struct jaco_manifest *manifest;
 	const struct wire_edit *oldest = NULL;
 
+	if (jaco_view_count(facts->view, prefix) < RECORDS_MAX)
+		return 0;
+	manifest = deploy_read_manifest(facts, deployment, err);
+	if (!manifest)
+		return jaco_err_pass(err);
 	JACO_VIEW_FOREACH_RECORD(facts->view, prefix, wire_edit, one)
-		if (manifest && (!oldest || one->time < oldest->time) &&
-		    !edits_is_mounted(manifest, one->name))
+		if ((!oldest || one->time < oldest->time) && !edits_is_mounted(manifest, one->name))
 			oldest = one;
-	if (oldest)
-		draft_delete(txn, edits_key(deployment->name, oldest->name, txn->arena));
+	if (!oldest)
+		return jaco_err_set(err, JACO_LIMIT_EXCEEDED, "%s has changed %d files already",
+				    deployment->name, RECORDS_MAX);
+	draft_delete(txn, edits_key(deployment->name, oldest->name, txn->arena));
+	return 0;
 }
 
 int edits_put(struct draft *txn, const struct api_facts *facts, const struct wire_edit_content *req,
@@ -80,8 +84,8 @@ int edits_put(struct draft *txn, const struct api_facts *facts, const struct wir
 	    masked_seal(facts->seal_key, req->deployment, &wire_edit_content_desc, req, txn->arena,
 			&record.sealed, err) < 0)
 		return jaco_err_pass(err);
-	if (!old)
-		edits_drop_oldest(txn, facts, deployment);
+	if (!old && edits_make_room(txn, facts, deployment, err) < 0)
+		return jaco_err_pass(err);
 	draft_replace(txn, key, api_facts_get_version(facts, key), &wire_edit_desc, &record);
 	return 0;
 }

@@ -170,12 +170,20 @@ static void edits_on_fetched(void *ctx, const void *reply, const struct jaco_err
 
 /* --- to the cluster --- */
 
+static void edits_note_size(struct edit *edit, bool is_too_large)
+{
+	if (edit->is_too_large != is_too_large)
+		runtimed_poke(edit->rt);
+	edit->is_too_large = is_too_large;
+}
+
 static void edits_on_stored(void *ctx, const void *reply, const struct jaco_err *why)
 {
 	struct jaco_err err = JACO_ERR_INIT;
 	struct edit *edit = ctx;
 
 	edit->rpc = NULL;
+	edits_note_size(edit, why && why->code == JACO_LIMIT_EXCEEDED);
 	if (why || edits_agree(edit, edit->new_tag, edit->new_digest, &err) < 0)
 		JACO_LOG_FAILURE(JACO_LOG_WARNING, "cannot store a mounted file", why ? why : &err,
 				 KV_STR(path, edit->path));
@@ -189,15 +197,15 @@ static void edits_store(struct edit *edit)
 					.name = edit->name,
 					.tag = edit->new_tag,
 					.replaces = edit->tag};
-	bool is_read = jaco_fs_read(edit->path, JACO_EDITS_BYTES_MAX, &content, &err) == 0;
 
-	if (edit->is_too_large != (err.code == JACO_LIMIT_EXCEEDED))
-		runtimed_poke(edit->rt);
-	edit->is_too_large = err.code == JACO_LIMIT_EXCEEDED;
-	if (!is_read)
+	if (jaco_fs_read(edit->path, JACO_EDITS_BYTES_MAX, &content, &err) < 0) {
+		edits_note_size(edit, err.code == JACO_LIMIT_EXCEEDED);
+		edit->called_ms = runtimed_now(edit->rt);
 		return;
+	}
 	jaco_sha256_text(content.data, content.n, edit->new_digest);
 	if (jaco_str_eq(edit->new_digest, edit->digest)) {
+		edits_note_size(edit, false);
 		edit->dirty_ms = 0;
 		return;
 	}
