@@ -2,15 +2,12 @@
 #include "daemons/runtimed/backup/restore.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <inttypes.h>
-#include <jansson.h>
 #include <string.h>
 
-#include "daemons/runtimed/backup/backup.h"
 #include "daemons/runtimed/backup/load.h"
+#include "daemons/runtimed/backup/restic.h"
 #include "daemons/runtimed/oneoff/once.h"
-#include "daemons/runtimed/prepare/files.h"
 #include "daemons/runtimed/slot/slot.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
@@ -25,156 +22,6 @@
 /* Exit statuses of the script's action "directory". */
 #define DIRECTORY_FIXED 3 /* it cannot be renamed, and nothing was changed */
 #define DIRECTORY_SKIP  4 /* prepare: it is a file; exchange: the load wrote nothing there */
-
-/* --- one action of backup/script.sh in a one-off container, with its progress in the fill --- */
-
-#define RESTIC_LINE_BYTES 1024
-
-struct restic {
-	struct fill *fill;
-	struct once *once; /* NULL: it is not running */
-	bool is_files;     /* the backup that it has found is no dump */
-	/* The script has found a dump; may be NULL. */
-	void (*on_found)(struct fill *fill);
-	/* @words is its last line on stderr; or, with @status -1, why it did not start. */
-	void (*on_end)(struct fill *fill, int status, const char *words);
-	char out[RESTIC_LINE_BYTES], err[RESTIC_LINE_BYTES];
-	size_t n_out, n_err; /* of the line that is being received */
-};
-
-static const char *restic_deployment(const struct fill *fill)
-{
-	return fill->record->backup_of ? fill->record->backup_of : fill->record->deployment;
-}
-
-static const struct slot *restic_find_job(const struct fill *fill, struct jaco_arena *arena)
-{
-	return once_find_service(fill->rt, restic_deployment(fill),
-				 jaco_arena_printf(arena, JACO_BACKUP_JOB "%s", fill->record->part),
-				 arena);
-}
-
-/* The settings of the backup that @fill restores; valid until the pass ends.  NULL if its
- * deployment no longer has it. */
-static const struct jaco_backup *restic_find_backup(const struct fill *fill)
-{
-	return once_find_backup(fill->rt, restic_deployment(fill), fill->record->part);
-}
-
-static uint64_t restic_number(const json_t *line, const char *key)
-{
-	json_int_t number = json_integer_value(json_object_get(line, key));
-
-	return number > 0 ? (uint64_t)number : 0;
-}
-
-/* A line of restic restore --json, or the script's own about the backup. */
-static void restic_on_line(struct restic *restic)
-{
-	json_t *line = json_loads(restic->out, 0, NULL);
-	const char *id = json_string_value(json_object_get(line, "backup"));
-	struct fill *fill = restic->fill;
-	bool is_found = id && !fill->snapshot[0];
-
-	if (is_found) {
-		(void)jaco_str_copy(fill->snapshot, sizeof(fill->snapshot), id);
-		fill->copied = restic_number(line, "time");
-		restic->is_files =
-			jaco_str_eq(json_string_value(json_object_get(line, "kind")), "files");
-	}
-	fill->total = JACO_MAX(fill->total, restic_number(line, "total_bytes"));
-	fill->bytes = JACO_MAX(fill->bytes, restic_number(line, "bytes_restored"));
-	json_decref(line);
-	if (is_found && !restic->is_files && restic->on_found)
-		restic->on_found(fill);
-}
-
-static void restic_on_output(void *ctx, bool is_stderr, const void *data, size_t n)
-{
-	struct restic *restic = ctx;
-	char *line = is_stderr ? restic->err : restic->out;
-	size_t *length = is_stderr ? &restic->n_err : &restic->n_out;
-	const char *text = data;
-
-	for (size_t i = 0; i < n; i++) {
-		if (text[i] == '\n') {
-			if (!is_stderr && *length > 0)
-				restic_on_line(restic);
-			*length = 0;
-		} else if (*length + 1 < RESTIC_LINE_BYTES) {
-			line[(*length)++] = text[i];
-			line[*length] = '\0';
-		}
-	}
-}
-
-static void restic_on_end(void *ctx, int status, const struct jaco_err *err)
-{
-	struct restic *restic = ctx;
-
-	restic->once = NULL;
-	if (!err && status != 0 && !restic->err[0])
-		(void)jaco_str_format(restic->err, sizeof(restic->err),
-				      "restic exited with status %d", status);
-	restic->on_end(restic->fill, err ? -1 : status, err ? err->text : restic->err);
-}
-
-static const struct engine_attach_ops restic_ops = {.on_output = restic_on_output,
-						    .on_end = restic_on_end};
-
-/* Run "@action PART @args...", where @args ends with NULL.  @place is mounted as by
- * once_mount_target(), unless it is NULL.  on_end may be called at once. */
-static void restic_run(struct restic *restic, const char *action, const char *const *args,
-		       const char *place)
-{
-	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
-	const struct fill *fill = restic->fill;
-	const struct slot *job = restic_find_job(fill, &arena);
-	struct jaco_strings argv = {.n = 0}, env = {.n = 0};
-	const char *part =
-		jaco_arena_printf(&arena, "%s/%s", restic_deployment(fill), fill->record->part);
-
-	restic->n_out = restic->n_err = 0;
-	restic->err[0] = '\0';
-	if (!job) {
-		restic->on_end(restic->fill, -1,
-			       jaco_arena_printf(&arena, "%s is no longer backed up", part));
-		return;
-	}
-	jaco_strings_add(&arena, &argv, action);
-	jaco_strings_add(&arena, &argv, part);
-	for (; *args; args++)
-		jaco_strings_add(&arena, &argv, *args);
-	restic->once = once_begin(job, &(struct engine_attach_spec){.command = &argv, .env = &env},
-				  &restic_ops, restic);
-	once_be_patient(restic->once);
-	if (place)
-		once_mount_target(restic->once, fill->record->part, place);
-}
-
-/* No callback follows. */
-static void restic_stop(struct restic *restic)
-{
-	once_end(restic->once);
-	restic->once = NULL;
-}
-
-/* Call this in every pass. */
-static void restic_check(struct restic *restic)
-{
-	struct jaco_err err = JACO_ERR_INIT;
-
-	if (!restic->once)
-		return;
-	(void)jaco_str_copy(restic->fill->waits_for, sizeof(restic->fill->waits_for),
-			    once_waits_for(restic->once));
-	if (!once_is_stuck(restic->once, &err))
-		return;
-	restic_stop(restic);
-	restic_on_end(restic, 0, &err);
-}
-
-/* --- a restore --- */
 
 struct restore {
 	struct jaco_life life;
@@ -406,7 +253,6 @@ static void restore_on_found(struct fill *fill)
 	struct restore *restore = fill->state;
 	const struct jaco_backup *backup = restic_find_backup(fill);
 	struct load_spec spec = {.places = &restore->places};
-	char path[FILES_PATH_BYTES];
 	int fd;
 
 	if (backup && backup->load && (!fill->record->at || backup->log_script))
@@ -415,8 +261,7 @@ static void restore_on_found(struct fill *fill)
 		restore_fail(fill, "the database or its load command was removed");
 		return;
 	}
-	files_path(once_slot(restore->restic.once), BACKUP_DUMP, path);
-	fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+	fd = restic_open_dump(&restore->restic);
 	if (fd < 0) {
 		restore_fail(fill, jaco_arena_printf(&restore->arena, "cannot read the dump: %s",
 						     strerror(errno)));
