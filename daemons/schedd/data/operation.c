@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "daemons/schedd/data/operation_node.h"
+#include "daemons/schedd/data/step.h"
 #include "daemons/schedd/pass.h"
 #include "libjaco/base/skew.h"
 #include "libjaco/base/str.h"
@@ -13,14 +14,6 @@
 
 #define ORPHAN_MS 60000 /* for a command that follows it to learn why it ended */
 #define SIBLING_MS 10000 /* for the other promotions of its deployment to be prepared */
-
-struct step {
-	struct plan *plan;
-	const struct world *world;
-	struct world_operation *all; /* working copies */
-	struct world_operation *one;
-	const char *why; /* it has changed; NULL: it has not */
-};
 
 bool operation_has_ended(const struct world_operation *operation)
 {
@@ -39,29 +32,6 @@ bool operation_delays_job(const struct world *world, const struct world_service 
 			return true;
 	}
 	return false;
-}
-
-static void step_enter(struct step *step, enum jaco_operation_phase phase, const char *why)
-{
-	step->one->phase = phase;
-	step->one->since_ms = step->world->now_ms;
-	step->why = why;
-}
-
-static void step_fail(struct step *step, const char *message)
-{
-	step_enter(step, JACO_PHASE_FAILED, "failed");
-	step->one->message = plan_text(step->plan, message);
-}
-
-static bool step_is_due(const struct step *step, int64_t since_ms, int64_t wait_ms)
-{
-	return plan_is_due(step->plan, step->world, since_ms + wait_ms);
-}
-
-static const struct world_service *step_service(const struct step *step, size_t i)
-{
-	return world_service(step->world, step->one->deployment, step->one->services[i]);
 }
 
 /* --- before the switch --- */
