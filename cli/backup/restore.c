@@ -416,7 +416,7 @@ int restore_run(struct cli *cli, struct jaco_err *err)
 	int64_t ms;
 	int rc = 0;
 
-	if (cli_opt(cli, "database"))
+	if (cli_opt(cli, "database") && !cli_opt(cli, "cancel"))
 		return restore_database_run(cli, err);
 	if (cli_opt(cli, "path"))
 		return restore_path_run(cli, err);

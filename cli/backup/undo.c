@@ -3,6 +3,7 @@
 
 #include <stdio.h>
 
+#include "cli/backup/restore_database.h"
 #include "cli/command/deployment_view.h"
 #include "cli/follow/revision.h"
 #include "cli/follow/wait.h"
@@ -49,9 +50,9 @@ static int undo_find_part(struct cli *cli, struct wire_operation_submit *req, st
 	if (!backup)
 		return req->part != NULL;
 	req->part = backup->part;
-	last = jaco_operation_find_undoable(&view, &record, req->part, &cli->arena);
-	return !backup->log_ms ||
-	       (last && (last->kind != JACO_OPERATION_RESTORE || last->backup_of));
+	last = jaco_operation_find_undoable(&view, &record, req->part, NULL, &cli->arena);
+	return !backup->log_ms || (last && (last->kind != JACO_OPERATION_RESTORE ||
+					    last->backup_of || last->database));
 }
 
 /* Its owner may believe that the node can be switched off. */
@@ -86,14 +87,19 @@ int undo_run(struct cli *cli, const char *ref, int64_t ms, struct wire_operation
 	rc = operation_submit(cli, &req, out, err);
 	if (rc < 0)
 		return rc == -JACO_PATH_NOT_FOUND ? operation_hint_return(err) : rc;
-	if (cli_opt(cli, "detach"))
+	if (cli_opt(cli, "detach")) {
 		operation_say_detached(cli, out);
-	else if (operation_finish(cli, out, err) < 0 ||
-		 (revision_current(cli, req.deployment, true, &record) && !record.stopped &&
-		  wait_converged(cli, req.deployment, NULL, ms, err) < 0))
+		return 1;
+	}
+	if (operation_finish(cli, out, err) < 0)
+		return jaco_err_pass(err);
+	if (out->database)
+		restore_database_explain_copies(cli, out);
+	if (revision_current(cli, req.deployment, true, &record) && !record.stopped &&
+	    wait_converged(cli, req.deployment, NULL, ms, err) < 0)
 		return jaco_err_pass(err);
 	operation_await_guests(cli, out, ms);
-	if (out->switched)
+	if (out->switched && !out->database)
 		undo_warn_cordoned(cli, out->node);
 	return 1;
 }

@@ -229,9 +229,10 @@ int operation_follow(struct cli *cli, struct wire_operation *operations, size_t 
 int operation_check(const struct wire_operation *operation, struct jaco_err *err)
 {
 	bool has_new_data = operation->switched && !operation->reverted;
-	const char *state = has_new_data           ? " and keeps the new data"
-			    : operation->from_node ? " and still has its previous data"
-						   : "";
+	const char *state = has_new_data ? " and keeps the new data"
+			    : operation->from_node || operation->database
+				    ? " and still has its previous data"
+				    : "";
 
 	if (operation->phase != JACO_PHASE_FAILED)
 		return 0;
@@ -452,10 +453,12 @@ int operation_plan(struct cli *cli, const struct wire_operation_submit *req,
 static int operation_request_confirmed(struct cli *cli, const struct wire_operation_submit *req,
 				       struct wire_operation_submitted *out, struct jaco_err *err)
 {
+	const struct jaco_method *method =
+		req->database ? &wire_raftd_operation_database : &wire_raftd_operation_submit;
 	struct wire_operation_submit sent = *req;
 
 	sent.interactive = ask_is_possible(cli);
-	if (operation_call(cli, &wire_raftd_operation_submit, &sent, out, err) < 0)
+	if (operation_call(cli, method, &sent, out, err) < 0)
 		return -(int)err->code;
 	for (size_t i = 0; i < out->warnings.n; i++)
 		fprintf(stderr, "Warning: %s\n", out->warnings.v[i]);
@@ -476,9 +479,7 @@ static int operation_request_confirmed(struct cli *cli, const struct wire_operat
 			return rc ? rc : jaco_err_set(err, JACO_CONFLICT, "nothing was changed");
 	}
 	sent.confirmed = true;
-	return out->questions.n
-		       ? operation_call(cli, &wire_raftd_operation_submit, &sent, out, err)
-		       : 0;
+	return out->questions.n ? operation_call(cli, method, &sent, out, err) : 0;
 }
 
 int operation_submit(struct cli *cli, const struct wire_operation_submit *req,
@@ -519,7 +520,8 @@ int operation_find_pending(struct cli *cli, enum jaco_operation_kind kind, const
 		return -(int)err->code;
 	JACO_VIEW_FOREACH(&view, "/operation/", entry) {
 		if (!operation_matches(entry->msg, kind, deployment, part) ||
-		    !jaco_operation_is_pending(entry->msg))
+		    !jaco_operation_is_pending(entry->msg) ||
+		    ((const struct wire_operation *)entry->msg)->database)
 			continue;
 		operation_copy(cli, entry, out);
 		return 1;

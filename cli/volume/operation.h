@@ -53,7 +53,7 @@ void operation_say_unused(struct cli *cli, const struct wire_operation *operatio
 /* For --detach: say that @operation runs, and how to follow it. */
 void operation_say_detached(struct cli *cli, const struct wire_operation *operation);
 
-/* Returns 1 with the operation of @kind on @part that has not switched or failed yet, else 0. */
+/* Returns 1 with the operation of @kind on all of @part that has not switched or failed, else 0. */
 int operation_find_pending(struct cli *cli, enum jaco_operation_kind kind, const char *deployment,
 			   const char *part, struct wire_operation *out, struct jaco_err *err);
 

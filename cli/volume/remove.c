@@ -18,7 +18,8 @@ static const char *remove_find_undo(struct cli *cli, const struct jaco_view *vie
 	const struct wire_deployment *record =
 		by ? jaco_keys_find_deployment(view, by->deployment) : NULL;
 
-	if (!record || jaco_operation_find_undoable(view, record, by->part, &cli->arena) != by)
+	if (!record ||
+	    jaco_operation_find_undoable(view, record, by->part, NULL, &cli->arena) != by)
 		return NULL;
 	return jaco_arena_printf(&cli->arena, "%s/%s", by->deployment, by->part);
 }

@@ -1,5 +1,5 @@
 libschedd_plan = static_library('schedd-plan',
-    files('data/operation.c', 'data/operation_node.c', 'pass.c', 'place/constraint.c', 'place/data.c',
+    files('data/operation.c', 'data/operation_node.c', 'data/single.c', 'pass.c', 'place/constraint.c', 'place/data.c',
           'place/absence.c',
           'place/drain.c', 'place/placement.c', 'place/rebalance.c', 'place/scale.c', 'plan.c',
           'release/content.c', 'release/drill.c', 'release/facts.c', 'release/hold.c', 'release/hourly.c',

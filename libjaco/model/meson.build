@@ -7,7 +7,7 @@ major_script = custom_target('major_script.c', output: 'major_script.c', capture
     input: files('recipe/postgres_upgrade.sh'),
     command: [find_program('../../contrib/embed'), 'libjaco/model/recipe/major.h', '@INPUT@'])
 single_script = custom_target('single_script.c', output: 'single_script.c', capture: true,
-    input: files('recipe/single.sh'),
+    input: files('recipe/single.sh', 'recipe/single_mysql.sh', 'recipe/single_postgres.sh'),
     command: [find_program('../../contrib/embed'), 'libjaco/model/recipe/single.h', '@INPUT@'])
 libjaco_model = static_library('jaco-model',
     recipe_scripts, major_script, single_script,
@@ -55,7 +55,7 @@ libjaco_model = static_library('jaco-model',
           'manifest/resolve/resolve_volumes_from.c'),
     files('manifest/yaml/lists.c', 'manifest/yaml/read.c', 'manifest/yaml/read_rows.c', 'manifest/yaml/textfile.c',
           'manifest/yaml/yaml.c', 'manifest/yaml/yaml_render.c', 'manifest/yaml/yaml_tree.c'),
-    files('recipe/initial.c', 'recipe/major.c', 'recipe/reads.c',
+    files('recipe/aside.c', 'recipe/initial.c', 'recipe/major.c', 'recipe/reads.c',
           'recipe/recipe.c', 'recipe/schema.c', 'recipe/section.c',
           'recipe/single.c'),
     implicit_include_directories: false,

@@ -3,7 +3,8 @@
  * operation.c - every operation fills new data beside the data in use, and then switches to it.
  *
  * Nothing is overwritten: a new volume has a new name, and a directory that is replaced is kept
- * under another one.  Writers stop only for the last copy, or while directories are exchanged. */
+ * under another one.  Writers stop only for the last copy, or while directories are exchanged.  A
+ * single database is filled and exchanged in its running server (recipe/single.sh). */
 #include "libjaco/rules/operation.h"
 
 #include <inttypes.h>
@@ -63,9 +64,28 @@ bool jaco_operation_is_directory(const struct wire_operation *operation)
 
 bool jaco_operation_exchanges(const struct wire_operation *operation)
 {
-	return jaco_operation_is_directory(operation) &&
-	       (operation->source != JACO_SOURCE_FILES ||
-		jaco_str_eq(operation->result, operation->volumes.v[0].to));
+	return operation->database ||
+	       (jaco_operation_is_directory(operation) &&
+		(operation->source != JACO_SOURCE_FILES ||
+		 jaco_str_eq(operation->result, operation->volumes.v[0].to)));
+}
+
+struct jaco_single jaco_operation_read_single(const struct wire_operation *operation)
+{
+	return (struct jaco_single){
+		.recipe = operation->recipe,
+		.database = operation->database,
+		.id = operation->id,
+		.started_ms = operation->started,
+		.earlier = operation->kind == JACO_OPERATION_UNDO ? operation->snapshot : NULL};
+}
+
+const char *jaco_operation_name_copy(const struct wire_operation *operation,
+				     struct jaco_arena *arena)
+{
+	struct jaco_single single = jaco_operation_read_single(operation);
+
+	return operation->keeps ? jaco_single_name_copy(&single, arena) : NULL;
 }
 
 bool jaco_operation_holds(const struct wire_operation *operation, const char *host)
@@ -74,7 +94,8 @@ bool jaco_operation_holds(const struct wire_operation *operation, const char *ho
 		return jaco_str_eq(operation->from_node, host) &&
 		       (operation->phase == JACO_PHASE_HOLD ||
 			operation->phase == JACO_PHASE_SWITCH);
-	return jaco_operation_exchanges(operation) && jaco_str_eq(operation->node, host) &&
+	return !operation->database && jaco_operation_exchanges(operation) &&
+	       jaco_str_eq(operation->node, host) &&
 	       (operation->phase == JACO_PHASE_SWITCH || operation->phase == JACO_PHASE_REVERT);
 }
 
@@ -170,7 +191,7 @@ static bool operation_has_changed_files(const struct wire_operation *one)
 
 const struct wire_operation *jaco_operation_find_undoable(const struct jaco_view *view,
 							  const struct wire_deployment *deployment,
-							  const char *part,
+							  const char *part, const char *database,
 							  struct jaco_arena *arena)
 {
 	const char *prefix =
@@ -181,9 +202,11 @@ const struct wire_operation *jaco_operation_find_undoable(const struct jaco_view
 		if (one->created == deployment->created && operation_has_changed_files(one) &&
 		    (jaco_str_eq(one->part, part) ||
 		     JACO_FIND(one->volumes.v, one->volumes.n, .name, part)) &&
+		    (!database || !one->database || jaco_str_eq(one->database, database)) &&
 		    (!last || one->id > last->id))
 			last = one;
-	return last && jaco_operation_type(last)->replaces ? last : NULL;
+	return last && jaco_operation_type(last)->replaces && (!database || last->database) ? last
+											    : NULL;
 }
 
 const struct wire_operation *jaco_operation_find_replacer(const struct jaco_view *view,

@@ -9,6 +9,7 @@
 
 #include "libjaco/base/arena.h"
 #include "libjaco/daemon/view.h"
+#include "libjaco/model/recipe/single.h"
 #include "libjaco/wire/wire.h"
 
 #define JACO_OPERATION_SERIAL "/serial/operation"
@@ -50,9 +51,16 @@ bool jaco_operation_has_open_loss(const struct wire_operation *operation);
 /* Does it replace host directories instead of volumes?  A move may have both. */
 bool jaco_operation_is_directory(const struct wire_operation *operation);
 
-/* Does its node exchange the directories that it has filled with those in use, in phase switch?
+/* Does its node exchange its database or directories with those in use, in phase switch?
  * Files go straight into a directory that is empty, and stay next to one that cannot be renamed. */
 bool jaco_operation_exchanges(const struct wire_operation *operation);
+
+/* What the steps for the single database of @operation need. */
+struct jaco_single jaco_operation_read_single(const struct wire_operation *operation);
+
+/* The id of the copy in which it has kept the previous content of that database; or NULL. */
+const char *jaco_operation_name_copy(const struct wire_operation *operation,
+				     struct jaco_arena *arena);
 
 /* Must the containers on @host that write to its old data be stopped?  That is so for the last
  * copy of a move or a promotion, for the conversion of an upgrade, and while directories are
@@ -89,9 +97,10 @@ struct wire_operation jaco_operation_reverse(const struct wire_operation *operat
 const struct wire_operation *jaco_operation_find_replacer(const struct jaco_view *view,
 							  const char *volume, const char *node);
 
-/* The latest operation that has replaced the files of @part, or of the volume with that name.  NULL
- * if there is no record of one, or if a major upgrade has converted the data since. */
+/* The latest operation that has replaced data of @part, or of the volume with that name; with
+ * @database, only that one.  NULL if there is no record of one, or if a major upgrade or an
+ * operation on all databases has replaced the data since. */
 const struct wire_operation *jaco_operation_find_undoable(const struct jaco_view *view,
 							  const struct wire_deployment *deployment,
-							  const char *part,
+							  const char *part, const char *database,
 							  struct jaco_arena *arena);

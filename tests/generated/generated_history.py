@@ -8,6 +8,7 @@ from dataclasses import replace
 import generated_advice
 import generated_commands
 import generated_data
+import generated_database
 import generated_failures
 import generated_project
 import generated_way_back
@@ -28,7 +29,8 @@ LAST_WEIGHTS = {**generated_way_back.WEIGHTS, generated_commands.move: 0.5, gene
 ADVISING = "move", "promote", "restore", "import_archive", "lose", "partition"
 STEPS = {step.__name__: step for step in (*WEIGHTS, *DATA_STEPS, *LAST_WEIGHTS, generated_commands.move_tags,
                                           generated_failures.join, generated_commands.restart_after_pause,
-                                          fail_meanwhile, generated_advice.follow_advice)}
+                                          fail_meanwhile, generated_advice.follow_advice,
+                                          generated_database.restore_database)}
 
 
 def generate(seed, data_steps=DATA_STEPS):
@@ -49,7 +51,10 @@ def generate(seed, data_steps=DATA_STEPS):
     for i in reversed(range(len(steps))):
         if data_steps and steps[i].name in ADVISING and dice.random() < 0.4:
             steps.insert(i + 1, Step("follow_advice", dice.randrange(1000)))
-    return History(replace(project, is_visited=bool(data_steps) and dice.random() < 0.2), steps)
+    project = replace(project, is_visited=bool(data_steps) and dice.random() < 0.2)
+    if data_steps and dice.random() < 0.12:
+        steps.insert(dice.randint(names[0] == "join", len(names)), Step("restore_database", dice.randrange(1000)))
+    return History(project, steps)
 
 
 def play_steps(life, history):

@@ -59,7 +59,8 @@ class Reference:
 class Real:
     # These steps are left out.
     lacks = ("move_tags", "fill_standby", "stall_standby", "boot_without_disk", "rename_host", "restore", "share",
-             "import_archive", "follow_advice", *(step.__name__ for step in generated_way_back.WEIGHTS))
+             "import_archive", "restore_database", "follow_advice",
+             *(step.__name__ for step in generated_way_back.WEIGHTS))
 
     def __init__(self):
         with contextlib.ExitStack() as stack:

@@ -67,6 +67,10 @@ class Simulated:
     def write(self):
         self.ask("write")
 
+    def query(self, deployment, **changes):
+        """The databases of its MariaDB after @changes; None while that does not run."""
+        return json.loads(self.ask("sql", deployment, changes)["output"] or "null")
+
     def set_visitors(self, are_present):
         self.ask("visitors", are_present)
 

@@ -147,20 +147,45 @@ def restore_one_file(act):
         raise Violation(5, "the restore of one file replaced the running service")
 
 
-@step(ALONE, applies=is_running)
-def restore_one_database(act):
-    """Customers do not use it, so the ledger stays right."""
+def restore_own_database(act, meanwhile=None):
+    """Customers do not use that database, so the ledger stays right: their orders must all survive."""
     def psql(statement):
         return unkilled(act, "jaco exec shop/db -- psql -d own -qAtc '%s'" % statement)
     unkilled(act, "jaco exec shop/db -- psql -qc 'drop database if exists own' -c 'create database own'")
-    psql("create table t as select 7")
+    psql("create table t as select generate_series(1, 200000)")
     unkilled(act, "jaco backup run shop/db")
-    psql("drop table t")
-    act.insist("jaco backup restore shop/db --database own --yes")
-    copies = re.findall(r"jaco-before-\S+", act.output)
-    act.expect("the table", lambda: psql("table t") == "7")
-    for name in copies + ["own"]:       # a copy would prevent a major upgrade
-        unkilled(act, "jaco exec shop/db -- psql -qc 'drop database if exists \"%s\"'" % name)
+    psql("truncate t")
+    act.insist("jaco backup restore shop/db --database own --yes" + " --detach" * bool(meanwhile))
+    if meanwhile:
+        meanwhile()
+    await_operations(act)
+    act.expect("the rows", lambda: psql("select count(*) from t") == "200000")
+    said = unkilled(act, "jaco backup restore shop/db --database own --undo --yes")
+    for command in re.findall("To delete .*, run: (.*)", said):     # a copy would prevent a major upgrade
+        unkilled(act, command)
+    unkilled(act, "jaco exec shop/db -- dropdb own")
+    if "jaco" in unkilled(act, "jaco exec shop/db -- psql -qAtc 'select datname from pg_database'"):
+        raise Violation(6, "the restore of a database has left something on its server: " + act.output)
+    unkilled(act, "jaco backup prune shop/db")     # the data has shrunk
+
+
+@step(ALONE, applies=is_running)
+def restore_one_database(act):
+    restore_own_database(act)
+
+
+@step(ALONE, applies=is_running, weight=0.5)
+def lose_power_in_database_restore(act):
+    """With a standby, the restore continues there."""
+    def cut_power():
+        server = act.company.server_of("shop/db")
+        act.expect("the load", lambda: "jaco_load" in unkilled(act, "jaco exec shop/db -- psql -lqAt") or
+                   not conditions.find(act.company.get("status shop"), "operation"))
+        with act.outage(server):
+            server.power_cut()
+            time.sleep(20)
+            server.power_on()
+    restore_own_database(act, cut_power)
 
 
 @step(applies=is_running)

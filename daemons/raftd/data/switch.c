@@ -163,6 +163,33 @@ static bool switch_reaches(const struct wire_service *service, const struct wire
 	return service && wire_strs_has(users, service->name);
 }
 
+/* Returns whether there is such a job. */
+static bool switch_require_jobs(struct wire_deployment *deployment, const struct wire_strs *users)
+{
+	bool has_job = false;
+
+	for (size_t i = 0; i < deployment->services.n; i++) {
+		struct wire_job *job = deployment->services.v[i].job;
+
+		if (!job || !job->prepares ||
+		    !switch_reaches(deploy_service(deployment, job->prepares), users))
+			continue;
+		job->required = ++job->asked;
+		has_job = true;
+	}
+	return has_job;
+}
+
+void switch_prepare_for_older(struct draft *txn, const struct api_facts *facts,
+			      struct wire_deployment *deployment, const char *service)
+{
+	const char *key = deploy_key(facts->arena, deployment->name);
+
+	if (switch_require_jobs(deployment, &(struct wire_strs){&service, 1}))
+		draft_replace(txn, key, api_facts_get_version(facts, key), &wire_deployment_desc,
+			      deployment);
+}
+
 void switch_services(const struct ledger *ledger, struct wire_deployment *deployment,
 		     const struct jaco_manifest *manifest, const struct data_switch *change)
 {
@@ -183,13 +210,8 @@ void switch_services(const struct ledger *ledger, struct wire_deployment *deploy
 			service->epoch = change->is_in_place ? service->epoch : ledger->epoch;
 		}
 	}
-	for (size_t i = 0; change->is_older && i < deployment->services.n; i++) {
-		struct wire_job *job = deployment->services.v[i].job;
-
-		if (job && job->prepares &&
-		    switch_reaches(deploy_service(deployment, job->prepares), &users))
-			job->required = ++job->asked;
-	}
+	if (change->is_older)
+		(void)switch_require_jobs(deployment, &users);
 }
 
 /* The record of a deployment has the places of its data resolved. */

@@ -39,6 +39,11 @@ int switch_records(struct ledger *ledger, const struct wire_deployment *owner,
 void switch_services(const struct ledger *ledger, struct wire_deployment *deployment,
 		     const struct jaco_manifest *manifest, const struct data_switch *change);
 
+/* @service has older data in the same copies: run the jobs with the schedule @older-data.
+ * @deployment is a copy of the stored one, and is written if it has such a job. */
+void switch_prepare_for_older(struct draft *txn, const struct api_facts *facts,
+			      struct wire_deployment *deployment, const char *service);
+
 /* All of a switch.  @owner is a copy of the stored deployment, and is updated and written.  The
  * transaction fails with a conflict if a deployment changes first.  Errors: as above. */
 int switch_put(struct draft *txn, const struct api_facts *facts, struct wire_deployment *owner,

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * operation.c - serves operation.submit, .plan, .cancel and .switch: the steps of a restore, a move
- * or a promotion that need authorization, an audit record, or a new revision. */
+ * operation.c - serves operation.submit, .database, .plan, .cancel and .switch: the steps of a
+ * restore, a move or a promotion that need authorization, an audit record, or a new revision. */
 #include <inttypes.h>
 
 #include "daemons/raftd/data/move.h"
@@ -30,11 +30,16 @@ static const char *operation_kind(const struct wire_operation *operation)
 static void operation_audit(struct draft *txn, const char *identity,
 			    const struct wire_operation *operation, const char *step)
 {
+	const char *what = operation->database
+				   ? jaco_arena_printf(txn->arena, "%s, database %s",
+						       operation->part, operation->database)
+				   : operation->part;
+
 	draft_audit(txn, JACO_AUDIT_OPERATION, identity,
 		    (const char *const[]){"deployment", operation->deployment, "id",
 					  jaco_arena_printf(txn->arena, "%" PRIu64, operation->id),
-					  operation_kind(operation), operation->part, "step", step,
-					  "node", operation->node ? operation->node : "any",
+					  operation_kind(operation), what, "step", step, "node",
+					  operation->node ? operation->node : "any",
 					  operation->snapshot ? "backup" : NULL,
 					  operation->snapshot, NULL});
 }
@@ -51,11 +56,15 @@ static bool operation_overlaps(const struct wire_operation *a, const struct wire
 	return false;
 }
 
-/* A move takes its services away, so it also excludes work on their other volumes. */
+/* Must @b wait for @a?  A move takes its services away, so it also excludes work on their other
+ * volumes.  The restore of a single database follows its server, and must not delay a takeover or
+ * the restore of a server that no longer starts. */
 static bool operation_conflicts(const struct wire_operation *a, const struct wire_operation *b)
 {
 	bool is_move = !jaco_operation_type(a)->replaces || !jaco_operation_type(b)->replaces;
 
+	if (a->database || b->database)
+		return b->database && wire_strs_has(&a->services, b->service);
 	for (size_t i = 0; is_move && i < a->services.n; i++)
 		if (wire_strs_has(&b->services, a->services.v[i]))
 			return true;
@@ -68,6 +77,7 @@ static bool operation_is_same(const struct wire_operation *running,
 {
 	return running->kind == asked->kind && jaco_str_eq(running->part, asked->part) &&
 	       running->source != JACO_SOURCE_ARCHIVE &&
+	       jaco_str_eq(running->database, asked->database) &&
 	       jaco_str_eq(running->backup_of, asked->backup_of) &&
 	       (!asked->at || running->at == asked->at) &&
 	       (!asked->node || jaco_str_eq(running->node, asked->node)) &&
@@ -150,6 +160,14 @@ int raftd_on_operation_submit(struct raftd *raftd, struct jaco_call *call,
 	return api_commit(&txn, call, req, operation_on_submitted, answer, err);
 }
 
+int raftd_on_operation_database(struct raftd *raftd, struct jaco_call *call,
+				const struct wire_operation_submit *req, struct jaco_err *err)
+{
+	if (!req->database)
+		return jaco_err_set(err, JACO_VALIDATION_FAILED, "name the database");
+	return raftd_on_operation_submit(raftd, call, req, err);
+}
+
 /* The drafts of other kinds tell more than a read-only token may know. */
 int raftd_on_operation_plan(struct raftd *raftd, struct jaco_call *call,
 			    const struct wire_operation_submit *req, struct jaco_err *err)
@@ -201,7 +219,7 @@ static int operation_commit(struct draft *txn, struct jaco_call *call,
 	return api_commit(txn, call, req, api_reply_changed, NULL, err);
 }
 
-/* Directories are exchanged by their node, which may be half way through in phase switch. */
+/* The node exchanges directories and databases, and may be half way through in phase switch. */
 int raftd_on_operation_cancel(struct raftd *raftd, struct jaco_call *call,
 			      const struct wire_operation_ref *req, struct jaco_err *err)
 {
@@ -212,9 +230,9 @@ int raftd_on_operation_cancel(struct raftd *raftd, struct jaco_call *call,
 	if (operation_read(raftd, call, req, &operation, &revision, err) < 0)
 		return -(int)err->code;
 	if (operation.phase != JACO_PHASE_FAILED &&
-	    (operation.switched ||
-	     (operation.phase == JACO_PHASE_SWITCH &&
-	      (operation.standby || operation.group || jaco_operation_is_directory(&operation)))))
+	    (operation.switched || (operation.phase == JACO_PHASE_SWITCH &&
+				    (operation.standby || operation.group || operation.database ||
+				     jaco_operation_is_directory(&operation)))))
 		return jaco_err_set(err, JACO_CONFLICT,
 				    "the %s of %s/%s cannot be cancelled: it has switched to the "
 				    "new data",
@@ -299,6 +317,11 @@ static int operation_switch(struct draft *txn, const struct api_facts *facts,
 	if (deployment.created != operation->created)
 		return jaco_err_set(err, JACO_CONFLICT, "%s was deleted", operation->deployment);
 	operation->switched = deployment.revision;
+	if (operation->database) {
+		if (rewind_mark(facts, operation))
+			switch_prepare_for_older(txn, facts, &deployment, operation->service);
+		return 0;
+	}
 	if (is_directory && operation_keeps_original(operation))
 		return 0;
 	manifest = deploy_read_manifest(facts, &deployment, err);
@@ -402,7 +425,7 @@ int raftd_on_operation_switch(struct raftd *raftd, struct jaco_call *call,
 		operation.unrecorded = false;
 		operation_fail(&operation, jaco_arena_strdup(call->arena, why.text));
 	} else {
-		operation.phase = JACO_PHASE_WATCH;
+		operation.phase = operation.database ? JACO_PHASE_DONE : JACO_PHASE_WATCH;
 		operation.since = (uint64_t)jaco_time_wall_ms();
 		operation_audit(&txn, call->identity, &operation, "switch");
 		rewind_settle_undone(&txn, facts, &operation);

@@ -19,6 +19,8 @@
 #include "libjaco/model/manifest/data/mounts.h"
 #include "libjaco/model/manifest/data/pieces.h"
 #include "libjaco/model/manifest/yaml/read.h"
+#include "libjaco/model/recipe/recipe.h"
+#include "libjaco/rules/gate.h"
 #include "libjaco/rules/operation.h"
 
 #define MOVE_PATIENCE_MS 900000
@@ -172,6 +174,33 @@ static int draft_check_apart(const struct operation_draft *draft,
 	return 0;
 }
 
+/* Make the operation one on the database @name alone. */
+static int draft_add_single(const struct operation_draft *draft, const char *name,
+			    struct jaco_err *err)
+{
+	const struct wire_operation_submit *req = draft->req;
+	const struct jaco_manifest *origin = NULL;
+	const struct jaco_backup *backup = draft_find_backup(draft, &origin, err);
+	const struct jaco_service *service =
+		backup && backup->service ? jaco_manifest_service(origin, backup->service) : NULL;
+
+	if (!backup || jaco_single_check(backup, service, name, err) < 0 ||
+	    jaco_gate_require(draft->facts->view, "the restore of a single database", err) < 0)
+		return jaco_err_pass(err);
+	if (req->at || req->node || req->backup_of)
+		return jaco_err_set(err, JACO_VALIDATION_FAILED,
+				    "a single database is restored from a dump, in its own server");
+	if (jaco_recipe_uses_own_login(jaco_recipe_find_type(backup->recipe), service))
+		return jaco_err_set(err, JACO_VALIDATION_FAILED,
+				    "%s/%s has no root password, so its backups have only one "
+				    "database. Run: jaco backup restore %s/%s",
+				    req->deployment, req->part, req->deployment, req->part);
+	draft->out->database = name;
+	draft->out->service = backup->service;
+	draft->out->recipe = backup->recipe;
+	return 0;
+}
+
 static int draft_restore(const struct operation_draft *draft, struct jaco_err *err)
 {
 	const struct wire_operation_submit *req = draft->req;
@@ -197,6 +226,8 @@ static int draft_restore(const struct operation_draft *draft, struct jaco_err *e
 	draft->out->backup_of = req->backup_of;
 	draft->out->source =
 		backup->kind == JACO_BACKUP_DUMP ? JACO_SOURCE_DUMP : JACO_SOURCE_FILES;
+	if (req->database)
+		return draft_add_single(draft, req->database, err);
 	if ((backup->kind == JACO_BACKUP_DUMP
 		     ? draft_add_database(draft, backup, err)
 		     : operation_data_add_files(draft, origin, backup, err)) < 0)
@@ -210,7 +241,9 @@ static int draft_restore(const struct operation_draft *draft, struct jaco_err *e
 
 static void draft_ask_about_standby(const struct operation_draft *draft)
 {
-	draft_ask(draft, promotion_describe_instead(draft->facts, draft->deployment, draft->out));
+	if (!draft->out->database)
+		draft_ask(draft,
+			  promotion_describe_instead(draft->facts, draft->deployment, draft->out));
 }
 
 static int draft_import(const struct operation_draft *draft, struct jaco_err *err)
@@ -262,13 +295,69 @@ static void draft_ask_about_reset(const struct operation_draft *draft)
 					   data, out->deployment, users));
 }
 
-static int draft_undo(const struct operation_draft *draft, struct jaco_err *err)
+/* Return the database @name to the copy @id, which may be older than the cluster's records. */
+static int draft_undo_single(const struct operation_draft *draft, const char *name, const char *id,
+			     struct jaco_err *err)
 {
 	struct wire_operation *out = draft->out;
-	const struct wire_operation *done = jaco_operation_find_undoable(
-		draft->facts->view, draft->deployment, out->part, draft->call->arena);
+	struct jaco_arena *arena = draft->call->arena;
+	const char *prefix =
+		jaco_keys_operation(arena, jaco_arena_printf(arena, "%s/", out->deployment));
+
+	if (!id)
+		return jaco_err_set(err, JACO_CONFLICT,
+				    "cannot undo the restore of database %s: it did not exist "
+				    "before. Drop it instead",
+				    name);
+	if (!jaco_single_is_copy(id))
+		return jaco_err_set(err, JACO_VALIDATION_FAILED, "%s is not the id of a copy", id);
+	JACO_VIEW_FOREACH_RECORD(draft->facts->view, prefix, wire_operation, one)
+		if (jaco_str_eq(one->database, name) &&
+		    jaco_str_eq(jaco_operation_name_copy(one, arena), id))
+			out->undoes = one->id;
+	out->source = JACO_SOURCE_KEPT;
+	out->snapshot = id;
+	draft_ask(draft,
+		  jaco_arena_printf(arena,
+				    "Database %s of %s/%s returns to the copy %s. Its current "
+				    "content is kept.",
+				    name, out->deployment, out->part, id));
+	return draft_add_single(draft, name, err);
+}
+
+/* Its content may be in use already, but an undo would take back the restore before it. */
+static int draft_check_no_single(const struct operation_draft *draft, struct jaco_err *err)
+{
+	const struct wire_operation *out = draft->out;
+	const char *prefix = jaco_keys_operation(
+		draft->call->arena, jaco_arena_printf(draft->call->arena, "%s/", out->deployment));
+
+	JACO_VIEW_FOREACH_RECORD(draft->facts->view, prefix, wire_operation, one)
+		if (one->database && one->kind == JACO_OPERATION_RESTORE &&
+		    jaco_operation_is_pending(one) && jaco_str_eq(one->part, out->part))
+			return jaco_err_set(err, JACO_CONFLICT,
+					    "the restore of database %s is in progress. Try again "
+					    "when it has ended",
+					    one->database);
+	return 0;
+}
+
+static int draft_undo(const struct operation_draft *draft, struct jaco_err *err)
+{
+	const struct wire_operation_submit *req = draft->req;
+	struct wire_operation *out = draft->out;
+	const struct wire_operation *done =
+		jaco_operation_find_undoable(draft->facts->view, draft->deployment, out->part,
+					     req->database, draft->call->arena);
 	char time[JACO_RFC3339_BYTES];
 
+	if (req->database && req->snapshot)
+		return draft_undo_single(draft, req->database, req->snapshot, err);
+	if (draft_check_no_single(draft, err) < 0)
+		return jaco_err_pass(err);
+	if (done && done->database)
+		return draft_undo_single(draft, done->database,
+					 jaco_operation_name_copy(done, draft->call->arena), err);
 	if (!done || !done->from_node)
 		return jaco_err_set(err, JACO_PATH_NOT_FOUND, "cannot undo a restore of %s/%s: %s",
 				    out->deployment, out->part,
@@ -386,6 +475,8 @@ static bool draft_is_used_by(const struct operation_draft *draft,
 {
 	const struct jaco_backup *backup = service->backup;
 
+	if (draft->out->database)
+		return jaco_str_eq(backup ? backup->service : service->name, draft->out->service);
 	if (!backup)
 		return draft_get_access(draft->out, service);
 	if (backup->kind == JACO_BACKUP_VOLUME)
@@ -522,6 +613,10 @@ int operation_draft(struct raftd *raftd, const struct api_facts *facts, struct j
 				       .since = now_ms};
 	out->volumes.v =
 		jaco_arena_alloc_n(call->arena, OPERATION_VOLUMES_MAX, sizeof(*out->volumes.v));
+	if (req->database && req->kind != JACO_OPERATION_RESTORE &&
+	    req->kind != JACO_OPERATION_UNDO)
+		return jaco_err_set(err, JACO_VALIDATION_FAILED,
+				    "only a restore and an undo can name a database");
 	draft.manifest = deploy_read_manifest(facts, deployment, err);
 	if (!draft.manifest || (req->node && draft_check_node(&draft, req->node, err) < 0) ||
 	    kind->begin(&draft, err) < 0 || draft_add_services(&draft, err) < 0 ||

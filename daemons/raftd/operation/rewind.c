@@ -9,7 +9,8 @@
 #include "libjaco/rules/operation.h"
 
 /* A deployment that gets the backup of another one is a copy, such as staging.  Only a restore and
- * a takeover know which writes they drop, so only they raise an alarm. */
+ * a takeover know which writes they drop, so only they raise an alarm.  A record in the storage
+ * would make all databases of a lost server return to the backup from which one was restored. */
 bool rewind_mark(const struct api_facts *facts, struct wire_operation *operation)
 {
 	bool is_restore = operation->kind == JACO_OPERATION_RESTORE;
@@ -20,7 +21,7 @@ bool rewind_mark(const struct api_facts *facts, struct wire_operation *operation
 		return false;
 	operation->rewound = facts->now_ms;
 	operation->settled |= !is_restore && !operation->abandons;
-	operation->unrecorded = is_restore;
+	operation->unrecorded = is_restore && !operation->database;
 	return true;
 }
 
@@ -36,7 +37,7 @@ void rewind_settle_undone(struct draft *txn, const struct api_facts *facts,
 		return;
 	done = *stored;
 	done.settled = true;
-	undo->unrecorded = undo->rewound != 0;
+	undo->unrecorded = undo->rewound && !undo->database;
 	draft_replace(txn, key, api_facts_get_version(facts, key), &wire_operation_desc, &done);
 }
 

@@ -133,7 +133,7 @@ static uint64_t history_find_time(const struct history *history)
 static bool history_has_kept(const struct history *history, const char *part)
 {
 	const struct wire_operation *last = jaco_operation_find_undoable(
-		history->facts->view, history->now, part, history->facts->arena);
+		history->facts->view, history->now, part, NULL, history->facts->arena);
 
 	return history->left && last && last->group == history->left->group && last->from_node;
 }

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "daemons/runtimed/backup/restore.h"
+#include "daemons/runtimed/backup/single.h"
 #include "daemons/runtimed/helper/copier.h"
 #include "daemons/runtimed/image/disk.h"
 #include "daemons/runtimed/operation/device.h"
@@ -292,9 +293,10 @@ static void operation_next_volume(struct operation *operation)
 		operation_create_volume(operation, &record->volumes.v[operation->n_created]);
 	} else {
 		volumes_refresh(rt);
-		operation_run(operation, !is_failed              ? operation->source->fill
-					 : n < record->volumes.n ? operation->source->discard
-								 : NULL);
+		operation_run(operation, !is_failed ? operation->source->fill
+					 : n < record->volumes.n || record->database
+						 ? operation->source->discard
+						 : NULL);
 	}
 }
 
@@ -326,6 +328,8 @@ static const char *operation_find_obstacle(const struct operation *operation)
 	if (operation->phase == JACO_PHASE_FILL &&
 	    operation_count_fills(rt->operations) >= FILLS_MAX)
 		return "other volumes of this node are being filled";
+	if (record->database) /* its script waits for that of an earlier process */
+		return NULL;
 	if (operation_is_exchange(operation->phase) && operation_has_writers(rt, record))
 		return "its containers are stopping";
 	if ((operation_is_exchange(operation->phase) && device_has_helpers(&operation->fill)) ||
@@ -361,8 +365,9 @@ static void operation_try(struct operation *operation)
 		return;
 	operation->stage = STAGE_VOLUMES;
 	operation->devices = (struct device_check){&operation->fill, operation_begin, operation};
-	if (operation->phase != JACO_PHASE_FAILED &&
-	    jaco_str_eq(operation->fill.record->worker, operation->fill.rt->operations->worker))
+	operation->fill.is_inherited = !jaco_str_eq(operation->fill.record->worker,
+						    operation->fill.rt->operations->worker);
+	if (operation->phase != JACO_PHASE_FAILED && !operation->fill.is_inherited)
 		device_check(&operation->devices);
 	else /* an earlier process may have begun the exchange, so it is too late to refuse */
 		operation_begin(operation, NULL);
@@ -429,7 +434,7 @@ static struct operation *operation_get(struct runtimed *rt, const struct jaco_vi
 		return JACO_CONTAINER_OF(fill, struct operation, fill);
 	operation = jaco_alloc(sizeof(*operation));
 	operation->fill.rt = rt;
-	operation->source = sources[record->source];
+	operation->source = record->database ? &single_source : sources[record->source];
 	jaco_life_begin(&operation->life, rt->loop, operation_on_over);
 	jaco_life_timer(&operation->life, &operation->retry, operation_on_retry, operation);
 	jaco_life_timer(&operation->life, &operation->room, operation_on_room, operation);
@@ -500,6 +505,7 @@ static struct wire_obs_operation operation_describe(struct operation *operation)
 		.total = fill->total,
 		.snapshot = operation_text(fill->snapshot),
 		.copied = fill->copied,
+		.keeps = fill->keeps,
 		.waits_for = operation_text(fill->waits_for),
 		.result = operation_text(fill->result),
 		.error = has_failed ? operation_text(operation->error.text) : NULL};

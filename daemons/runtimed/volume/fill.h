@@ -10,6 +10,7 @@ struct fill {
 	struct runtimed *rt;
 	const struct wire_operation *record; /* a copy, made when the first step began */
 	void *state;                         /* the source's; NULL at first */
+	bool is_inherited;                   /* an earlier process may have begun this step */
 
 	/* The source updates these at any time, and the executor publishes them. */
 	uint64_t bytes, total; /* total 0: unknown */
@@ -18,6 +19,7 @@ struct fill {
 	uint64_t copied; /* the time of @snapshot */
 	char waits_for[JACO_TEXT_MAX + 1];
 	char result[JACO_TEXT_MAX + 1];
+	bool keeps; /* as in the record */
 
 	/* End the current step; @err is NULL on success.  May be called from within the step. */
 	void (*done)(struct fill *fill, const struct jaco_err *err);
@@ -31,10 +33,11 @@ struct fill_source {
 	/* Phase hold, of a move or an upgrade, always after fill() in the same process.  The node
 	 * of the writers stops them as soon as it sees that phase: operation_has_writers(). */
 	void (*hold)(struct fill *fill);
-	/* Phase switch, for directories: put the new ones in place, with writers stopped.  Another
-	 * process may repeat it, and it fails only if nothing was changed.  May be NULL. */
+	/* Phase switch, for a single database, or for directories with their writers stopped: put
+	 * the new ones in place.  Another process may repeat it, and it fails only if nothing was
+	 * changed.  May be NULL. */
 	void (*exchange)(struct fill *fill);
-	/* After a failure, for directories: remove the new ones.  May be NULL. */
+	/* After a failure, for those: remove the new ones.  May be NULL. */
 	void (*discard)(struct fill *fill);
 	/* Called in every pass while a step runs.  May be NULL. */
 	void (*check)(struct fill *fill);

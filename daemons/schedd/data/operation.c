@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "daemons/schedd/data/operation_node.h"
+#include "daemons/schedd/data/single.h"
 #include "daemons/schedd/data/step.h"
 #include "daemons/schedd/pass.h"
 #include "libjaco/base/skew.h"
@@ -60,7 +61,7 @@ static bool step_blocks_takeover(const struct step *step, const struct world_nod
 {
 	const struct world_operation *one = step->one;
 
-	if (!node || node->is_reachable || node->is_absent ||
+	if (!node || node->is_reachable || node->is_absent || one->database ||
 	    (one->from_node && !jaco_str_eq(one->from_node, node->name)))
 		return false;
 	for (size_t i = 0; i < one->n_services; i++) {
@@ -172,7 +173,8 @@ static bool step_can_exchange(const struct step *step)
 
 static bool operation_is_restore(const struct world_operation *operation)
 {
-	return operation->source == JACO_SOURCE_FILES || operation->source == JACO_SOURCE_DUMP;
+	return !operation->database &&
+	       (operation->source == JACO_SOURCE_FILES || operation->source == JACO_SOURCE_DUMP);
 }
 
 /* The promotions of a deployment pause together, since the ingress holds all of its requests.  Its
@@ -341,6 +343,21 @@ static void step_pending(struct step *step)
 		step_hold_group(step);
 }
 
+static void step_single(struct step *step)
+{
+	struct world_operation *one = step->one;
+
+	if (!single_follow(step))
+		return;
+	if (one->phase == JACO_PHASE_SWITCH) {
+		single_switch(step);
+		return;
+	}
+	step_check_node(step, one->node);
+	if (!operation_has_ended(one))
+		step_fill(step);
+}
+
 /* A synchronous standby has all that a primary acknowledged before it died. */
 static void step_check_primary(struct step *step)
 {
@@ -492,6 +509,8 @@ static bool step_is_superseded(const struct step *step)
 
 		if (operation_is_restore(one) && other->source == JACO_SOURCE_STANDBY)
 			continue; /* the data is still not restored */
+		if (one->database && step_is_later(step, other) && single_replaces(other, one))
+			return true;
 		for (size_t k = 0; step_is_later(step, other) && k < one->n_volumes; k++)
 			if (jaco_str_is_in(one->names[k], other->names, other->n_volumes))
 				return true;
@@ -624,7 +643,8 @@ static void step_ended(struct step *step)
 		step->why = "its failure no longer matters";
 	}
 	if (is_failed && !one->switched && !one->is_cleaned) {
-		one->is_cleaned = one->attempt == 0 || one->source == JACO_SOURCE_STANDBY ||
+		one->is_cleaned = (one->database && !single_follow_failed(step)) ||
+				  one->attempt == 0 || one->source == JACO_SOURCE_STANDBY ||
 				  !world_node(step->world, one->node) ||
 				  (one->work.worker && one->work.phase == JACO_PHASE_FAILED &&
 				   one->work.is_finished);
@@ -653,6 +673,8 @@ static void step_take(struct step *step)
 		step_revert(step);
 	else if (one->source == JACO_SOURCE_STANDBY)
 		step_promote(step);
+	else if (one->database)
+		step_single(step);
 	else
 		step_pending(step);
 }

@@ -9,7 +9,8 @@
  *   revert   they do not, so a move or an import takes the same switch in the other direction
  *
  * A promotion has its data already (standby.h), and begins with hold.  The operations of a rollback
- * with data wait in hold for each other, and then for their deployment to stop.
+ * with data wait in hold for each other, and then for their deployment to stop.  The restore of a
+ * single database has only the phases fill and switch (single.h).
  *
  * Then it is done.  If it fails before the switch, the services keep their data and the node
  * removes the new volumes.  It never switches back while a writer runs on the new data.

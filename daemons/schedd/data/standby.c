@@ -271,9 +271,10 @@ keeper_find_operation(const struct keeper *keeper, const struct wire_standby *re
 	return found;
 }
 
+/* The restore of a single database follows its server. */
 static bool standby_is_pending(const struct wire_operation *one, const struct wire_standby *record)
 {
-	return jaco_operation_is_pending(one);
+	return jaco_operation_is_pending(one) && !one->database;
 }
 
 static bool standby_is_promoted_by(const struct wire_operation *one,

@@ -24,6 +24,7 @@ static void operation_record_add_work(struct world_operation *out, const struct 
 						.bytes = work->bytes,
 						.snapshot = work->snapshot,
 						.copied = work->copied,
+						.keeps = work->keeps,
 						.result = work->result,
 						.error = work->error};
 }
@@ -52,6 +53,17 @@ static void operation_record_add_standby(struct world_operation *out, const stru
 	if (seen.copy.failed == record->id)
 		out->work.error =
 			seen.copy.problem ? seen.copy.problem : "the standby is not usable";
+}
+
+static int64_t operation_record_find_standby(const struct jaco_view *view,
+					     const struct wire_deployment *owner,
+					     const char *service)
+{
+	struct jaco_standby_seen seen = jaco_standby_find(view, owner, service);
+
+	return seen.record && seen.copy.complete && seen.copy.copied && !seen.is_copy_away
+		       ? record_ms(seen.copy.copied) - seen.skew_ms
+		       : 0;
 }
 
 static struct world_operation operation_record_read(const struct jaco_view *view,
@@ -96,6 +108,10 @@ static struct world_operation operation_record_read(const struct jaco_view *view
 		.is_reverted = record->reverted,
 		.writers = record->writers.v,
 		.n_writers = record->writers.n,
+		.database = record->database,
+		.service = record->service,
+		.exchanged_ms = record_ms(record->exchanged),
+		.keeps = record->keeps,
 		.mod = entry->revision};
 
 	if (owner && owner->updated <= record->since) /* else a later release may be at fault */
@@ -106,6 +122,8 @@ static struct world_operation operation_record_read(const struct jaco_view *view
 	}
 	if (record->node)
 		operation_record_add_work(&out, view, record);
+	if (record->database && owner && record->phase == JACO_PHASE_SWITCH)
+		out.standby_ms = operation_record_find_standby(view, owner, record->service);
 	if (record->source == JACO_SOURCE_STANDBY)
 		operation_record_add_standby(&out, view, record, arena);
 	return out;
@@ -142,5 +160,7 @@ struct wire_operation operation_record_update(const struct wire_operation *store
 	out.dismissed = operation->is_dismissed;
 	out.abandons = operation->abandons;
 	out.lossless = operation->is_lossless;
+	out.exchanged = (uint64_t)operation->exchanged_ms;
+	out.keeps = operation->keeps;
 	return out;
 }

@@ -9,6 +9,7 @@ permit_load='set global max_allowed_packet = 1073741824, global log_bin_trust_fu
 drop_database="concat('DROP DATABASE \`', replace(schema_name, '\`', '\`\`'), '\`;')"
 user=root
 system="'mysql', 'sys', 'information_schema', 'performance_schema'"
+own_databases='^jaco_(before|load)_[0-9][0-9a-f_]*$' # of single_mysql.sh
 
 sql() {
 	"$client" -u"$user" -hlocalhost --protocol=socket --max-allowed-packet=1G --default-character-set=utf8mb4 -NBr "$@"
@@ -91,24 +92,49 @@ choose_dumper() {
 	dumper_options=$*
 }
 
+# Under the locks of a dump, MariaDB cannot fill a table whose default is a sequence.
 run_dumper() {
 	"$dumper" -u"$user" -hlocalhost --protocol=socket --max-allowed-packet=1G --default-character-set=utf8mb4 \
-		--single-transaction --hex-blob "$@"
+		--single-transaction --skip-add-locks --hex-blob "$@"
 }
 
+# Print the databases that the restore of a single one has made, each as ", 'NAME'".
+list_own_databases() {
+	sql -e "select concat(', ', quote(schema_name)) from information_schema.schemata
+		where schema_name regexp '$own_databases'"
+}
+
+# MySQL's dumper cannot leave a database out, so all others are named then.
+dump_server() {
+	own=$(list_own_databases)
+	if [ -z "$own" ]; then
+		run_dumper "$@" --all-databases
+		return
+	fi
+	names=$(sql --skip-raw -e "select schema_name from information_schema.schemata
+		where schema_name not in ('sys', 'information_schema', 'performance_schema' $own)
+		and schema_name not like '#mysql50#%' order by 1")
+	set -- "$@" --databases --
+	while IFS= read -r name; do
+		set -- "$@" "$(printf %b "$name")"
+	done <<-EOF
+		$names
+	EOF
+	run_dumper "$@"
+}
+
+# shellcheck disable=SC2086
 dump() {
 	choose_dumper
 	if [ "$own_login" ]; then
 		require_one_database
 		require_own_routines
-		set -- "$@" --no-tablespaces --databases -- "$database"
 		printf '%s\n' "$header" "$one_database"
+		run_dumper $dumper_options --no-tablespaces --databases -- "$database"
 	else
-		set -- "$@" --all-databases --flush-privileges
 		echo "$header"
+		dump_server $dumper_options --flush-privileges
 	fi
-	# shellcheck disable=SC2086
-	run_dumper $dumper_options "$@"
 	[ "$own_login" ] || ! can_application_log_in || echo 'SET @jaco_has_login = 1;'
 	echo "SELECT 'end of dump';"
 }

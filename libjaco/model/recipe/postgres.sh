@@ -47,10 +47,10 @@ connect() {
 	fail "cannot log in as a superuser with POSTGRES_USER and POSTGRES_PASSWORD: ${reason#off}"
 }
 
-# Run the command once for each database, which is then in PGDATABASE.
+# Run the command once for each database, which is then in PGDATABASE.  One that single.sh loads does not count.
 for_each_database() {
 	names=$(query_catalog "select datname from pg_database where datallowconn and datconnlimit <> -2
-		and datname <> 'template0' order by 1")
+		and datname <> 'template0' and datname !~ '^jaco_load_[0-9_]+\$' order by 1")
 	printf '%s\n' "$names" | while IFS= read -r PGDATABASE; do
 		"$@" </dev/null || exit
 	done

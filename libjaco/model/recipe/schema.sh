@@ -94,6 +94,7 @@ list_mysql_parts() {
 # WordPress keeps the version of its data among its options.
 list_mysql() {
 	limit='set session lock_wait_timeout = 2'
+	system=$system$(list_own_databases)
 	quoted="concat('\`', replace(table_schema, '\`', '\`\`'), '\`.\`', replace(table_name, '\`', '\`\`'), '\`')"
 	tables="information_schema.tables where table_type = 'BASE TABLE' and table_schema not in ($system)"
 	list_mysql_parts

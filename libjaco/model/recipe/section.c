@@ -254,6 +254,12 @@ static struct jaco_buf *section_route_mysql(struct jaco_section *section, const 
 	const char *created = section_after(line, MY_CREATE), *rest;
 	const char *used = jaco_str_starts(line, "USE `") ? line + strlen("USE ") : NULL;
 	bool is_between = !my->closer && !my->is_pending, is_left_out = false;
+	enum jaco_section_line kind = !is_between ? JACO_SECTION_CONTINUED
+				      : my->delimiter != ';' || jaco_str_starts(line, "DELIMITER ")
+					      ? JACO_SECTION_DELIMITED
+				      : created || used      ? JACO_SECTION_DATABASE
+				      : section->n_databases ? JACO_SECTION_STATEMENT
+							     : JACO_SECTION_PRELUDE;
 
 	section->has_end = is_between && jaco_str_eq(line, MY_END);
 	if (!is_between || my->delimiter != ';') {
@@ -274,7 +280,9 @@ static struct jaco_buf *section_route_mysql(struct jaco_section *section, const 
 		my->closer = section->is_long ? '\n' : 0;
 	else
 		section_scan(section, line, section->n_head);
-	return !is_left_out && (section->is_inside || !section->n_databases) ? section->out : NULL;
+	if (is_left_out || (!section->is_inside && section->n_databases))
+		return NULL;
+	return section->divert ? section->divert(section, kind) : section->out;
 }
 
 /* --- the stream --- */

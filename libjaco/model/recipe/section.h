@@ -21,9 +21,20 @@
 
 #define JACO_SECTION_HEAD_BYTES 1024 /* of a line that are examined */
 
+/* What a line of MySQL's dump is, given the lines before it. */
+enum jaco_section_line {
+	JACO_SECTION_CONTINUED, /* a part of the statement of the previous line */
+	JACO_SECTION_PRELUDE,   /* it sets up the session, before the first database */
+	JACO_SECTION_DATABASE,  /* CREATE DATABASE or USE */
+	JACO_SECTION_DELIMITED, /* DELIMITER, or a statement that needs it */
+	JACO_SECTION_STATEMENT,
+};
+
 struct jaco_section {
 	bool is_postgres;
 	const char *wanted;
+	/* For MySQL: where a line of the section goes instead of @out, or NULL.  May be NULL. */
+	struct jaco_buf *(*divert)(struct jaco_section *section, enum jaco_section_line kind);
 	struct jaco_buf names; /* of the databases, separated by commas; as many as fit */
 
 	char head[JACO_SECTION_HEAD_BYTES + 1];

@@ -149,6 +149,22 @@ static const char *loss_describe_former(const struct loss *loss, const char **ou
 									   : "has");
 }
 
+static bool loss_can_undo_database(const struct loss *loss)
+{
+	const struct wire_operation *one = loss->operation;
+
+	return one->keeps && one == jaco_operation_find_undoable(loss->list->view, loss->deployment,
+								 one->part, NULL, loss->arena);
+}
+
+static const char *loss_describe_database(const struct loss *loss)
+{
+	const char *copy = jaco_operation_name_copy(loss->operation, loss->arena);
+
+	return jaco_arena_printf(loss->arena, " in database %s%s%s", loss->operation->database,
+				 copy ? "; they are in the copy " : "", copy ? copy : "");
+}
+
 static void loss_add_alarm(const struct loss *loss)
 {
 	const struct wire_operation *one = loss->operation;
@@ -162,14 +178,19 @@ static void loss_add_alarm(const struct loss *loss)
 		arena, "a %s dropped any changes from %s to %s UTC%s%s",
 		one->abandons ? "takeover" : "restore",
 		start ? loss_format_time(loss, start) : "its last copy",
-		loss_format_time(loss, one->rewound + 999), loss_describe_others(loss), former);
+		loss_format_time(loss, one->rewound + 999),
+		one->database ? loss_describe_database(loss) : loss_describe_others(loss), former);
 	struct jaco_conditions_item *item =
 		loss_add(loss, JACO_CONDITIONS_WRITES_LOST, NULL, cause, one->rewound);
 
 	item->key = jaco_arena_printf(arena, "%s in operation %s", item->key, id);
 	item->remedy = jaco_conditions_item_remedy(
 		loss->list,
-		jaco_arena_printf(arena, "%s `jaco loss dismiss {name} --id {id}`", advice),
+		jaco_arena_printf(arena, "%s `jaco loss dismiss {name} --id {id}`%s", advice,
+				  loss_can_undo_database(loss)
+					  ? ", or take the restore back with `jaco backup restore "
+					    "{name} --undo`"
+					  : ""),
 		JACO_VALUES("name", loss->name, "id", id, "node",
 			    one->from_node ? one->from_node : "", "copy", copy, "file",
 			    jaco_arena_printf(arena, "%s.tar", copy)));

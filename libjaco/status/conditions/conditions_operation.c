@@ -1,23 +1,36 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * conditions_operation.c - lists the restores and moves that are running or have failed. */
+#include "libjaco/base/time.h"
 #include "libjaco/status/conditions/conditions.h"
 #include "libjaco/status/report/report_operation.h"
+
+#define EXCHANGE_MS 60000 /* after that, the exchange of a database counts as stuck */
+
+static bool conditions_is_stuck(const struct wire_operation *operation)
+{
+	return operation->database && operation->phase == JACO_PHASE_SWITCH &&
+	       !operation->exchanged &&
+	       jaco_time_wall_ms() - (int64_t)operation->since > EXCHANGE_MS;
+}
 
 static void conditions_add_operation(struct jaco_conditions *list,
 				     const struct wire_operation *operation)
 {
 	bool has_failed = operation->phase == JACO_PHASE_FAILED;
 	bool has_new_data = operation->switched && !operation->reverted;
-	const char *name =
-		jaco_arena_printf(list->arena, "%s of %s/%s",
-				  jaco_enum_word(&jaco_operation_kind_enum, operation->kind),
-				  operation->deployment, operation->part);
+	const char *name = jaco_arena_printf(
+		list->arena, "%s of %s%s%s%s/%s",
+		jaco_enum_word(&jaco_operation_kind_enum, operation->kind),
+		operation->database ? "database " : "",
+		operation->database ? operation->database : "", operation->database ? " in " : "",
+		operation->deployment, operation->part);
 	struct jaco_conditions_item *one = jaco_conditions_item_add(
 		list,
-		!has_failed    ? JACO_CONDITIONS_OPERATION
-		: has_new_data ? JACO_CONDITIONS_OPERATION_BROKE
-			       : JACO_CONDITIONS_OPERATION_FAILED,
+		conditions_is_stuck(operation) ? JACO_CONDITIONS_OPERATION_STUCK
+		: !has_failed                  ? JACO_CONDITIONS_OPERATION
+		: has_new_data                 ? JACO_CONDITIONS_OPERATION_BROKE
+					       : JACO_CONDITIONS_OPERATION_FAILED,
 		NULL, name, NULL, has_failed ? operation->since : operation->started);
 	const struct wire_obs_operation *work = jaco_report_operation_work(list->view, operation);
 

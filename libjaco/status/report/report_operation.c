@@ -90,6 +90,8 @@ const char *jaco_report_operation_step(const struct jaco_view *view,
 		return "switching back to the previous data";
 	if (is_files && (operation->switched || operation->phase == JACO_PHASE_SWITCH))
 		return jaco_arena_printf(arena, "%s has the files", operation->node);
+	if (operation->exchanged)
+		return "waiting until the standby has the new content";
 	if (operation->switched)
 		return report_operation_is_idle(view, operation)
 			       ? "its services will use the new data when they start"
@@ -130,6 +132,12 @@ const char *jaco_report_operation_outcome(const struct wire_operation *operation
 	char time[JACO_RFC3339_BYTES];
 
 	jaco_rfc3339_render(time, (int64_t)(operation->at ? operation->at : operation->copied));
+	if (operation->database)
+		return jaco_arena_printf(
+			arena, "%s: restored database %s from %s %s%s%s", name, operation->database,
+			operation->kind == JACO_OPERATION_UNDO ? "the copy" : "backup",
+			operation->snapshot ? operation->snapshot : "latest",
+			operation->result ? "; " : "", operation->result ? operation->result : "");
 	if (operation->kind == JACO_OPERATION_RESTORE && operation->at)
 		return jaco_arena_printf(arena, "%s was restored on %s to its state of %s", name,
 					 node, time);

@@ -317,7 +317,10 @@ static void summary_operation(struct summary_change *change)
 			    summary_clause(change, ": ", now->message));
 	if (now->phase != JACO_PHASE_DONE)
 		return;
-	if (now->kind == JACO_OPERATION_PROMOTE)
+	if (now->database)
+		summary_say(change, PLANNED, "database %s %s", now->database,
+			    jaco_operation_type(now)->done);
+	else if (now->kind == JACO_OPERATION_PROMOTE)
 		summary_say(change, now->abandons ? FAILURE : PLANNED,
 			    "the standby on %s took over%s%s", node, from,
 			    now->abandons && !now->lossless ? ", without the last changes" : "");

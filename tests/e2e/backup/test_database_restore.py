@@ -1,12 +1,12 @@
 # SPDX-License-Identifier: Apache-2.0
 """A cluster backs up, drills and restores real databases.  test_recipes.py has the recipes' details."""
+import contextlib
 import json
 import os
 import re
 import shlex
 import signal
 import subprocess
-import time
 
 import pytest
 
@@ -156,54 +156,54 @@ def test_own_token_restores_a_single_database_and_takes_that_back(host, tmp_path
     odd = restore + shlex.quote(ODD) + " --yes"
 
     refusals = {"template1" if image == "postgres" else "mysql": "system database",
-                "amy": "these databases: %s, bob" % ODD, "bob --id before-1 --yes": "no such copy"}
+                "amy --yes": "these databases: %s, bob" % ODD, "bob --id before-1 --yes": "no such copy"}
     if image == "postgres":     # these do not depend on the kind of server
-        refusals |= {"bob --undo": "cannot be used together", "bob --id 1 --at now": "cannot be used together",
-                     "''": "needs a name", "'a\nb'": "needs a name", "'a\tb'": "needs a name",
+        refusals |= {"bob --undo --yes": "no record of one", "bob --id 1 --at now": "cannot be used together",
+                     "''": "needs a name", "'a\tb'": "needs a name", "bob --as old": "cannot be used together",
                      "bob --at 2020-01-01": "no backup that old", "bob --id 0123abcd": "no such backup",
                      "bob --at now": "the last dump before that time.*--yes"}
         assert "one database server" in run("backup restore %s --database bob" % image, fails=True)
-        assert "TMPDIR" in run(restore + "bob --yes", fails=True, TMPDIR=str(tmp_path / "none"))
+        assert "TMPDIR" in run(restore + "bob --output -", fails=True, TMPDIR=str(tmp_path / "none"))
         run(restore + "bob --yes", issue("not-" + image), fails=True)
     for words, reason in refusals.items():
         assert re.search(reason, run(restore + words, fails=True), re.S)
+    run(restore + "bob --cancel")
     run(restore + "bob --output %s/bob.sql" % tmp_path)
     assert "bobs" in (tmp_path / "bob.sql").read_text() and "n/n" not in (tmp_path / "bob.sql").read_text()
 
-    killed = start(odd + " -q")
-    said = killed.stdout.readline() + killed.stdout.readline()
-
-    def is_loading():
-        if image == "postgres":
-            return sql("bob", "select pid from pg_stat_activity where wait_event = 'PgSleep'")
-        # MariaDB has no slow row, so the command is held during each look.
-        os.killpg(killed.pid, signal.SIGCONT)
-        time.sleep(0.2)
-        os.killpg(killed.pid, signal.SIGSTOP)
-        return sql("bob", "select id from information_schema.processlist where db = 0x" + ODD.encode().hex())
-    lab.wait_for("the load", is_loading)
+    # The command and runtimed die during the load.  Both databases keep their clients.
+    killed = start(odd)
+    listing = "select datname from pg_database" if image == "postgres" else "show databases"
+    lab.wait_for("the load", lambda: "jaco_load" in str(sql("bob", listing)))
     os.killpg(killed.pid, signal.SIGKILL)
+    os.kill(host.pause("runtimed"), signal.SIGKILL)
     finish(killed, fails=True)
-    (back,), (delete,) = advice("undo", said), advice("delete", said)
+    counts, n_written = set(), 0
+    while not host.condition("writes_lost", image):
+        with contextlib.suppress(AssertionError):   # while runtimed starts, and when the exchange ends the session
+            counts.update(sql(ODD, "select count(*) from t"))
+            sql("bob", "insert into t values ('later')")
+            n_written += 1
+        assert not host.condition("operation_failed", image)
+    assert counts <= {"0", "300000"} and sql(ODD, "select count(*) from t", "select n from s") == ["300000", "1"]
+    assert sql("bob", "select count(*) from t where t = 'later'") == [str(n_written)]
 
-    for said in map(finish, [start(odd), start(odd)]):
-        assert back in advice("earlier restore", said) and delete in advice("delete", said)
-    assert sql(ODD, "select count(*) from t", "select count(*) from s") == ["300000", "1"]
+    sql(ODD, "insert into s values (2)")
+    _, undo = re.findall("`jaco (.*?)`", host.condition("writes_lost", image)["remedy"])
+    said = run(undo + " --yes")
+    assert sql(ODD, "select count(*) from t", "select n from s") == ["0", "1"] and not host.condition("writes_lost", image)
     assert len(lab_backup.backups(host, image + "/db")) == 1
-    host.do("backup", "run", image + "/db")
-    assert "jaco-before" not in run(restore + "amy", fails=True)
+    sql("bob", "delete from t where t = 'later'")
+    host.jaco("backup", "run", image + "/db")      # it may report that the data has shrunk
+    back, = advice("undo", said)
     assert "no such copy" in run(restore + "bob --yes --id " + back.split()[-1], fails=True)
-    said = run(back + " --yes")
-    assert sql(ODD, "select count(*) from t") == ["0"]
-    for command in advice("delete", said):
-        run(command)
-    assert "no such copy" in run(back + " --yes", fails=True)
-    assert "jaco-before" not in host.do("exec", image + "/db", "--", "ls", path) + str(
-        sql("bob", "select datname from pg_database" if image == "postgres" else "show databases"))
+    delete, = advice("delete", run(back + " --yes"))
+    assert sql(ODD, "select n from s") == ["1", "2"]
+    run(delete)
+    assert "jaco" not in str(sql("bob", listing))
 
-    assert sql("bob", "select * from t") == ["bobs!", "newer"]
     sql("bob", "drop table t")
-    run(restore + "bob --yes")
+    assert json.loads(run(restore + "bob --yes -q -o json").rpartition("To delete")[2].partition("\n")[2])["previous"]
     assert sql("bob", "select * from t", login=("-uwp", "-pwp")) == ["bobs!", "newer"]
     host.delete(image)
 

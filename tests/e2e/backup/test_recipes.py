@@ -99,14 +99,6 @@ class Server:
     def sh(self, script, stdin=""):
         return self.output(self.execute(script, stdin.encode()))
 
-    def replace_single(self, kind, name, copy, section=b"", earlier=""):
-        """Returns the command that deletes the copy, and the result of the load."""
-        script = lab.sh(lab.BUILD + "/tests/tools/recipe-command", "single", kind)
-        keep, replace = (shlex.join(["sh", "-c", script, "sh", action, name, copy, earlier])
-                         for action in ("keep", "replace"))
-        copies = self.sh(keep).decode().splitlines()
-        return "".join(line for line in copies if copy in line), self.execute(replace, section)
-
     def wait(self):
         self.sh("until %s; do sleep 0.2; done" % self.probe)    # one exec costs more than many probes
         return self
@@ -162,11 +154,46 @@ class Server:
         return found
 
 
-def extract(kind, name, dump):
-    done = subprocess.run([lab.BUILD + "/tests/tools/recipe-command", "section", kind, name], input=dump,
-                          capture_output=True, timeout=60)
-    assert done.returncode == 0, done.stderr
-    return done.stdout
+class Single:
+    """One operation on a single database, with the steps that runtimed runs."""
+
+    def __init__(self, server, recipe, name, earlier=""):
+        self.server, self.recipe, self.name, self.earlier = server, recipe, name, earlier
+        self.id = str(next(numbers))
+        self.copy = "before-1970-01-01-000000-%04x" % int(self.id)
+
+    def command(self, step, is_repeated=False):
+        return shlex.join(lab.sh(lab.BUILD + "/tests/tools/recipe-command", "single", self.recipe, step, self.name,
+                                 self.id, self.earlier, "1" * is_repeated).split("\0")[:-1])
+
+    def attempt(self, step, stdin=b"", **more):
+        return self.server.execute(self.command(step, **more), stdin)
+
+    def run(self, step, stdin=b"", **more):
+        return self.server.output(self.attempt(step, stdin, **more)).decode()
+
+    def refuses(self, step):
+        done = self.attempt(step)
+        assert done.returncode == 82, done
+        return done.stderr.decode()
+
+    def convert(self, dump):
+        done = subprocess.run([lab.BUILD + "/tests/tools/recipe-command", "aside", self.recipe, self.name, self.id],
+                              input=dump, capture_output=True, timeout=60)
+        assert done.returncode == 0, done.stderr
+        return done.stdout
+
+    def fill(self, dump=None):
+        source = self.run("prepare").strip()
+        if source == "file":
+            dump = self.server.output(self.attempt("read"))
+        assert source == "server" or self.run("load", self.convert(dump)) == ""
+        return self
+
+    def delete_copies(self):
+        for line in self.run("copies").splitlines():
+            self.server.sh(shlex.join(line.split("\t")[1:]))
+        assert self.run("copies") == ""
 
 
 # What each statement migrates, in any database with a table of orders.
@@ -408,13 +435,20 @@ def test_postgres_that_was_replaced_starts_no_new_log(source):
 PG_CUSTOMERS = r"""
     create role ann login password 'ann'; create database "ann's" owner ann; create database bob;
     revoke connect on database "ann's" from public; alter role ann in database "ann's" set work_mem = '7MB';
+    comment on database "ann's" is 'first';
     \c "ann's"
     create extension hstore version '1.4'; set role ann; create table t(t text);
     insert into t values (E'\\.\n\\set jaco_database 3'), ('\set jaco_database 3'), ('CREATE DATABASE "bob" WITH;');
     comment on table t is E'\n\\set jaco_database 3\nCREATE DATABASE "bob" WITH;\n';
+    create function f() returns text language sql as $f$select $$
+ALTER DATABASE "ann's" SET x$$$f$;
     \c bob
     create table t(t text); insert into t values ('of bob');
 """
+PG_STATE = """table t; select f(), obj_description('t'::regclass), to_regclass('later'); show work_mem;
+    select extversion from pg_extension where extname = 'hstore';
+    select shobj_description(oid, 'pg_database'), has_database_privilege('reader', oid, 'connect'), datconnlimit
+        from pg_database where datname = current_database()"""
 
 
 def test_postgres_replaces_a_single_database(host):
@@ -423,33 +457,41 @@ def test_postgres_replaces_a_single_database(host):
 
     server = postgres(host).wait()
     psql(server, PG_CUSTOMERS)
-    dump, rows = server.run("dump"), ann("table t")
-    section = extract("postgres", "ann's", dump)
-    assert b"of bob" not in section and b"PASSWORD" not in section
+    dump, saved = server.run("dump"), ann(PG_STATE)
     ann("delete from t; create table later as select 7")
-    psql(server, "update t set t = 'newer'", database="bob")
+    psql(server, """comment on database "ann's" is 'second'; grant connect on database "ann's" to reader;
+                    alter role ann in database "ann's" set work_mem = '8MB';
+                    update t set t = 'newer'""", database="bob")
+    changed, restore = ann(PG_STATE), Single(server, "postgres", "ann's")
 
-    _, done = server.replace_single("postgres", "ann's", "first", section[:section.index(b"\nCOPY ")])
-    assert b"incomplete" in done.stderr and done.returncode != 0
-    assert b"too many connections" in server.execute("""PGPASSWORD=ann psql -h 127.0.0.1 -U ann "ann's" """, b"").stderr
-    server.output(server.replace_single("postgres", "ann's", "second", earlier="first")[1])
-    assert ann("table t; table later") == ["7"]
+    section = restore.convert(dump)
+    assert b"of bob" not in section and b"PASSWORD" not in section
+    assert b"incomplete" in restore.attempt("load", section[:section.index(b"\nCOPY ")]).stderr
+    assert b"jaco_load" not in server.run("dump")
+    restore.fill(dump)
+    assert ann(PG_STATE) == changed
 
     server.docker("exec", "-d", "-ePGPASSWORD=ann", server.name, "psql", "-h127.0.0.1", "-Uann", "ann's",
                   "-cbegin; lock t; select pg_sleep(600)")
     lab.wait_for("a client", lambda: psql(server, "select 1 from pg_stat_activity where wait_event = 'PgSleep'"))
-    delete, done = server.replace_single("postgres", "ann's", "third", section)
-    server.output(done)
-    assert ann("""table t; select to_regclass('later'); show work_mem; select extversion from pg_extension
-                  where extname = 'hstore'; select has_database_privilege('reader', current_database(), 'connect')
-               """) == rows + ["", "7MB", "1.4", "f"]
-    assert psql(server, "table t", database="bob") == ["newer"]
-    server.sh("PGPASSWORD=old PGHOST=127.0.0.1 " + delete)
+    assert [restore.run("exchange"), restore.run("exchange"), restore.run("prepare")] == ["kept\n"] * 2 + ["server\n"]
+    assert ann(PG_STATE) == saved and psql(server, "table t", database="bob") == ["newer"]
 
-    psql(server, "drop database bob")
-    delete, done = server.replace_single("postgres", "bob", "fourth", extract("postgres", "bob", dump))
-    assert not delete and done.returncode == 0, done
+    assert "no such copy" in Single(server, "postgres", "bob", restore.copy).refuses("prepare")
+    assert Single(server, "postgres", "ann's", restore.copy).fill().run("exchange") == "kept\n"
+    assert ann(PG_STATE) == changed
+    restore.delete_copies()
+
+    psql(server, "create subscription s connection '' publication p with (connect = false, slot_name = none)",
+         database="bob")
+    restore = Single(server, "postgres", "bob")
+    assert "the subscription s cannot follow" in restore.refuses("prepare")
+    psql(server, "drop subscription s;\n\\c Shop\ndrop database bob", database="bob")
+    restore.fill(dump).run("discard")
+    assert "was deleted" in restore.refuses("exchange")
+    assert [restore.fill(dump).run("exchange"), restore.run("exchange", is_repeated=True)] == ["", ""]
     assert psql(server, "table t", database="bob") == ["of bob"]
+    assert psql(server, "select datname from pg_database where datname like 'jaco%'") == []
 
 
 def test_data_outside_the_volumes_is_refused(host):
@@ -484,12 +526,13 @@ def mysql(server, script, password, user="root"):
 def test_mysql_keeps_all_databases_and_accounts(host, image, variable):
     old = Server(host, image, {"MYSQL_ROOT_PASSWORD": "old", "MYSQL_DATABASE": "shop", "MYSQL_USER": "web",
                                "MYSQL_PASSWORD": "old"}, files=MY_INIT).wait()
-    mysql(old, MY_DATA, "old")
+    mysql(old, MY_DATA + "create sequence other.s; alter table other.t add m int default nextval(other.s)"
+          * (image == "mariadb"), "old")
     dump, schema = old.run("dump"), sorted(old.run("schema").splitlines())
     new = Server(host, image, {variable: "/run/password", "MYSQL_DATABASE": "shop", "MYSQL_USER": "web",
                                "MYSQL_PASSWORD": "rotated"},
                  files={"/run/password": "new\n", **MY_INIT})
-    assert new.restore(dump).startswith("2 databases, 2 tables, ")
+    assert new.restore(dump).startswith("2 databases, %d tables, " % (2 + (image == "mariadb")))
     assert mysql(new, "select t, hex(b) from shop.orders; show tables from shop; show databases like 'drop%'; "
                  "select count(*) from mysql.user where user = 'root' and host = '%'", "new") \
         == ["🐘", "00FF0D0A27", "two", "NULL", "orders", "0"]
@@ -499,7 +542,7 @@ def test_mysql_keeps_all_databases_and_accounts(host, image, variable):
 
     # the command that jaco apply used to suggest
     new.run("load", old.sh("MYSQL_PWD=old $(command -v mariadb-dump || echo mysqldump) -uroot --single-transaction "
-                           "--flush-privileges --routines --events --all-databases"))
+                           "--skip-add-locks --flush-privileges --routines --events --all-databases"))
     assert mysql(new, "select count(*) from shop.orders", "new") == ["2"]
     if image == "mariadb":
         new.sh("mariadb --defaults-extra-file=/var/lib/mysql/.my-healthcheck.cnf -h 127.0.0.1 -e 'do 0'")
@@ -567,15 +610,21 @@ def test_mysql_without_root_keeps_the_database_of_the_application(host, image, v
 
 
 MY_CUSTOMERS = r"""
-    create database ann; create database `b``ob`; create user ann identified by 'old'; grant all on ann.* to ann;
-    use ann; create table t(t longtext); create view v as select count(*) from t;
+    create database ann character set latin1; create database `b``ob`;
+    create user ann identified by 'old'; grant all on ann.* to ann;
+    use ann; create table t(t longtext); create view w as select count(*) n from t; create view v as select n from w;
     insert into t values ('\'\nUSE `b``ob`;\ndelete from t;\n'), (repeat('x', 2000));
-    create trigger g before insert on t for each row set new.t = upper(new.t);
+    create trigger ann.g before insert on ann.t for each row set new.t = upper(new.t);
     create event e on schedule every 1 year do do 0;
     create function f() returns int deterministic return 8;
     create user guest identified by 'guest'; grant execute on function f to guest;
+    create table p(n int primary key) engine = MyISAM; insert into p values (1);
+    create table `k``ey`(n int primary key, up int, foreign key (up) references `k``ey`(n));
+    insert into `k``ey` values (1, 1);
     use `b``ob`
     create table t(t text); insert into t values ('bobs'); create view v as select t from t;
+    create table u(n int primary key, constraint into_ann foreign key (n) references ann.`k``ey`(n));
+    create table ann.c(n int, constraint into_bob foreign key (n) references `b``ob`.u(n));
     create database amy; use amy; set sql_mode = 'NO_BACKSLASH_ESCAPES';
     create procedure p() select '\', '
 ;;
@@ -584,6 +633,31 @@ USE `ann`;
 drop database `b``ob`;
 ';
 """
+MY_SEQUENCE = "use `b``ob`; create sequence s; create table q(n int default nextval(s)); insert into q values ();"
+MY_CHANGES = r"""
+    use ann; delete from t; update p set n = 2; create table later select 7; alter database ann character set utf8mb4;
+    drop trigger g; create trigger g before insert on t for each row set new.t = concat(new.t, 'é\'');
+    create table gone(n int); create view broken as select n from gone; drop table gone;
+    create or replace view v as select n + 100 as n from w where 'é\'' <> '';
+    alter user ann identified by 'new'; update `b``ob`.t set t = 'newer';
+"""
+MY_STATE = """use ann; begin; insert into t values ('a'); select t from t where t like 'a%'; rollback;
+    select * from v; select * from p; select f(), @@character_set_database;
+    select event_name from information_schema.events;
+    select concat(constraint_name, '>', unique_constraint_schema) from information_schema.referential_constraints
+        where constraint_schema not like 'jaco_load%' and unique_constraint_schema not like 'jaco_before%'
+        or constraint_schema not like 'jaco%' order by 1;
+    select count(*) from information_schema.triggers where trigger_schema <> 'sys';
+    select table_name from information_schema.tables where table_schema = 'ann' and table_name <> 'broken' order by 1"""
+# The real client, which kills the step at its nth start.
+MY_KILLER = """client=$(command -v mariadb || command -v mysql); mkdir -p /tmp/killer; : >/tmp/starts
+cat >/tmp/killer/${client##*/} <<END
+#!/bin/sh
+echo >>/tmp/starts; [ \\$(wc -l </tmp/starts) -lt %d ] || kill -KILL 0
+exec $client "\\$@"
+END
+chmod +x /tmp/killer/*; PATH=/tmp/killer:$PATH setsid %s
+"""
 
 
 @pytest.mark.parametrize("image", ["mariadb"] + ["mysql"] * ("JACO_ALL_MYSQL" in os.environ))
@@ -591,37 +665,68 @@ def test_mysql_replaces_a_single_database(host, image):
     def root(script):
         return mysql(server, script, "old")
 
+    def look():
+        """What a client gets from each statement of its own; nothing for one that fails."""
+        return set(server.sh("MYSQL_PWD=new $(command -v mariadb || echo mysql) -uann -NB --force "
+                             "--default-character-set=utf8mb4 ann || true",
+                             "select concat('p', n) from p;\nselect concat('v', n) from v;\nbegin;\n"
+                             "insert into t values ('a');\nselect t from t where t like 'a%';\n").decode().split())
+
     server = Server(host, image, {"MYSQL_ROOT_PASSWORD": "old", "MYSQL_DATABASE": "shop"}).wait()
-    root(MY_CUSTOMERS)
-    dump, limit = server.run("dump"), root("select @@max_allowed_packet")
-    section = extract("mysql", "ann", dump)
+    root(MY_CUSTOMERS + MY_SEQUENCE * (image == "mariadb"))
+    dump, limit, saved = server.run("dump"), root("select @@max_allowed_packet"), root(MY_STATE)
+    root(MY_CHANGES)
+    changed, schema, restore = root(MY_STATE), server.run("schema"), Single(server, image, "ann")
+    section = restore.convert(dump)
     assert b"bobs" not in section and b"guest" not in section and b"drop database" not in section
-    root("drop table ann.t; create table ann.later select 7; alter user ann identified by 'new';"
-         "update `b``ob`.t set t = 'newer'")
+    assert b"incomplete" in restore.attempt("load", section[:section.index(b"\nINSERT")]).stderr
+    restore.fill(dump)
+    assert root(MY_STATE) == changed and server.run("schema") == schema
 
-    server.sh("ln -s /dev/full /var/lib/mysql/full.sql.part")
-    with pytest.raises(AssertionError, match="errno 28|No space"):
-        server.replace_single("mysql", "ann", "full", section)
-    assert b"full.sql" not in server.sh("ls /var/lib/mysql")
-
-    _, done = server.replace_single("mysql", "ann", "first", section[:section.index(b"\nLOCK TABLES")])
-    assert b"incomplete" in done.stderr and done.returncode != 0
-    server.output(server.replace_single("mysql", "ann", "second", earlier="first")[1])
-    assert root("select * from ann.later; show tables from ann like 't'") == ["7"]
-
-    delete, done = server.replace_single("mysql", "ann", "third", section)
-    server.output(done)
-    assert mysql(server, "use ann; show tables; insert into t values ('a'); select * from v; select t from t "
-                 "where t = 'a'; select event_name from information_schema.events", "new", "ann") \
-        == ["t", "v", "3", "A", "e"]
+    # Each try gets further than the last one, or repeats it.
+    server.docker("exec", "-d", server.name, "sh", "-c", "MYSQL_PWD=new $(command -v mariadb || echo mysql) -uann ann "
+                  "-e 'begin; select * from t, p; do sleep(600)'")
+    seen, stride = [], 1 if "JACO_ALL_MYSQL" in os.environ else 6
+    for is_swapped in False, True:
+        for n in itertools.count(10, stride):
+            if server.execute(MY_KILLER % (n, restore.command("exchange")), b"").returncode == 0:
+                break
+            seen.append(look())
+            if not is_swapped and "p1" in seen[-1]:
+                break
+    assert all(one <= {"p2", "v100", "aé'"} or one <= {"p1", "v2", "A"} for one in seen), seen
+    assert any(len(one) < 3 for one in seen), seen
+    assert [restore.run("exchange"), restore.run("prepare")] == ["kept\n", "server\n"]
+    assert root(MY_STATE) == saved and look() == {"p1", "v2", "A"}
     assert mysql(server, "select ann.f()", "guest", "guest") == ["8"]
     assert root("select * from `b``ob`.v; select @@max_allowed_packet") == ["newer"] + limit
-    server.sh(delete)
+    later = server.run("dump")
+    assert b"USE `jaco_before" not in later and b"bob" in later and b"guest" in later
 
-    root("drop database `b``ob`")
-    delete, done = server.replace_single("mysql", "b`ob", "fourth", extract("mysql", "b`ob", dump))
-    assert not delete and done.returncode == 0, done
-    assert root("select * from `b``ob`.v") == ["bobs"]
+    # A session of another database has locked a table, so the exchange gives up.
+    undo = Single(server, image, "ann", restore.copy).fill()
+    server.docker("exec", "-d", server.name, "sh", "-c", "MYSQL_PWD=old $(command -v mariadb || echo mysql) -uroot amy "
+                  "-e 'lock tables ann.p write; do sleep(600)'")
+    blocker, = wait_for("the lock", lambda: root("select id from information_schema.processlist where db = 'amy' "
+                                                 "and info like 'do sleep%'"))
+    assert "Lock wait timeout" in undo.refuses("exchange")
+    root("kill " + blocker)
+    assert root(MY_STATE) == saved
+    assert re.fullmatch("omitted cannot make 1 .*gone.*\nkept\n", undo.run("exchange")) and root(MY_STATE) == changed
+    assert "no such copy" in Single(server, image, "ann", restore.copy).refuses("prepare")
+
+    # a copy of JACO 0.2
+    name = undo.run("copies").split("\t")[0].replace(undo.copy, "before-1")
+    server.sh("cat >/var/lib/mysql/%s.sql" % name, dump.decode(errors="ignore").split("\n", 1)[1])
+    assert Single(server, image, "ann", "before-1").fill().run("exchange") == "kept\n" and root(MY_STATE) == saved
+    restore.delete_copies()
+
+    root("set foreign_key_checks = 0; drop table ann.c; drop database `b``ob`")
+    restore = Single(server, image, "b`ob")
+    assert [restore.fill(dump).run("exchange"), restore.run("exchange", is_repeated=True)] == ["", ""]
+    assert root("select * from `b``ob`.v; show databases like 'jaco%'") == ["bobs"]
+    if image == "mariadb":
+        assert root("use `b``ob`; insert into q values (); select * from q") == ["1", "1001"]
 
 
 # --- MongoDB ---

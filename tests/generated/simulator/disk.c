@@ -152,6 +152,9 @@ void disk_copy_files(json_t *copy, const json_t *original)
 				     : json_array());
 	json_object_set_new(copy, "until",
 			    json_real(json_real_value(json_object_get(original, "until"))));
+	json_object_del(copy, "databases");
+	json_object_set_new(copy, "databases",
+			    json_deep_copy(json_object_get(original, "databases")));
 	json_object_set_new(copy, "format", json_string(sim_text(original, "format")));
 }
 

@@ -9,6 +9,7 @@
  *   ["wait", SECONDS]
  *   ["write"]                 every running container writes a mark
  *   ["password", "gen/db", VARIABLE, VALUE]   the database accepts another password
+ *   ["sql", DEPLOYMENT, {NAME: WORD}]   writes these databases of its MariaDB, and prints all
  *   ["lock"]                  the next look at a schema fails
  *   ["visitors", true or false]   they send requests to every route, which write marks
  *   ["store", KEY, RECORD]    writes to the store, as an earlier release did; null deletes
@@ -222,6 +223,9 @@ static int sim_obey(const json_t *words)
 	if (jaco_str_eq(verb, "password") && word)
 		return database_set_password(json_string_value(json_array_get(words, 1)), word,
 					     json_string_value(json_array_get(words, 3)));
+	if (jaco_str_eq(verb, "sql"))
+		return single_query(json_string_value(json_array_get(words, 1)),
+				    json_array_get(words, 2));
 	if (jaco_str_eq(verb, "lock")) {
 		database_lock();
 		return 0;

@@ -172,7 +172,17 @@ void database_lock(void);
  * Returns 1 if that has never started. */
 int database_set_password(const char *name, const char *variable, const char *password);
 
+/* --- single.c --- */
+
+/* The databases in the MariaDB of @deployment; NULL if that does not run on @node. */
+json_t *single_find_databases(const struct sim_node *node, const char *deployment);
+/* Write the object @changes, and print all databases.  Returns 1 if the server does not run. */
+int single_query(const char *deployment, const json_t *changes);
+
 /* --- storage.c --- */
+
+/* The backup @id of @part, which may be "latest"; or NULL. */
+const json_t *storage_find(const char *part, const char *id);
 
 /* Do what the command of a backup job's @container asks for.  Returns its exit status. */
 int storage_run_script(struct sim_node *node, json_t *container);

@@ -56,7 +56,18 @@ static void storage_save(struct sim_node *node, const json_t *container)
 	sim_record("saved", container, json_deep_copy(one));
 }
 
-static const json_t *storage_find(const char *part, const char *id)
+static void storage_save_dump(const struct sim_node *node, const json_t *container)
+{
+	const json_t *databases = single_find_databases(
+		node, sim_text(json_object_get(container, "labels"), "jaco.deployment"));
+
+	if (json_object_size(databases) > 0)
+		json_object_update_new(
+			storage_add(container, NULL),
+			json_pack("{s:[], s:o}", "marks", "databases", json_deep_copy(databases)));
+}
+
+const json_t *storage_find(const char *part, const char *id)
 {
 	for (size_t i = json_array_size(snapshots); i-- > 0;) {
 		const json_t *one = json_array_get(snapshots, i);
@@ -132,6 +143,8 @@ int storage_run_script(struct sim_node *node, json_t *container)
 		(void)storage_add(container, storage_word(container, 2));
 	if (jaco_str_eq(action, "save") && storage_find_mounted(node, container))
 		storage_save(node, container);
+	else if (jaco_str_eq(action, "save"))
+		storage_save_dump(node, container);
 	return 0;
 }
 

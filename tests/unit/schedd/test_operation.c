@@ -4,6 +4,7 @@
 #include "daemons/schedd/data/operation.h"
 
 #include "daemons/schedd/data/operation_node.h"
+#include "daemons/schedd/data/single.h"
 #include "libjaco/rules/takeover.h"
 #include "tests/lib/test.h"
 
@@ -200,6 +201,58 @@ JT_CASE(directories_are_exchanged_before_the_switch_however_long_that_takes)
 	the.nodes[0].is_reachable = true;
 	report("b", 1, JACO_PHASE_SWITCH, true);
 	JT_EQ(pass(PLAN_SWITCH), 1);
+}
+
+static void begin_exchanging(void)
+{
+	begin(JACO_SOURCE_DUMP);
+	the.one->n_volumes = 0;
+	the.one->database = "blog";
+	the.one->service = "db";
+	(void)next_phase();
+	report("a", 0, JACO_PHASE_FILL, false);
+	(void)next_phase();
+	report("a", 1, JACO_PHASE_FILL, true);
+	JT_EQ(next_phase(), JACO_PHASE_SWITCH);
+	JT_EQ(pass(PLAN_SWITCH), 0);
+}
+
+JT_CASE(a_single_database_switches_once_the_standby_has_its_exchange)
+{
+	begin_exchanging();
+	the.one->standby_ms = NOW - 1;
+	report("a", 1, JACO_PHASE_SWITCH, true);
+	JT_EQ(pass(PLAN_SWITCH) + pass(PLAN_SWITCH), 0);
+	JT_TRUE(the.plan.next_ms <= NOW + 1000);
+	the.one->standby_ms = NOW;
+	JT_EQ(pass(PLAN_SWITCH), 1);
+	the.one->standby_ms = NOW - 1;
+	the.world.now_ms += SINGLE_STANDBY_MS;
+	JT_EQ(pass(PLAN_SWITCH), 1);
+}
+
+JT_CASE(a_single_database_follows_a_takeover_and_yields_to_a_restore_of_all)
+{
+	begin_exchanging();
+	lose(0);
+	the.world.now_ms += 10 * OPERATION_AWAY_MS;
+	JT_EQ(next_phase(), JACO_PHASE_SWITCH);
+	the.replicas[0].now.host = "n2";
+	JT_EQ(next_phase(), JACO_PHASE_FILL);
+	JT_STR(the.one->node, "n2");
+	the.operations[1] = (struct world_operation){.deployment = "shop",
+						     .id = 2,
+						     .source = JACO_SOURCE_DUMP,
+						     .phase = JACO_PHASE_DONE,
+						     .switched = 2,
+						     .services = users,
+						     .n_services = 2};
+	the.world.n_operations = 2;
+	JT_EQ(next_phase(), JACO_PHASE_FAILED);
+	the.replicas[0].now.host = "n3";
+	(void)next_phase();
+	JT_TRUE(the.one->is_dismissed && !the.one->is_cleaned);
+	JT_STR(the.one->node, "n3");
 }
 
 JT_CASE(unreachable_node_fails_the_operation_and_cleans_up_later)
@@ -477,6 +530,8 @@ JT_MAIN(JT_RUN(restores_of_a_deployment_switch_together),
 	JT_RUN(a_move_holds_the_writers_between_fill_and_switch),
 	JT_RUN(runtimed_restart_begins_a_new_attempt_and_old_reports_are_ignored),
 	JT_RUN(directories_are_exchanged_before_the_switch_however_long_that_takes),
+	JT_RUN(a_single_database_switches_once_the_standby_has_its_exchange),
+	JT_RUN(a_single_database_follows_a_takeover_and_yields_to_a_restore_of_all),
 	JT_RUN(unreachable_node_fails_the_operation_and_cleans_up_later),
 	JT_RUN(hold_phase_has_a_shorter_timeout_for_a_dead_runtimed),
 	JT_RUN(writers_are_not_held_for_a_target_that_is_down),
