@@ -317,7 +317,8 @@ static const char *images_find_id(const json_t *item, const char *name)
 	return NULL;
 }
 
-/* Add the newest backup of image @name; with @wanted, only of that id.  False: there is none. */
+/* Add the newest backup of image @name; with @wanted, only of that id.  False: there is none.
+ * A tag that refers to another image stays as it is: the nodes find a recorded one by its id. */
 static bool images_add_newest(struct cli *cli, const struct wire_backup_open *backup,
 			      const json_t *list, const char *name, const char *wanted,
 			      struct backup_images *out)
@@ -335,6 +336,7 @@ static bool images_add_newest(struct cli *cli, const struct wire_backup_open *ba
 		out->items[out->n] =
 			(struct backup_image){.backup = *backup,
 					      .name = jaco_arena_strdup(&cli->arena, name),
+					      .is_untagged = wanted && ship_exists(cli, name),
 					      .id = jaco_arena_strdup(&cli->arena, id)};
 		out->items[out->n++].backup.snapshot = jaco_arena_strdup(&cli->arena, snapshot);
 		return true;
@@ -359,14 +361,15 @@ static int images_find_in_deployment(struct cli *cli, const struct wire_backup_o
 		const struct wire_pin *pin = jaco_pins_find_tag(&revision, name);
 		bool is_pulled = pin && pin->id && !pin->given && strchr(pin->content, '@');
 
-		if (is_pulled ? ship_has_recorded(cli, pin) : ship_exists(cli, name))
+		if (pin ? ship_has_recorded(cli, pin) : ship_exists(cli, name))
 			continue;
 		list = list ? list : backups_read_list(cli, backup, err);
 		if (!list)
 			return -(int)err->code;
 		if (pin && images_add_newest(cli, backup, list, name, pin->id, out))
 			continue;
-		if (!is_pulled) /* else the registry has it, and a saved one is an older release */
+		/* else the registry has it, and a saved one is an older release */
+		if (!is_pulled && !(pin && ship_exists(cli, name)))
 			(void)images_add_newest(cli, backup, list, name, NULL, out);
 	}
 	return 0;
@@ -391,7 +394,8 @@ int missing_find_images(struct cli *cli, const struct backup_parts *parts,
 
 int missing_restore_image(struct cli *cli, const struct backup_image *image, struct jaco_err *err)
 {
-	struct ship_image ship = {.name = image->name, .what = image->name};
+	struct ship_image ship = {.name = image->is_untagged ? image->id : image->name,
+				  .what = image->name};
 	struct channel channel;
 	int rc = channel_open_backup(&channel, cli, &image->backup, err);
 

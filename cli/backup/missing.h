@@ -44,6 +44,7 @@ struct backup_image {
 	struct wire_backup_open backup;
 	const char *name;
 	const char *id; /* the image id in the engine it was saved from */
+	bool is_untagged; /* another image has its name */
 };
 
 struct backup_images {

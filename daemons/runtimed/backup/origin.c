@@ -78,6 +78,12 @@ static void origin_on_secrets(void *ctx, const void *reply, const struct jaco_er
 		origin->query = tag_resolve(origin->rt, origin->content, origin_on_digest, origin);
 }
 
+static void origin_look_for_login(struct origin *origin)
+{
+	origin->rpc = jaco_client_call(&origin->rt->daemon->raftd, &wire_raftd_registry_secrets,
+				       NULL, SECRETS_MS, origin_on_secrets, origin);
+}
+
 static void origin_on_tag(void *ctx, const char *digest, const char *id, const struct jaco_err *err)
 {
 	struct origin *origin = ctx;
@@ -86,9 +92,7 @@ static void origin_on_tag(void *ctx, const char *digest, const char *id, const s
 	if (!err && jaco_str_ends(origin->content, digest))
 		origin->verdict = ORIGIN_SAFE;
 	else if (!err || origin_is_refusal(err))
-		origin->rpc =
-			jaco_client_call(&origin->rt->daemon->raftd, &wire_raftd_registry_secrets,
-					 NULL, SECRETS_MS, origin_on_secrets, origin);
+		origin_look_for_login(origin);
 }
 
 static void origin_remove(struct origin **link)
@@ -130,7 +134,10 @@ enum origin_verdict origin_check(struct runtimed *rt, const char *name, const ch
 	origin = origin_get(rt, name, content);
 	if (!origin->query && !origin->rpc && runtimed_now(rt) - origin->asked_ms >= FRESH_MS) {
 		origin->asked_ms = runtimed_now(rt);
-		origin->query = tag_resolve(rt, name, origin_on_tag, origin);
+		if (strchr(name, '@')) /* no tag is known to keep it */
+			origin_look_for_login(origin);
+		else
+			origin->query = tag_resolve(rt, name, origin_on_tag, origin);
 	}
 	return origin->query || origin->rpc ? ORIGIN_PENDING : origin->verdict;
 }

@@ -15,8 +15,8 @@ enum origin_verdict {
 	ORIGIN_UNSAFE,
 };
 
-/* For the image @content, "repository@digest", of the tag @name.  The answer is kept for 12 hours,
- * and after that for as long as the registry gives no other. */
+/* For the image @content, "repository@digest", of @name, which is a tag or that digest.  The answer
+ * is kept for 12 hours, and after that for as long as the registry gives no other. */
 enum origin_verdict origin_check(struct runtimed *rt, const char *name, const char *content);
 
 void origin_fini(struct runtimed *rt);

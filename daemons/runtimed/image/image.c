@@ -67,22 +67,6 @@ void image_has_room(struct runtimed *rt)
 	runtimed_poke(rt);
 }
 
-void image_retry_now(struct runtimed *rt, const char *name)
-{
-	struct image *image;
-
-	TAILQ_FOREACH(image, &rt->images, entry) {
-		/* the name of a recorded image does not show its tag */
-		if (!jaco_str_eq(image->name, name) && !(image->id[0] && image->error[0]))
-			continue;
-		image->is_retry_wanted = image->is_pulling;
-		if (image->is_pulling)
-			continue;
-		image->backoff = BACKOFF_INIT;
-		image->presence = PLAN_IMAGE_UNKNOWN;
-	}
-}
-
 void image_check_uploads(struct runtimed *rt)
 {
 	const struct jaco_view_entry *entry;

@@ -93,10 +93,6 @@ void image_is_gone(struct runtimed *rt, const char *name);
 /* Other images were removed: retry at once the pulls that ran out of space. */
 void image_has_room(struct runtimed *rt);
 
-/* A user changed a deployment that needs the image: reset its pull backoff, and inspect it again in
- * case it was removed. */
-void image_retry_now(struct runtimed *rt, const char *name);
-
 /* Retry all failed pulls at once if a node has got an image from a user, or has come or gone. */
 void image_check_uploads(struct runtimed *rt);
 

@@ -189,7 +189,9 @@ const char *prune_local_name(const struct runtimed *rt, const char *image)
 {
 	const struct prune_item *item = prune_find(rt, image);
 
-	return jaco_str_starts(image, "sha256:") && item && item->id[0] ? item->id : image;
+	if (!item || !item->id[0] || jaco_imageref_is_tag(image))
+		return image;
+	return jaco_str_starts(image, "sha256:") || item->is_sent ? item->id : image;
 }
 
 void prune_expect(struct runtimed *rt, const char *image)

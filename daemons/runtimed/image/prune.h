@@ -35,7 +35,8 @@ bool prune_is_pulled(const struct runtimed *rt, const struct engine_image *info)
 int64_t prune_find_given_ms(const struct runtimed *rt, const char *image,
 			    const struct engine_image *info);
 
-/* The local reference for @image: an id from an engine with another image store may differ here. */
+/* The local reference for @image: an id from an engine with another image store may differ here,
+ * and the engine does not know the digest of an image from a backup. */
 const char *prune_local_name(const struct runtimed *rt, const char *image);
 
 /* Protect @image for a while: a user has sent it for an upcoming apply. */

@@ -108,6 +108,32 @@ void image_set_id(struct image *image, const char *id)
 	image->presence = PLAN_IMAGE_UNKNOWN;
 }
 
+/* A restore may have brought it under its id alone. */
+static void image_look_again(struct image *image)
+{
+	const char *local = prune_local_name(image->rt, image->id[0] ? image->id : image->name);
+
+	if (image->presence == PLAN_IMAGE_ABSENT && !jaco_str_eq(local, image->name))
+		(void)jaco_str_copy(image->here, sizeof(image->here), local);
+	image->presence = PLAN_IMAGE_UNKNOWN;
+}
+
+void image_retry_now(struct runtimed *rt, const char *name)
+{
+	struct image *image;
+
+	TAILQ_FOREACH(image, &rt->images, entry) {
+		/* the name of a recorded image does not show its tag */
+		if (!jaco_str_eq(image->name, name) && !(image->id[0] && image->error[0]))
+			continue;
+		image->is_retry_wanted = image->is_pulling;
+		if (image->is_pulling)
+			continue;
+		image->backoff = BACKOFF_INIT;
+		image_look_again(image);
+	}
+}
+
 static void image_on_compared(void *ctx, bool is_update)
 {
 	struct image *image = ctx;

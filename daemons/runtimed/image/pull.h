@@ -15,6 +15,10 @@ struct image *image_get(struct runtimed *rt, const char *name, const char *platf
  * and in some stores when its tag moves.  Accepts NULL. */
 void image_set_id(struct image *image, const char *id);
 
+/* A user changed a deployment that needs the image: reset its pull backoff, and inspect it again in
+ * case it was removed. */
+void image_retry_now(struct runtimed *rt, const char *name);
+
 void image_inspect(struct image *image);
 
 /* Ask the registry what the tag refers to now, and compare that with @content, the id or the

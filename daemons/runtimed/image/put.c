@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "daemons/runtimed/image/prune.h"
+#include "daemons/runtimed/image/pull.h"
 #include "daemons/runtimed/image/disk.h"
 #include "daemons/runtimed/image/layers.h"
 #include "daemons/runtimed/image/loader.h"
@@ -173,8 +174,9 @@ static void upload_on_complete(void *ctx, const struct engine_image *image,
 	}
 	jaco_log_notice("image received from a user", KV_STR(image, upload->image),
 			KV_STR(identity, upload->identity), KV_INT(bytes, (int64_t)upload->bytes));
-	/* track images that are new here or were built by JACO */
-	if (upload->bytes || jaco_str_starts(upload->image, JACO_BUILT))
+	/* track images that are new here, were built by JACO, or have only that record */
+	if (upload->bytes || !jaco_imageref_is_tag(upload->image) ||
+	    jaco_str_starts(upload->image, JACO_BUILT))
 		prune_track(upload->rt, upload->image);
 	prune_set_id(upload->rt, upload->image, image->id, true);
 	prune_expect(upload->rt, upload->image);
@@ -197,8 +199,10 @@ static void upload_on_flushed(void *ctx, const struct jaco_err *err)
 	if (err)
 		upload_fail(upload, err);
 	else
-		upload->engine = engine_image_inspect(upload->rt->engine, upload->image,
-						      upload_on_complete, upload);
+		upload->engine = engine_image_inspect(
+			upload->rt->engine,
+			jaco_imageref_is_tag(upload->image) ? upload->image : upload->id,
+			upload_on_complete, upload);
 }
 
 /* The tag is new even if the image is not, and other nodes find the image only by it. */
@@ -213,10 +217,14 @@ static void upload_on_tagged(void *ctx, const struct jaco_err *err)
 		upload->engine = engine_flush_images(upload->rt->engine, upload_on_flushed, upload);
 }
 
+/* No engine can give an image a digest or an id as its name, so prune.h records that. */
 static void upload_tag(struct image_upload *upload)
 {
-	upload->engine = engine_image_tag(upload->rt->engine, upload->id, upload->image,
-					  upload_on_tagged, upload);
+	if (!jaco_imageref_is_tag(upload->image))
+		upload_on_tagged(upload, NULL);
+	else
+		upload->engine = engine_image_tag(upload->rt->engine, upload->id, upload->image,
+						  upload_on_tagged, upload);
 }
 
 /* --- receiving --- */

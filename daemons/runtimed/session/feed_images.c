@@ -112,6 +112,7 @@ static bool feed_images_is_exact(const struct feed_image *image)
 static int feed_images_offer(struct feed *list, struct jaco_err *err)
 {
 	struct feed_image *image = list->image, *own;
+	bool is_recorded = feed_images_is_exact(image) || (image->pin.id && image->n_asked == 1);
 	char pipe[BACKUP_PIPE_BYTES];
 	struct feed *feed;
 
@@ -125,7 +126,7 @@ static int feed_images_offer(struct feed *list, struct jaco_err *err)
 			(struct feed_holder){feed_images_copy(feed, image->holders[i].node),
 					     feed_images_copy(feed, image->holders[i].id)};
 	jaco_buf_printf(&list->waiting, "%s %s=%s %s\n", image->owner, image->name,
-			feed_images_is_exact(image) ? image->pin.id : image->holders[0].id, pipe);
+			is_recorded ? image->pin.id : image->holders[0].id, pipe);
 	return 0;
 }
 
@@ -148,7 +149,8 @@ static void feed_images_on_holder(void *ctx, const void *event)
 	image->created = row->created;
 	*JACO_ARENA_APPEND(&feed->arena, image->holders, image->n_holders) = (struct feed_holder){
 		feed_images_copy(feed, row->node), feed_images_copy(feed, row->id)};
-	if (!image->pin.content && row->pin && strchr(row->pin->content, '@')) {
+	if (!image->pin.content && !strchr(image->name, '@') && row->pin &&
+	    strchr(row->pin->content, '@')) {
 		image->content = feed_images_copy(feed, row->pin->content);
 		image->is_given = row->pin->given;
 	}
@@ -206,7 +208,6 @@ static void feed_images_ask(void *ctx, const void *reply, const struct jaco_err 
 					       feed_images_on_holder, feed_images_ask, feed);
 }
 
-/* No engine can give a loaded image a name with a digest, so those are left out. */
 static const char *feed_images_find_next(struct feed *feed)
 {
 	struct feed_image *image = feed->image;
@@ -221,9 +222,9 @@ static const char *feed_images_find_next(struct feed *feed)
 			image->n_listed = 0;
 			image->owner = feed_images_copy(feed, record->name);
 		}
-		while ((name = jaco_records_next_image(record, &image->n_listed)))
-			if (!strchr(name, '@'))
-				return name;
+		name = jaco_records_next_image(record, &image->n_listed);
+		if (name)
+			return name;
 	}
 	return NULL;
 }
@@ -244,6 +245,7 @@ static void feed_images_next(struct feed *feed)
 			jaco_keys_find_deployment(rt->view, image->owner)->revision);
 	pin = spec ? jaco_pins_find_tag(&spec->pins, name) : NULL;
 	*image = (struct feed_image){.name = name,
+				     .content = strchr(name, '@') ? name : NULL,
 				     .owner = image->owner,
 				     .n_listed = image->n_listed,
 				     .n_offered = image->n_offered};

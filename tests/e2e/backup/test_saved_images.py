@@ -105,6 +105,37 @@ def test_image_with_a_login_is_saved_once_its_tag_has_moved(host):
     host.delete("blog")
 
 
+def test_digest_and_own_build_return_although_another_image_has_the_tag(host):
+    def version(name):
+        return lab.wait_for("the service", lambda: host.do("exec", name + "/web", "--", "sh", "-c", "echo $VERSION"))
+
+    with serving(host):
+        publish(host, "fixed", 3)
+        digest = next(pathlib.Path(host.dir, "registry").glob("**/fixed/_manifests/tags/latest/current/link"))
+        names = {"fixed": REGISTRY + "/fixed@" + digest.read_text(), "own": "own:1"}
+        change(host, "own:1", "ENV VERSION=4")
+        host.do("registry", "login", REGISTRY, "-u", "me", "--command", "echo secret")
+        for name, image in names.items():
+            host.apply(write(host, name, image))
+            assert count_saved(host, name) == 1
+    host.do("registry", "logout", REGISTRY)
+    for name, image in names.items():
+        host.do("stop", name, "--wait")
+        lab.wait_for("the container to go", lambda: not host.containers(deployment=name))
+        docker(host, "image", "rm", "-f", docker(host, "image", "inspect", "-f", "{{.Id}}", image).strip())
+    change(host, "own:1", "ENV VERSION=5")
+    for name in names:
+        host.do("start", name, "--no-wait")
+        host.do("backup", "restore", "--missing", name, "--yes")
+    assert [version(name) for name in names] == ["3\n", "4\n"]
+    assert "VERSION=5" in docker(host, "image", "inspect", "own:1")
+    host.kill("runtimed")
+    host.do("restart", "fixed", "--wait")
+    assert "nothing is missing" in host.do("backup", "restore", "--missing", "fixed")
+    for name in names:
+        host.delete(name)
+
+
 def load_without_layers(host, image, path):
     """As after a pull of layers that the engine has unpacked from differently compressed files."""
     def add(data, kind):
