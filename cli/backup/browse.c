@@ -166,13 +166,14 @@ static void browse_fill_file(struct cli *cli, const struct browse *browse, const
 {
 	struct jaco_arena *arena = &cli->arena;
 	const char *name = jaco_arena_strdup(arena, browse_get_text(line, "name"));
-	const char *path = browse->open.path;
+	const char *path = browse->open.path, *slash = strrchr(path, '/');
+	int n_parent = slash ? (int)(slash + 1 - path) : 0;
 
 	*row = (struct wire_saved_file){
 		.name = name,
-		.path = !browse->is_dir          ? path
-			: jaco_str_eq(path, ".") ? name
-						 : jaco_arena_printf(arena, "%s/%s", path, name),
+		.path = jaco_str_eq(path, ".") ? browse->is_dir ? name : path
+			: browse->is_dir ? jaco_arena_printf(arena, "%s/%s", path, name)
+					 : jaco_arena_printf(arena, "%.*s%s", n_parent, path, name),
 		.type = jaco_arena_strdup(arena, browse_get_text(line, "type")),
 		.mode = browse_format_mode(cli, line),
 		.owner = jaco_arena_printf(arena, "%u:%u", (unsigned)browse_get_number(line, "uid"),

@@ -35,6 +35,11 @@ static int path_download(struct cli *cli, struct browse *browse, const char *out
 	if (rc >= 0)
 		rc = stream_download(&browse->channel, output, browse->bytes, err);
 	channel_close(&browse->channel);
+	if (browse->channel.status == JACO_BACKUP_NO_ROOM) /* to join a database with its log */
+		return backups_add_advice(err,
+					  "To download all files instead, run: jaco backup restore "
+					  "%s --id %s --output FILE",
+					  browse->ref, browse->open.snapshot);
 	if (rc >= 0 && !jaco_str_eq(output, "-"))
 		out_say(cli, "%s: wrote %s to %s%s (%s)", browse->ref, browse->open.path, output,
 			browse->is_dir ? " as a tar archive" : "", browse_describe(cli, browse));

@@ -18,6 +18,7 @@
 #define PROGRAM     "jaco-files"
 #define PROGRAM_MAX (64u << 20)
 #define PUT         "browse-put"
+#define READ        "browse-read"
 
 static bool browse_is_plain(const char *path)
 {
@@ -89,7 +90,7 @@ struct jaco_strings browse_make_command(const struct wire_backup_open *req,
 	jaco_strings_add(arena, &command,
 			 req->put        ? PUT
 			 : req->files    ? "browse-list"
-			 : req->snapshot ? "browse-read"
+			 : req->snapshot ? READ
 					 : "browse-versions");
 	jaco_strings_add(arena, &command,
 			 jaco_arena_printf(arena, "%s/%s", req->deployment, req->part));
@@ -106,11 +107,12 @@ void browse_install_program(const struct jaco_service *job, const char *dir)
 {
 	jaco_auto(jaco_buf) struct jaco_buf program = JACO_BUF_INIT;
 	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
+	const char *action = job->command.n > 0 ? job->command.items[0] : "";
 	char to[PATH_MAX];
 	struct jaco_err err = JACO_ERR_INIT;
 
 	if (job->backup->is_drill ? job->backup->kind == JACO_BACKUP_STATE
-				  : job->command.n == 0 || !jaco_str_eq(job->command.items[0], PUT))
+				  : !jaco_str_eq(action, PUT) && !jaco_str_eq(action, READ))
 		return;
 	(void)jaco_str_format(to, sizeof(to), "%s/" PROGRAM, dir);
 	if (jaco_fs_read(jaco_proc_find_sibling(PROGRAM, &arena), PROGRAM_MAX, &program, &err) <

@@ -7,6 +7,8 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "daemons/runtimed/copy/names.h"
+#include "daemons/runtimed/copy/sqlite_file.h"
 #include "daemons/runtimed/copy/stream.h"
 #include "daemons/runtimed/copy/visit.h"
 #include "libjaco/base/arena.h"
@@ -31,6 +33,7 @@ struct digest {
 struct differ_parent {
 	struct stat st;
 	size_t path_bytes;
+	int fd;
 	bool is_engine; /* it has the files of a database's engine */
 	bool is_put[2]; /* into the archive, by is_changed */
 };
@@ -267,16 +270,80 @@ static bool differ_is_engine_directory(const struct visit *directory)
 	return jaco_str_eq(jaco_path_name(directory->path), "appendonlydir");
 }
 
+static bool differ_is_sqlite_part(const struct differ *differ, const struct visit *file)
+{
+	return S_ISREG(file->st.st_mode) &&
+	       sqlite_file_is_part(differ->parents[differ->n_parents - 1].fd,
+				   jaco_path_name(file->path));
+}
+
 /* An engine creates and removes files of its own all the time, and nobody can use one alone. */
 static bool differ_is_engine_file(const struct differ *differ, const struct visit *file)
 {
-	const char *name = jaco_path_name(file->path);
-
 	if (differ->n_parents > 0 && differ->parents[differ->n_parents - 1].is_engine)
 		return true;
-	return S_ISREG(file->st.st_mode) &&
-	       (jaco_str_ends(name, "-wal") || jaco_str_ends(name, "-shm") ||
-		jaco_str_ends(name, "-journal") || jaco_str_ends(name, ".rdb"));
+	return differ_is_sqlite_part(differ, file) ||
+	       (S_ISREG(file->st.st_mode) && jaco_str_ends(file->path, ".rdb"));
+}
+
+/* Returns 1 if the data in use has another @file, or none. */
+static int differ_is_other(const struct differ *differ, const struct visit *file,
+			   struct jaco_err *err)
+{
+	const struct digest *current = jaco_strmap_find(&differ->digests, file->path);
+	uint64_t hash = 0;
+
+	if (current && differ_hash(differ, file, &hash, err) < 0)
+		return jaco_err_pass(err);
+	return !current || hash != current->hash;
+}
+
+/* Open the logs of @file into @logs, if it is an SQLite database.  Returns their number. */
+static size_t differ_open_logs(struct differ *differ, const struct visit *file,
+			       struct visit logs[static SQLITE_FILE_LOGS])
+{
+	int dir = differ->parents[differ->n_parents - 1].fd;
+	const char *name = jaco_path_name(file->path);
+	size_t n = 0;
+
+	if (!S_ISREG(file->st.st_mode) || !sqlite_file_is_database(dir, name))
+		return 0;
+	for (size_t i = 0; i < SQLITE_FILE_LOGS; i++) {
+		const char *ending = sqlite_file_endings[i];
+		struct visit log = {
+			.path = jaco_arena_printf(&differ->arena, "%s%s", file->path, ending),
+			.fd = openat(dir, sqlite_file_name(name, ending).text,
+				     O_PATH | O_NOFOLLOW | O_CLOEXEC),
+			.target = ""};
+
+		if (log.fd >= 0 && fstat(log.fd, &log.st) == 0 && S_ISREG(log.st.st_mode) &&
+		    log.st.st_size > 0)
+			logs[n++] = log;
+		else
+			names_fd_cleanup(&log.fd);
+	}
+	return n;
+}
+
+/* Users copy missing/ into the data in use, so it has no part of a database that exists there. */
+static int differ_export_whole(struct differ *differ, const struct visit *file,
+			       struct jaco_err *err)
+{
+	struct visit files[1 + SQLITE_FILE_LOGS];
+	bool is_changed = jaco_strmap_find(&differ->digests, file->path) ||
+			  differ_is_engine_file(differ, file);
+	size_t n = 1 + differ_open_logs(differ, file, files + 1);
+	int rc = 0;
+
+	files[0] = *file;
+	for (size_t i = 0; rc == 0 && i < n; i++)
+		rc = differ_is_other(differ, &files[i], err);
+	for (size_t i = 0; rc > 0 && i < n; i++)
+		if (differ_export_file(differ, is_changed, &files[i], err) < 0)
+			rc = jaco_err_pass(err);
+	for (size_t i = 1; i < n; i++)
+		names_fd_cleanup(&files[i].fd);
+	return JACO_MIN(rc, 0);
 }
 
 /* A name must not start a line of its own. */
@@ -297,7 +364,7 @@ static int differ_on_former(void *ctx, const struct visit *file, struct jaco_err
 {
 	struct differ *differ = ctx;
 	const struct digest *current = jaco_strmap_find(&differ->digests, file->path);
-	uint64_t hash = 0;
+	int rc;
 
 	if (file->is_left) {
 		differ->n_parents--;
@@ -306,20 +373,19 @@ static int differ_on_former(void *ctx, const struct visit *file, struct jaco_err
 			differ_is_engine_file(differ, file) || differ_is_engine_directory(file);
 
 		*JACO_APPEND(differ->parents, differ->n_parents, differ->cap_parents) =
-			(struct differ_parent){file->st, strlen(file->path), is_engine};
+			(struct differ_parent){file->st, strlen(file->path), file->fd, is_engine};
 	}
 	if (differ_skips(file))
 		return 0;
+	if (differ->exports)
+		return differ_is_sqlite_part(differ, file) ? 0
+							   : differ_export_whole(differ, file, err);
 	if (!current)
-		return differ->exports ? differ_export_file(differ, false, file, err)
-				       : differ_count_missing(differ, file, err);
+		return differ_count_missing(differ, file, err);
 	differ->deleted -= current->is_old;
-	if (differ_hash(differ, file, &hash, err) < 0)
-		return jaco_err_pass(err);
-	differ->changed += hash != current->hash;
-	return differ->exports && hash != current->hash
-		       ? differ_export_file(differ, true, file, err)
-		       : 0;
+	rc = differ_is_other(differ, file, err);
+	differ->changed += rc > 0;
+	return JACO_MIN(rc, 0);
 }
 
 static int differ_run(struct differ *differ, int base, char **args, size_t n, struct jaco_err *err)

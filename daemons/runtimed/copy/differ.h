@@ -21,5 +21,6 @@ int differ_list(int base, char **args, size_t n, struct jaco_err *err);
  * they count as changed. */
 int differ_compare(int base, char **args, size_t n, uint64_t switched_ms, struct jaco_err *err);
 
-/* Instead, write these files to stdout as a tar archive, below missing/ and changed/. */
+/* Instead, write these files to stdout as a tar archive, below missing/ and changed/.  An SQLite
+ * database comes with its logs if any of them differs. */
 int differ_export(int base, char **args, size_t n, struct jaco_err *err);

@@ -9,14 +9,12 @@
 
 #include "daemons/runtimed/copy/attrs.h"
 #include "daemons/runtimed/copy/names.h"
-#include "daemons/runtimed/files/sqlite.h"
+#include "daemons/runtimed/copy/sqlite_file.h"
 #include "libjaco/base/random.h"
 #include "libjaco/base/str.h"
 
 #define BLOCK_BYTES 65536
 #define TEMPORARY   ".jaco-restore-"
-
-static const char *const journals[] = {"-wal", "-journal", "-shm"};
 
 struct put {
 	bool replaces;
@@ -54,12 +52,6 @@ static int put_find(int dir, const char *name, struct put_file *out, struct jaco
 static int put_open_to_read(const struct put_file *file)
 {
 	return open(attrs_path_of(file->fd).text, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
-}
-
-static bool put_is_database(const struct put_file *file)
-{
-	return file->fd >= 0 && S_ISREG(file->st.st_mode) &&
-	       sqlite_has_header(attrs_path_of(file->fd).text);
 }
 
 /* --- the result --- */
@@ -212,23 +204,22 @@ static int put_create(struct put *put, const struct put_file *saved, int dir, co
 
 /* --- SQLite --- */
 
-/* Does @name belong to a database next to it, in the backup or in the volume? */
-static bool put_is_journal(struct put_dirs dirs, const char *name)
+/* An empty log is as good as none. */
+static bool put_has_same_logs(struct put *put, struct put_dirs dirs, const char *database)
 {
-	for (size_t i = 0; i < JACO_ARRAY_SIZE(journals); i++) {
+	for (size_t i = 0; i < SQLITE_FILE_LOGS; i++) {
 		jaco_auto(put_file) struct put_file saved = {.fd = -1}, live = {.fd = -1};
+		struct sqlite_file_name name = sqlite_file_name(database, sqlite_file_endings[i]);
 		struct jaco_err ignored = JACO_ERR_INIT;
-		char base[NAME_MAX + 1];
 
-		if (!jaco_str_ends(name, journals[i]))
-			continue;
-		(void)jaco_str_format(base, sizeof(base), "%.*s",
-				      (int)(strlen(name) - strlen(journals[i])), name);
-		return (put_find(dirs.from, base, &saved, &ignored) >= 0 &&
-			put_is_database(&saved)) ||
-		       (put_find(dirs.to, base, &live, &ignored) >= 0 && put_is_database(&live));
+		if (put_find(dirs.from, name.text, &saved, &ignored) < 0 ||
+		    put_find(dirs.to, name.text, &live, &ignored) < 0)
+			return false;
+		if ((saved.st.st_size > 0 || live.st.st_size > 0) &&
+		    !put_is_same(put, &saved, &live))
+			return false;
 	}
-	return false;
+	return true;
 }
 
 /* Give a missing database the journals of its backup, and no others.  Returns 0 if the volume has
@@ -236,26 +227,25 @@ static bool put_is_journal(struct put_dirs dirs, const char *name)
 static int put_journals(struct put *put, struct put_dirs dirs, const char *database,
 			struct jaco_err *err)
 {
-	char name[NAME_MAX + sizeof("-journal")];
-
-	for (size_t i = 0; i < JACO_ARRAY_SIZE(journals); i++) {
+	for (size_t i = 0; i < JACO_ARRAY_SIZE(sqlite_file_endings); i++) {
+		struct sqlite_file_name name = sqlite_file_name(database, sqlite_file_endings[i]);
 		struct stat st;
 
-		(void)jaco_str_format(name, sizeof(name), "%s%s", database, journals[i]);
-		if (fstatat(dirs.to, name, &st, AT_SYMLINK_NOFOLLOW) < 0)
+		if (fstatat(dirs.to, name.text, &st, AT_SYMLINK_NOFOLLOW) < 0)
 			continue;
 		if (!put->replaces)
 			return 0;
-		if (unlinkat(dirs.to, name, 0) < 0)
-			return jaco_err_errno(err, "cannot remove its %s file", journals[i]);
+		if (unlinkat(dirs.to, name.text, 0) < 0)
+			return jaco_err_errno(err, "cannot remove its %s file",
+					      sqlite_file_endings[i]);
 	}
-	for (size_t i = 0; i < JACO_ARRAY_SIZE(journals); i++) {
+	for (size_t i = 0; i < JACO_ARRAY_SIZE(sqlite_file_endings); i++) {
+		struct sqlite_file_name name = sqlite_file_name(database, sqlite_file_endings[i]);
 		jaco_auto(put_file) struct put_file saved = {.fd = -1};
 
-		(void)jaco_str_format(name, sizeof(name), "%s%s", database, journals[i]);
-		if (put_find(dirs.from, name, &saved, err) < 0 ||
+		if (put_find(dirs.from, name.text, &saved, err) < 0 ||
 		    (saved.fd >= 0 && S_ISREG(saved.st.st_mode) &&
-		     put_create(put, &saved, dirs.to, name, false, err) < 0))
+		     put_create(put, &saved, dirs.to, name.text, false, err) < 0))
 			return jaco_err_pass(err);
 	}
 	return 1;
@@ -266,20 +256,21 @@ static int put_journals(struct put *put, struct put_dirs dirs, const char *datab
 static int put_leaf(struct put *put, struct put_dirs dirs, const char *name,
 		    const struct put_file *saved, const struct put_file *live, struct jaco_err *err)
 {
-	bool exists = live->fd >= 0;
+	bool exists = live->fd >= 0, is_database = sqlite_file_is_database(dirs.to, name);
 	int may_write = !exists || put->replaces;
 
-	if (exists && put_is_same(put, saved, live)) {
+	if (exists && put_is_same(put, saved, live) &&
+	    (!is_database || put_has_same_logs(put, dirs, name))) {
 		put->n_same++;
 		return 0;
 	}
-	if (exists && (S_ISDIR(live->st.st_mode) || put_is_database(live))) {
+	if (exists && (S_ISDIR(live->st.st_mode) || is_database)) {
 		put_note_blocked(put, S_ISDIR(live->st.st_mode)
 					      ? "is a directory now"
 					      : "is an SQLite database, which may be in use");
 		return 0;
 	}
-	if (may_write && put_is_database(saved))
+	if (may_write && sqlite_file_is_database(dirs.from, name))
 		may_write = put_journals(put, dirs, name, err);
 	if (may_write == 0)
 		put_note_difference(put);
@@ -304,7 +295,7 @@ static int put_entries(struct put *put, struct put_dirs dirs, char *rest, struct
 
 		(void)jaco_str_format(put->path + length, sizeof(put->path) - length, "%s%s",
 				      length ? "/" : "", name);
-		if (!put_is_journal(dirs, name)) {
+		if (!sqlite_file_is_part(dirs.from, name) && !sqlite_file_is_part(dirs.to, name)) {
 			if (put_entry(put, dirs, name, rest, err) < 0)
 				return jaco_err_pass(err);
 		} else if (only) {

@@ -16,6 +16,7 @@
 #include <unistd.h>
 
 #include "daemons/runtimed/copy/names.h"
+#include "daemons/runtimed/copy/sqlite_file.h"
 #include "libjaco/base/str.h"
 
 #define MAGIC        "SQLite format 3"
@@ -50,11 +51,6 @@ static int sqlite_read_header(const char *path)
 	    memcmp(header, MAGIC, sizeof(MAGIC)) != 0)
 		return -1;
 	return header[RESERVED_AT];
-}
-
-bool sqlite_has_header(const char *path)
-{
-	return sqlite_read_header(path) >= 0;
 }
 
 /* Wasted space loses no data, and old versions of SQLite have left some in many databases. */
@@ -119,6 +115,33 @@ static int sqlite_confine(const char *directory, struct jaco_err *err)
 	if (st.st_uid == NOBODY && getuid() == 0 &&
 	    (setgroups(0, NULL) < 0 || setgid(NOBODY) < 0 || setuid(NOBODY) < 0))
 		return jaco_err_errno(err, "cannot give up the rights of root");
+	return 0;
+}
+
+/* The first read rolls back a journal.  Neither step needs the schema. */
+static bool sqlite_apply_logs(const char *path)
+{
+	int reserved = sqlite_read_header(path), n_frames = 0, n_applied = 0;
+	sqlite3 *db = NULL;
+	bool is_applied = reserved >= 0 && reserved <= RESERVED_MAX &&
+			  sqlite3_open_v2(path, &db, SQLITE_OPEN_READWRITE, NULL) == SQLITE_OK &&
+			  sqlite3_exec(db, "PRAGMA locking_mode = EXCLUSIVE; PRAGMA schema_version",
+				       NULL, NULL, NULL) == SQLITE_OK &&
+			  sqlite3_wal_checkpoint_v2(db, "main", SQLITE_CHECKPOINT_FULL, &n_frames,
+						    &n_applied) == SQLITE_OK;
+
+	return sqlite3_close(db) == SQLITE_OK && is_applied && n_applied == n_frames;
+}
+
+int sqlite_join(const char *directory, const char *name, struct jaco_err *err)
+{
+	jaco_auto(names_fd) int dir = open(directory, O_PATH | O_DIRECTORY | O_CLOEXEC);
+	bool is_database = sqlite_file_is_database(dir, name);
+
+	if (sqlite_confine(directory, err) < 0)
+		return jaco_err_pass(err);
+	puts(!is_database || sqlite_apply_logs(sqlite_file_name("./", name).text) ? "whole"
+										  : "apart");
 	return 0;
 }
 

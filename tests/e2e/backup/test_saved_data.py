@@ -141,6 +141,30 @@ def test_one_file_is_listed_downloaded_and_restored_in_place(host):
         assert refused.returncode == status and why in refused.stderr, refused
 
 
+def test_an_sqlite_database_is_its_file_and_its_log(host, tmp_path):
+    name, restore = "deep/-[a] db", ("backup", "restore", "shop/uploads", "--path")
+    with contextlib.closing(sqlite3.connect(tmp_path / "db")) as db:
+        db.executescript("pragma journal_mode = wal; create table notes as select 'saved'")
+        os.utime(tmp_path / "db", (1e9, 1e9))
+        (tmp_path / "sealed").write_bytes(os.urandom(4096))
+        for source, target in ("db", name), ("db-wal", name + "-wal"), ("sealed", "s"), ("db-wal", "s-wal"):
+            host.do("cp", str(tmp_path / source), "shop/web:/srv/" + target)
+    host.do("backup", "run", "shop/uploads")
+    files = host.get("backup", "files", "shop/uploads", name)
+    assert [row["path"] for row in files] == [name, name + "-wal"]
+    saved, = host.get("backup", "list", "shop/uploads", "--path", name)
+    assert saved["bytes"] == sum(row["bytes"] for row in files) and saved["modified"][:4] == files[1]["modified"][:4]
+    host.do(*restore, name, "--output", str(tmp_path / "got"))
+    with contextlib.closing(sqlite3.connect(tmp_path / "got")) as db:
+        assert db.execute("select * from notes").fetchall() == [("saved",)]
+    assert "as a tar archive" in host.do(*restore, "s", "--output", str(tmp_path / "tar"))
+    assert lab.sh("tar", "-tf", str(tmp_path / "tar")).split() == ["./s", "./s-wal"]
+    inside(host, "web", "echo commit >>'/srv/%s-wal'" % name)
+    refused = host.jaco(*restore, name, "--yes")
+    assert refused.returncode != 0 and "is an SQLite database" in refused.stderr, refused
+    inside(host, "web", "rm /srv/deep/-* /srv/s /srv/s-wal")
+
+
 def test_a_drill_finds_a_damaged_sqlite_database(host, tmp_path):
     with contextlib.closing(sqlite3.connect(tmp_path / "notes")) as db:
         db.executescript("create table notes as select zeroblob(50000)")

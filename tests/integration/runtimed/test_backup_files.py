@@ -103,6 +103,54 @@ def test_a_database_is_restored_with_its_journal_or_not_at_all(saved, live):
     assert sorted(os.listdir(live)) == ["a", "app.db", "app.db-wal"]
 
 
+def copy_in_use(source, target, script):
+    """Leave in @target what a backup has of a database whose program has run @script."""
+    create_database(source / "app.db")
+    with contextlib.closing(sqlite3.connect(source / "app.db", isolation_level=None)) as db:
+        db.executescript(script)
+        for path in source.glob("app.db*"):
+            shutil.copy(path, target)
+
+
+@pytest.mark.parametrize("is_encrypted", [False, True])
+def test_a_database_differs_if_its_log_does(saved, live, tmp_path, is_encrypted):
+    copy_in_use(tmp_path, saved, "pragma journal_mode = wal; delete from rows where i > 1")
+    if is_encrypted:
+        (saved / "app.db").write_bytes(os.urandom(PAGE))
+    put(saved, live, ".")
+    (live / "app.db-shm").write_text("has no data")
+    (live / "app.db-journal").touch()
+    assert put(saved, live, "app.db") == {"same": 1}
+    with open(live / "app.db-wal", "ab") as log:
+        log.write(b"a commit")
+    assert "app.db is an SQLite database" in put(saved, live, ".", "replace")["reason"]
+    assert (live / "app.db-wal").read_bytes().endswith(b"a commit")
+
+
+@pytest.mark.parametrize("script, count", [
+    ("pragma journal_mode = wal; delete from rows where i > 7", 7),
+    ("pragma journal_mode = wal; delete from rows where i > 7; pragma cache_size = 1; begin;"
+     "insert into rows select i, randomblob(90000) from rows", 7),
+    ("pragma cache_size = 1; begin; update rows set text = ''", 999),
+    ("pragma journal_mode = persist; delete from rows where i > 7", 7)])
+def test_a_database_is_joined_with_its_log(saved, live, tmp_path, script, count):
+    copy_in_use(tmp_path, saved, script)
+    assert run("join", saved, "app.db").stdout == "whole\n"
+    shutil.copy(saved / "app.db", live)
+    with contextlib.closing(sqlite3.connect(live / "app.db")) as db:
+        assert db.execute("select count(*), min(length(text)) from rows").fetchone() == (count, 500)
+
+
+def test_joining_needs_no_schema_but_the_pages(saved, live, tmp_path):
+    copy_in_use(tmp_path, saved, "pragma journal_mode = wal; pragma writable_schema = on;"
+                "update sqlite_master set sql = sql || ' syntax of 2040'")
+    shutil.copy(saved / "app.db-wal", live)
+    assert run("join", saved, "app.db").stdout == "whole\n" and b"of 2040" in (saved / "app.db").read_bytes()
+    (live / "app.db").write_bytes(os.urandom(PAGE))
+    assert run("join", live, "app.db").stdout == "apart\n" and (live / "app.db-wal").exists()
+    assert run("join", saved / "a/b", "photo").stdout == "whole\n"
+
+
 @pytest.mark.parametrize("script", [
     "", "pragma auto_vacuum = full; vacuum; pragma journal_mode = wal",
     "create index i on rows(text collate own); create index f on rows(own(i))",

@@ -1,6 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
 """jaco-copy for the copy that a takeover has left behind: comparing, exporting and duplicating it."""
+import contextlib
 import os
+import shutil
+import sqlite3
 import subprocess
 import time
 
@@ -52,8 +55,30 @@ def test_differences_are_counted(old, new, script, counts):
 def test_files_of_an_engine_differ_without_being_listed(old, new, mark, own):
     for path in old / "db" / mark, new / "db" / mark, old / "db" / own, old / "sub/upload":
         path.parent.mkdir(exist_ok=True)
-        path.touch()
+        path.write_bytes(b"SQLite format 3\0")
     assert compare(old, new) == ["name files/sub/upload", "compared 1 1 0"]
+    listed = subprocess.run(["tar", "-t"], input=run("export", old, given=run("digests", new)), check=True,
+                            stdout=subprocess.PIPE).stdout.decode().split()
+    assert "changed/files/db/" + own in listed and "missing/files/db" not in listed
+
+
+@pytest.mark.parametrize("script, top", [
+    ("echo more >>app.db-wal", "changed"), ("echo more >>app.db", "changed"), ("rm app.db-wal", "changed"),
+    ("rm app.db", "missing"), ("true", None)])
+def test_sqlite_database_is_exported_with_its_log(old, new, tmp_path, script, top):
+    with contextlib.closing(sqlite3.connect(tmp_path / "app.db")) as db:
+        db.executescript("pragma journal_mode = wal; create table notes as select 1")
+        for name in "app.db", "app.db-wal":
+            shutil.copy(tmp_path / name, old)
+            shutil.copy(tmp_path / name, new)
+    (old / "travel-journal").touch()
+    subprocess.run(["sh", "-ec", script], cwd=new, check=True)
+    subprocess.run(["tar", "-x"], cwd=tmp_path, input=run("export", old, given=run("digests", new)), check=True)
+    exported = {str(path.relative_to(tmp_path)) for path in tmp_path.glob("*/files/*")}
+    assert exported == {"missing/files/travel-journal"} | {top + "/files/app.db" + end for end in ("", "-wal") if top}
+    if top:
+        with contextlib.closing(sqlite3.connect(tmp_path / top / "files/app.db")) as db:
+            assert db.execute("select * from notes").fetchall() == [(1,)]
 
 
 def test_list_that_is_cut_off_gives_no_result(old, new):
