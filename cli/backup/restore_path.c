@@ -4,16 +4,27 @@
 #include "cli/backup/browse.h"
 #include "cli/backup/missing.h"
 #include "cli/command/deployment_view.h"
+#include "cli/follow/await.h"
 #include "cli/stream/stream.h"
 #include "cli/terminal/out.h"
 #include "cli/volume/data.h"
 #include "libjaco/base/str.h"
 #include "libjaco/status/report/report.h"
 
+#define RETURN_MS (10 * 60 * 1000) /* for a reboot or a takeover */
+#define KILLED    128              /* and above, as an exit status */
+
 /* What daemons/runtimed/files/put.h prints. */
 struct path_result {
 	uint64_t written, same, differ, blocked;
 	const char *first, *reason;
+	bool is_begun; /* some files may be written, even without a result */
+};
+
+struct path_attempt {
+	struct cli *cli;
+	struct browse *browse;
+	struct path_result *result;
 };
 
 static int path_check_options(struct cli *cli, struct jaco_err *err)
@@ -124,6 +135,7 @@ static void path_read_line(struct cli *cli, struct browse *browse, const json_t 
 	if (!json_object_get(line, "written"))
 		return;
 	*result = (struct path_result){
+		.is_begun = true,
 		.written = browse_get_number(line, "written"),
 		.same = browse_get_number(line, "same"),
 		.differ = browse_get_number(line, "differ"),
@@ -139,21 +151,74 @@ static int path_hint_download(const struct browse *browse, struct jaco_err *err)
 		browse->words, browse->open.snapshot);
 }
 
-static int path_put(struct cli *cli, struct browse *browse, struct path_result *result,
-		    struct jaco_err *err)
+static int path_put_once(struct cli *cli, struct browse *browse, struct path_result *result,
+			 struct jaco_err *err)
 {
 	json_t *line;
 
-	*result = (struct path_result){.first = NULL};
 	if (browse_open(cli, browse, err) >= 0)
-		for (; (line = browse_read_line(browse, err)); json_decref(line))
+		for (result->is_begun = true; (line = browse_read_line(browse, err));
+		     json_decref(line))
 			path_read_line(cli, browse, line, result);
 	channel_close(&browse->channel);
-	if (browse->channel.status == JACO_BACKUP_NO_ROOM)
-		return path_hint_download(browse, err);
 	if (err->code == JACO_OK && !result->first)
 		jaco_err_set(err, JACO_UNAVAILABLE, "the restore on %s ended without a result",
 			     browse->open.node);
+	return jaco_err_pass(err);
+}
+
+/* Has the node, its engine or the connection ended the attempt, and not the script or the user? */
+static bool path_is_cut_off(const struct channel *channel, const struct jaco_err *err)
+{
+	return !channel->is_interrupted &&
+	       (channel->status > KILLED || err->code == JACO_UNAVAILABLE ||
+		err->code == JACO_TIMEOUT);
+}
+
+/* Each file appears whole, and those that are there already are skipped. */
+static int path_try_again(const struct jaco_view *view, void *ctx, struct jaco_err *err)
+{
+	const struct path_attempt *attempt = ctx;
+	struct browse *browse = attempt->browse;
+
+	if (path_find_node(attempt->cli, browse, err) >= 0) {
+		if (path_put_once(attempt->cli, browse, attempt->result, err) >= 0)
+			return 1;
+		if (!path_is_cut_off(&browse->channel, err))
+			return jaco_err_pass(err);
+	}
+	jaco_err_clear(err);
+	return 0;
+}
+
+static int path_resume(struct path_attempt *attempt, struct jaco_err *err)
+{
+	jaco_auto(await) struct await await = {.cli = attempt->cli, .is_polling = true};
+	int rc;
+
+	fprintf(stderr, "%s: %s. The restore continues when the data can be reached again\n",
+		attempt->browse->ref, err->text);
+	jaco_err_clear(err);
+	rc = await_until(&await, RETURN_MS, path_try_again, attempt, err);
+	return rc != 0 ? rc
+		       : jaco_err_set(err, JACO_UNAVAILABLE, "%s has not returned",
+				      attempt->browse->open.node);
+}
+
+static int path_put(struct cli *cli, struct browse *browse, struct path_result *result,
+		    struct jaco_err *err)
+{
+	*result = (struct path_result){.first = NULL};
+	if (path_put_once(cli, browse, result, err) < 0 && result->is_begun &&
+	    path_is_cut_off(&browse->channel, err))
+		(void)path_resume(&(struct path_attempt){cli, browse, result}, err);
+	if (browse->channel.status == JACO_BACKUP_NO_ROOM)
+		return path_hint_download(browse, err);
+	if (err->code != JACO_OK && result->is_begun)
+		return backups_add_advice(err,
+					  "The restore is incomplete. To complete it, run: jaco "
+					  "backup restore %s --id %s",
+					  browse->words, browse->open.snapshot);
 	if (result->written > 0)
 		out_say(cli, "%s: restored %llu file%s on %s (%s)", browse->ref,
 			(unsigned long long)result->written, OUT_S(result->written),

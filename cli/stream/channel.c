@@ -89,6 +89,7 @@ static void channel_on_signal(struct jaco_signal *sig, int signo, void *ctx)
 	struct channel *channel = ctx;
 
 	jaco_err_set(&channel->err, JACO_UNAVAILABLE, "interrupted");
+	channel->is_interrupted = true;
 	channel->is_done = true;
 }
 

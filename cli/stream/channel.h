@@ -19,6 +19,7 @@ struct channel {
 	uint64_t n_reported; /* shown instead, if the peer only reports what it does; or 0 */
 	uint64_t total;      /* expected bytes; 0: unknown */
 	uint32_t status;     /* exit status of the command */
+	bool is_interrupted; /* by a signal */
 
 	uint64_t number; /* sequence number of the next chunk */
 	unsigned n_in_flight;

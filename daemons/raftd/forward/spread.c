@@ -634,7 +634,9 @@ void spread_peer_down(struct spread *spread, struct link_peer *peer)
 				continue;
 			leg->is_over = was_open = true;
 			leg_failed(g, leg, NULL,
-				   "disconnected: the rest of its entries is missing here");
+				   g->is_stream
+					   ? "disconnected: the rest of its entries is missing here"
+					   : "disconnected");
 		}
 		if (was_open)
 			answer_if_over(g);

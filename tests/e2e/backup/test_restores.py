@@ -209,6 +209,28 @@ backup: {schedule: "0 0 29 2 *", drill: off,
     assert host.do("exec", "slow/db", "--", "cat", "/srv/rows") == "saved\n"
 
 
+def test_restore_of_a_folder_continues_after_its_server_has_died(three):
+    host = three.n1
+    host.apply(lab.write_manifest(
+        host, "album", "services: {web: {image: 'jaco/test:1', volumes: ['photos:/srv']}}\nvolumes: {photos: {}}\n",
+        "deployment: album\nbackup: {schedule: '0 0 29 2 *', drill: off, volumes: [photos]}\n"
+        "services: [{name: web, rollout: {monitor: 0s}}]\n"))
+    node, path = three.mounted("album-web-0", "/srv")
+    host.do("exec", "album/web", "--", "sh", "-c", "mkdir /srv/a; cd /srv/a; for n in $(seq 3000); do echo >$n; done")
+    host.do("backup", "run", "album")
+    shutil.rmtree(path + "/a")
+    command = lab.begin(*host.enter(lab.JACO, "--root", host.root, "backup", "restore", "album/photos", "--path", "a"),
+                        stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
+    lab.wait_for("the first file", lambda: os.path.exists(path + "/a/1"))
+    node.power_cut()
+    assert len(os.listdir(path + "/a")) < 3000
+    assert "The restore continues" in command.stdout.readline()
+    node.power_on()
+    said = command.communicate(timeout=lab.COMMAND_S)[0]
+    assert command.returncode == 0 and len(os.listdir(path + "/a")) == 3000, said
+    host.delete("album")
+
+
 def test_data_is_restored_also_after_its_server_is_lost(three):
     """A database in a directory, while the server is away."""
     host = three.n1
