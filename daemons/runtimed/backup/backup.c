@@ -26,7 +26,7 @@ const char *backup_pipe(const struct jaco_backup *backup)
 {
 	switch (backup->kind) {
 	case JACO_BACKUP_VOLUME:
-		return backup->is_still && !backup->is_drill ? BACKUP_STOP : NULL;
+		return !backup->never_stops && !backup->is_drill ? BACKUP_STOP : NULL;
 	case JACO_BACKUP_DUMP:
 		return BACKUP_DUMP;
 	case JACO_BACKUP_STATE:
@@ -134,7 +134,7 @@ static int backup_write_files(const struct slot *slot, const struct wire_backup_
 	backup_add_former_names(&env, slot);
 	backup_add_identity(&env, slot);
 	if (backup->is_database)
-		jaco_buf_printf(&env, "DATABASE=1 STOP=%s\n", backup->is_still ? "auto" : "");
+		jaco_buf_add_str(&env, "DATABASE=1\n");
 	if (jaco_fs_mkdirs(above, 0700, err) < 0 || jaco_fs_mkdirs(dir, 0755, err) < 0 ||
 	    backup_write_file(dir, "storage", env.data, env.n, err) < 0 ||
 	    backup_write_scripts(dir, err) < 0)

@@ -16,7 +16,7 @@
 #define BACKUP_REPLAY "replay" /* pipe of a drill for a base backup and its log */
 #define BACKUP_CUT    "cut"    /* file that exists if runtimed was restarted during the run */
 #define BACKUP_FULL   "full"   /* file that exists if a drill was ended for lack of disk space */
-#define BACKUP_NO_DUMP "no-dump" /* file with the reason why a recipe cannot run */
+#define BACKUP_NO_DUMP "no-dump" /* file with the reason why the files must be saved */
 #define BACKUP_ASK    "ask"    /* see questions.h */
 #define BACKUP_ANSWER "answer"
 #define BACKUP_GRANT  "grant" /* see grant.h */

@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 # The part of script.sh that saves the files in /data as they were at one moment.
 #
-# $STOP is "auto" if the writers of a database may be stopped where no copy can be made.  $DATABASE is set if one is known
-# to be in /data.  $HOURLY is set in a run outside the schedule, which must be cheap.
+# The pipe /jaco/stop exists if the writers of a database may be stopped where no copy can be made.  $DATABASE is set if
+# one is known to be in /data.  $HOURLY is set in a run outside the schedule, which must be cheap.
 # shellcheck disable=SC2154
 small_kb=1048576 small_names=100000 # a volume that is cheap to copy
 
@@ -185,12 +185,16 @@ save_without_copy() {
 		echo "$obstacle" >&2
 		return 1
 	fi
-	if [ -z "${STOP:-}" ] || ! has_changed_database; then
+	if [ ! -p /jaco/stop ] || ! has_changed_database; then
 		save_in_place
 		[ -s /tmp/changed ] || return 0
-		if [ -z "${STOP:-}" ] || ! has_changed_database; then
+		if ! has_changed_database; then
 			echo "warning: $part was read while it changed, since it cannot be copied: $obstacle" >&2
 			return
+		fi
+		if [ ! -p /jaco/stop ]; then
+			echo "its database was read while it changed. Remove stop: false, or allow a copy: $obstacle" >&2
+			return 1
 		fi
 		torn="$torn $(newest)"
 	fi

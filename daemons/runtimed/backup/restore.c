@@ -11,6 +11,7 @@
 #include "daemons/runtimed/slot/slot.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
+#include "libjaco/daemon/keys.h"
 #include "libjaco/model/manifest/yaml/read.h"
 #include "libjaco/model/recipe/recipe.h"
 #include "libjaco/rules/archive.h"
@@ -173,14 +174,34 @@ static void restore_on_database_files(struct fill *fill, int status, const char 
 		fill->done(fill, NULL);
 }
 
-/* The backup is from before the database had dumps.  Its files go where the load would write. */
+/* Where the load would write; or "". */
+static const char *restore_find_place(struct fill *fill, const struct jaco_backup *backup)
+{
+	struct restore *restore = fill->state;
+	const char *name = fill->record->deployment;
+	const struct wire_deployment *record = jaco_keys_find_deployment(fill->rt->view, name);
+	const struct spec *spec =
+		record ? spec_get(&fill->rt->specs, fill->rt->view, name, record->revision) : NULL;
+	const struct jaco_service *server =
+		spec && spec->manifest ? jaco_manifest_service(spec->manifest, backup->service)
+				       : NULL;
+	const struct jaco_mount *mount = server ? jaco_mounts_find_database(server) : NULL;
+
+	for (size_t i = 0; i < restore->places.n; i++)
+		if (restore->places.n == 1 ||
+		    (mount && jaco_str_eq(restore->places.items[i].key, mount->source)))
+			return restore->places.items[i].value;
+	return "";
+}
+
+/* The database had no dump then, or none of one moment. */
 static void restore_database_files(struct fill *fill)
 {
 	struct restore *restore = fill->state;
 	const struct jaco_backup *backup = restic_find_backup(fill);
-	const char *place = restore->places.n == 1 ? restore->places.items[0].value : "";
+	const char *place = backup && backup->recipe ? restore_find_place(fill, backup) : "";
 
-	if (!*place || !backup || !backup->recipe) {
+	if (!*place) {
 		restore_fail(fill, "this backup has files, not a dump. To restore it, list the "
 				   "volume instead of the database under backup:");
 		return;

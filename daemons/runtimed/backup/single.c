@@ -350,6 +350,10 @@ static void single_on_fetched(struct fill *fill, int status, const char *words)
 	single->is_read = true;
 	if (status != 0)
 		single_fail(single, words);
+	else if (single->restic.is_files)
+		single_explain_dump(
+			single, &(struct jaco_err){.code = JACO_VALIDATION_FAILED,
+						   .text = "this backup has files, not a dump"});
 	else
 		single_conclude(single);
 }

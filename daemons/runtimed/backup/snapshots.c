@@ -206,7 +206,7 @@ static bool snapshots_is_shrunk(const struct snapshot *one, uint64_t before)
 struct sizes {
 	uint64_t last, regular; /* of the latest backup, and of the latest regular one */
 	uint64_t before;        /* of the data before it shrank; 0: it has grown back */
-	bool is_files, is_excused, is_restored;
+	bool is_excused, is_restored;
 	int64_t refilled_ms; /* when it last grew back by itself; 0: never */
 };
 
@@ -214,8 +214,6 @@ static void snapshots_add_size(struct sizes *sizes, const struct snapshot *one)
 {
 	uint64_t larger;
 
-	if (one->is_files != sizes->is_files) /* a dump is far smaller than the files */
-		*sizes = (struct sizes){.is_files = one->is_files};
 	if (sizes->before && one->bytes * 2 >= sizes->before) {
 		sizes->refilled_ms = sizes->is_restored ? sizes->refilled_ms : one->time_ms;
 		sizes->before = sizes->regular = 0;
@@ -226,7 +224,6 @@ static void snapshots_add_size(struct sizes *sizes, const struct snapshot *one)
 	else if (!sizes->before && snapshots_is_shrunk(one, larger))
 		*sizes =
 			(struct sizes){.before = larger,
-				       .is_files = one->is_files,
 				       .is_excused = sizes->refilled_ms &&
 						     one->time_ms - sizes->refilled_ms < EMPTIED_MS,
 				       .refilled_ms = sizes->refilled_ms};
@@ -235,20 +232,21 @@ static void snapshots_add_size(struct sizes *sizes, const struct snapshot *one)
 		sizes->regular = one->bytes;
 }
 
+/* A dump is far smaller than the files, and a database may get each in turn. */
 unsigned snapshots_find_shrink(const struct snapshots *all)
 {
+	const struct snapshot *latest = snapshots_find(all, "latest");
 	struct sizes sizes = {.last = 0};
 
 	for (size_t i = 0; i < all->n; i++) {
 		const struct snapshot *one = &all->v[i];
 
-		if (one->kind == SNAPSHOT_BACKUP)
+		if (one->kind == SNAPSHOT_BACKUP && one->is_files == latest->is_files)
 			snapshots_add_size(&sizes, one);
 		sizes.is_restored |=
 			one->kind == SNAPSHOT_RESTORED || one->kind == SNAPSHOT_REPAIRED;
 		if (one->kind == SNAPSHOT_CONFIRMED)
-			sizes = (struct sizes){.is_files = sizes.is_files,
-					       .refilled_ms = sizes.refilled_ms};
+			sizes = (struct sizes){.refilled_ms = sizes.refilled_ms};
 	}
 	if (!sizes.before || sizes.is_excused)
 		return 0;

@@ -134,8 +134,7 @@ const char *staging_find_data(const struct slot *job)
 	if (backup->kind != JACO_BACKUP_DUMP)
 		return backup_get_data(job->service);
 	database = namespace_owner(job, backup->service);
-	mount = database && database->service ? jaco_mounts_find_only_data(database->service)
-					      : NULL;
+	mount = database && database->service ? jaco_mounts_find_database(database->service) : NULL;
 	if (!mount)
 		return NULL;
 	return mount->type == JACO_MOUNT_BIND ? mount->source : mount->engine_name;

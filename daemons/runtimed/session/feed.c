@@ -130,21 +130,24 @@ static void feed_get_no_dump_path(const struct feed *feed, char out[static FILES
 	(void)jaco_str_format(out, FILES_PATH_BYTES, "%s/%s", feed->dir, BACKUP_NO_DUMP);
 }
 
-/* Tell the job if the image lacks the shell or a program of the recipe.  Podman may refuse to start
- * the command instead. */
-static void feed_note_no_dump(const struct feed *feed, int status, const struct jaco_err *err)
+/* Tell the job if the dump is torn, or if the image lacks the shell or a program of the recipe.
+ * Podman may refuse to start the command instead.  Returns whether it is torn. */
+static bool feed_note_no_dump(const struct feed *feed, int status, const struct jaco_err *err)
 {
 	const struct jaco_service *job = feed->slot->service;
 	const char *why = *feed->words && !strstr(feed->words, "OCI runtime")
 				  ? feed->words
 				  : "the image has no /bin/sh";
+	bool is_torn = !err && status == JACO_RECIPE_TORN;
+	bool is_lacking = feed->n_bytes <= NOTICE_MAX && (err ? strstr(err->text, "/bin/sh") != NULL
+							      : status == 126 || status == 127);
 	char path[FILES_PATH_BYTES];
 
-	if (!job || !job->backup || !job->backup->recipe || feed->n_bytes > NOTICE_MAX ||
-	    (err ? !strstr(err->text, "/bin/sh") : status != 126 && status != 127))
-		return;
+	if (!job || !job->backup || !job->backup->recipe || (!is_torn && !is_lacking))
+		return false;
+	why = is_torn ? "it changed during the dump" : why;
 	feed_get_no_dump_path(feed, path);
-	(void)jaco_fs_replace(path, why, strlen(why), 0644, &JACO_ERR_INIT);
+	return jaco_fs_replace(path, why, strlen(why), 0644, &JACO_ERR_INIT) >= 0 && is_torn;
 }
 
 static void feed_on_dump_end(void *ctx, int status, const struct jaco_err *err)
@@ -153,7 +156,8 @@ static void feed_on_dump_end(void *ctx, int status, const struct jaco_err *err)
 	char problem[JACO_ERR_TEXT_MAX] = "";
 
 	feed->attach = NULL;
-	feed_note_no_dump(feed, status, err);
+	if (feed_note_no_dump(feed, status, err))
+		status = 0; /* it stays if the files cannot be copied */
 	if (err)
 		(void)jaco_str_copy(problem, sizeof(problem), err->text);
 	else if (status)

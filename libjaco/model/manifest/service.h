@@ -390,7 +390,8 @@ struct jaco_backup {
 	bool is_drill; /* test the newest backup instead */
 	bool is_still; /* the containers that write to the volume stop while changes are copied */
 	bool is_auto;  /* with @is_still: only those of a database */
-	bool may_copy; /* a consistent copy is saved; @is_still applies only if none can be made */
+	bool may_copy; /* a consistent copy is saved; writers stop only if none can be made */
+	bool never_stops;    /* stop: false; without stop:, those of a database do */
 	bool is_database;    /* the volume is known to hold one */
 	bool is_relative;    /* @path is a directory next to the compose file */
 	const char *part;    /* name of the volume or service, unique in the deployment */

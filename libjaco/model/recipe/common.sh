@@ -22,6 +22,17 @@ fail_partly() {
 	exit 81 # JACO_RECIPE_PARTLY
 }
 
+# dump_unless_written LIST COMMAND...: run a dump that reads piece by piece.  That is of one moment only if the function
+# LIST prints the same before and after it.
+dump_unless_written() {
+	list=$1
+	shift
+	before=$("$list" 2>/dev/null) || before=
+	"$@"
+	[ -z "$before" ] || [ "$("$list" 2>/dev/null)" != "$before" ] || return 0
+	exit 84 # JACO_RECIPE_TORN
+}
+
 # Print the first of these programs that the image has.
 find_program() {
 	for program; do

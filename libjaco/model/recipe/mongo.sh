@@ -54,8 +54,19 @@ connect() {
 	[ "$kind" = single ] || fail "a replica set cannot be restored from a dump. Back up its volume with stop: auto"
 }
 
+# The server counts a write only when it has ended.
+list_writes() {
+	query 'var top = must(db.adminCommand({top: 1})).totals, own = /^(config|local)[.]/;
+		print(JSON.stringify([databases().map(d => collections(d).sort()),
+			Object.keys(top).sort().filter(n => !own.test(n) && top[n].writeLock && Number(top[n].writeLock.count))
+				.map(n => n + " " + top[n].writeLock.count),
+			must(db.currentOp({op: {$in: ["insert", "update", "remove"]}})).inprog.filter(o => !own.test(o.ns))
+				.map(o => "" + o.microsecs_running)]))'
+}
+
+# The lock of fsyncLock() would stop the application, and outlive a dump that is killed.
 dump() {
-	tool mongodump --archive
+	dump_unless_written list_writes tool mongodump --archive
 }
 
 # mongorestore keeps documents and users that exist, so remove what the init scripts created.  The root user stays,

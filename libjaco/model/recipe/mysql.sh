@@ -10,6 +10,9 @@ drop_database="concat('DROP DATABASE \`', replace(schema_name, '\`', '\`\`'), '\
 user=root
 system="'mysql', 'sys', 'information_schema', 'performance_schema'"
 own_databases='^jaco_(before|load)_[0-9][0-9a-f_]*$' # of single_mysql.sh
+no_transactions="engine in ('MyISAM', 'Aria', 'MRG_MyISAM', 'CSV', 'ARCHIVE')"
+lock_bytes=268435456 lock_seconds=20 # a server that is dumped under a lock
+isolation=--single-transaction limit=
 
 sql() {
 	"$client" -u"$user" -hlocalhost --protocol=socket --max-allowed-packet=1G --default-character-set=utf8mb4 -NBr "$@"
@@ -94,8 +97,8 @@ choose_dumper() {
 
 # Under the locks of a dump, MariaDB cannot fill a table whose default is a sequence.
 run_dumper() {
-	"$dumper" -u"$user" -hlocalhost --protocol=socket --max-allowed-packet=1G --default-character-set=utf8mb4 \
-		--single-transaction --skip-add-locks --hex-blob "$@"
+	$limit "$dumper" -u"$user" -hlocalhost --protocol=socket --max-allowed-packet=1G --default-character-set=utf8mb4 \
+		"$isolation" --skip-add-locks --hex-blob "$@"
 }
 
 # Print the databases that the restore of a single one has made, each as ", 'NAME'".
@@ -106,14 +109,14 @@ list_own_databases() {
 
 # MySQL's dumper cannot leave a database out, so all others are named then.
 dump_server() {
-	own=$(list_own_databases)
+	own=$(list_own_databases) || return
 	if [ -z "$own" ]; then
 		run_dumper "$@" --all-databases
 		return
 	fi
 	names=$(sql --skip-raw -e "select schema_name from information_schema.schemata
 		where schema_name not in ('sys', 'information_schema', 'performance_schema' $own)
-		and schema_name not like '#mysql50#%' order by 1")
+		and schema_name not like '#mysql50#%' order by 1") || return
 	set -- "$@" --databases --
 	while IFS= read -r name; do
 		set -- "$@" "$(printf %b "$name")"
@@ -124,19 +127,64 @@ dump_server() {
 }
 
 # shellcheck disable=SC2086
+print_dump() {
+	if [ "$own_login" ]; then
+		printf '%s\n' "$header" "$one_database"
+		run_dumper $dumper_options --no-tablespaces --databases -- "$database" || return
+	else
+		echo "$header"
+		dump_server $dumper_options --flush-privileges || return
+	fi
+	[ "$own_login" ] || ! can_application_log_in || echo 'SET @jaco_has_login = 1;'
+	echo "SELECT 'end of dump';"
+}
+
+# query_tables COLUMNS [CONDITION]: of the tables of the applications.
+query_tables() {
+	sql -e "select $1 from information_schema.tables where table_schema not in ($system)
+		and table_schema not regexp '$own_databases' and ${2:-true}"
+}
+
+list_checksums() {
+	query_tables "concat('CHECKSUM TABLE \`', replace(table_schema, '\`', '\`\`'), '\`.\`',
+		replace(table_name, '\`', '\`\`'), '\`;')" "$no_transactions order by 1" | sql
+}
+
+# Writers wait for this, so it goes to a local file, and is given up soon.  Behind a long query, the lock would also
+# keep readers waiting.  Leaves the dump at descriptor 5.
+dump_under_lock() {
+	[ "$(query_tables "sum(data_length) < $lock_bytes")" = 1 ] &&
+		[ -z "$(sql -e "select 1 from information_schema.processlist where command = 'Query' and time > 5")" ] &&
+		spool=$(sql -e 'select @@tmpdir') && [ "$(stat -f -c %T "$spool")" != tmpfs ] &&
+		spool=$(mktemp "$spool/jaco.XXXXXX") || return 1
+	# shellcheck disable=SC2094
+	exec 4>"$spool" 5<"$spool"
+	rm "$spool"
+	(
+		ulimit -f $((lock_bytes / 256))
+		isolation=--lock-all-tables limit="timeout -s KILL $lock_seconds"
+		[ -z "$own_login" ] || isolation=--lock-tables
+		print_dump >&4
+	) && return
+	exec 4>&- 5<&-
+	return 1
+}
+
+# A transaction sees one moment only of InnoDB.
 dump() {
 	choose_dumper
 	if [ "$own_login" ]; then
 		require_one_database
 		require_own_routines
-		printf '%s\n' "$header" "$one_database"
-		run_dumper $dumper_options --no-tablespaces --databases -- "$database"
-	else
-		echo "$header"
-		dump_server $dumper_options --flush-privileges
 	fi
-	[ "$own_login" ] || ! can_application_log_in || echo 'SET @jaco_has_login = 1;'
-	echo "SELECT 'end of dump';"
+	others=$(query_tables 'count(*)' "$no_transactions")
+	if [ "$others" = 0 ]; then
+		print_dump
+	elif dump_under_lock 2>/dev/null; then
+		cat <&5
+	else
+		dump_unless_written list_checksums print_dump
+	fi
 }
 
 # Remove the databases of the init scripts, and set aside the accounts whose passwords belong to the new volume: root

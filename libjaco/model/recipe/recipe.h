@@ -30,6 +30,9 @@ struct jaco_recipe {
 /* Exit status of configure, which reads the start of a dump: restart the server before the load. */
 #define JACO_RECIPE_RESTART 83
 
+/* Exit status of dump: it is complete, but not of one moment. */
+#define JACO_RECIPE_TORN 84
+
 #define JACO_RECIPE_TYPES "postgres, mariadb, mysql, mongo, redis or valkey"
 
 /* NULL if there is no such type. */
@@ -67,7 +70,7 @@ void jaco_recipe_expand(const struct jaco_recipe *recipe, const struct jaco_serv
 			struct jaco_arena *arena, struct jaco_backup *backup);
 
 /* Does the job of @backup, which may be NULL, need room for a consistent copy?  That of a recipe
- * saves the files where no dump can run. */
+ * saves the files where no dump of one moment can be made. */
 bool jaco_recipe_may_copy(const struct jaco_backup *backup);
 
 /* Are the files of @service current without the next command, according to its command line? */

@@ -79,7 +79,7 @@ static void protection_add_backup(struct jaco_protection *p, struct wire_protect
 			protection_add_note(p, row, pause);
 	}
 	row->copies = p->has_storage && backup->may_copy;
-	row->stops = row->copies && backup->is_still;
+	row->stops = row->copies && !backup->never_stops;
 	if (backup->is_still && !backup->may_copy)
 		protection_add_note(p, row, "its writers stop for each backup");
 	row->backup = !p->has_storage                    ? "no storage"

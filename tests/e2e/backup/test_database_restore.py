@@ -42,7 +42,7 @@ volumes: {data: {}, notes: {}}
 @pytest.fixture(scope="module")
 def host():
     with lab_backup.running_host() as made:
-        for name in "postgres", "sqlite", "mariadb", "redis":
+        for name in "postgres", "sqlite", "mariadb", "redis", "mongo":
             lab_databases.make_image(made.socket, name)
         lab_backup.set_up_storage(made, saves_state=False)
         yield made
@@ -289,3 +289,28 @@ def test_redis_is_restored_without_config_or_a_shell(host, name):
     host.do("backup", "restore", name + "/db", "--yes", "--wait")
     assert ask("get", "a") == "1"
     host.delete(name)
+
+
+def test_mongo_that_is_written_during_its_dump_is_saved_at_one_moment(host):
+    def shell(script):
+        return lab.wait_for("the server", lambda: host.do(
+            "exec", "busy/db", "--", "mongo", "--quiet", "--host", "127.0.0.1", "--eval", script)).split()[-1]
+
+    compose = {"volumes": {"data": {}, "config": {}}, "services": {"db": {
+        "image": "mongo:test", "volumes": ["config:/data/configdb", "data:/data/db"]}}}
+    host.apply(lab.write_manifest(host, "busy", json.dumps(compose), (
+        "deployment: busy\nacme: off\nservices: [{name: db, rollout: {monitor: 0s}}]\n"
+        "backup: {schedule: '0 0 29 2 *', retries: 0, drill: off, databases: [db]}")))
+    done = host.jaco("backup", "run", "busy")
+    assert done.returncode == 0 and "as files" not in done.stdout + done.stderr, done
+    writer = lab.begin(*host.enter(lab.JACO, "--root", host.root, "exec", "busy/db", "--", "mongo", "--eval",
+                                   "for (;;) {db.a.insertOne({}); db.z.insertOne({}); sleep(1)}"),
+                       stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+    lab.wait_for("a write", lambda: int(shell("print(db.z.count())")) > 100)
+    done = host.jaco("backup", "run", "busy")
+    assert done.returncode == 0 and "as files, since it changed" in done.stdout + done.stderr, done
+    assert len(lab_backup.list_stored(host, "busy/db")) == 2
+    host.do("backup", "restore", "busy/db", "--yes", "--wait")
+    writer.kill()
+    assert shell("var n = db.z.find().itcount(); print(n > 0 ? db.a.find().itcount() - n : 'empty')") in ("0", "1")
+    host.delete("busy")

@@ -141,8 +141,15 @@ def test_without_room_only_a_recognized_database_stops(host):
     assert count_starts(host, "known") == 2
     check_one_moment(host, "known")
     inside(host, "unknown", "echo SQLite format 3 >store")
+    unprotected = (OVERLAY % "unknown").replace("protect: true\nbackup: {", "backup: {volumes: [%s], ")
+    for volume in "{name: files, stop: false}", "files":
+        host.apply(lab.write_manifest(host, "unknown", WRITER % {"path": "/srv"}, unprotected % volume))
+        if "false" in volume:
+            refused = host.jaco("run", "unknown/backup-files")
+            assert refused.returncode != 0 and "Remove stop: false" in refused.stderr, refused
     assert "stop briefly" in back_up(host, "unknown")
     assert count_starts(host, "unknown") == 3
+    check_one_moment(host, "unknown")
 
 
 def test_large_volume_needs_a_copy_only_if_a_binary_file_is_rewritten(host):

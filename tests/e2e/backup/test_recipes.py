@@ -521,6 +521,26 @@ def mysql(server, script, password, user="root"):
                      % (password, user), script).decode().split()
 
 
+def check_one_moment(server, database, engine, *login):
+    """A writer counts up in two tables, the first of which has no transactions."""
+    mysql(server, "use `%s`; create table a1(n int) engine = %s; create table z1(n int);"
+          "insert into a1 values (0); insert into z1 values (0)" % (database, engine), *login)
+    client = "MYSQL_PWD=%s $(command -v mariadb || echo mysql) -u%s" % login
+    server.docker("exec", "--detach", server.name, "/bin/sh", "-c", "while :; do echo 'update z1 set n = n + 1;"
+                  "update a1 set n = n + 1; do sleep(0.001);'; done | %s %s" % (client, database))
+    wait_for("a write", lambda: mysql(server, "select n > 0 from `%s`.a1" % database, *login) == ["1"])
+    first, last = map(int, re.findall(rb"INSERT INTO `[az]1` VALUES\s*\((\d+)\)", server.run("dump")))
+    assert last - first in (0, 1)
+    server.docker("exec", "--detach", server.name, "/bin/sh", "-c", client + " -e 'do sleep(60)'")   # forbids the lock
+    wait_for("a long query", lambda: mysql(server, "select 1 from information_schema.processlist "
+                                           "where command = 'Query' and time > 5", *login))
+    torn = server.attempt("dump")
+    assert torn.returncode == 84 and torn.stdout.endswith(b"'end of dump';\n"), torn.stderr
+    mysql(server, "drop table `%s`.z1" % database, *login)
+    server.run("dump")
+    mysql(server, "drop table `%s`.a1" % database, *login)
+
+
 @pytest.mark.parametrize("image, variable", [("mariadb", "MARIADB_ROOT_PASSWORD_FILE"),
                                              ("mysql", "MYSQL_ROOT_PASSWORD_FILE")])
 def test_mysql_keeps_all_databases_and_accounts(host, image, variable):
@@ -557,6 +577,8 @@ def test_mysql_keeps_all_databases_and_accounts(host, image, variable):
     old.check_logins("web", "old")
     old.check_activity("MYSQL_PWD=old $(command -v mariadb || echo mysql) -h127.0.0.1 -uweb shop",
                        "insert into orders(id) values (6000)")
+    if image == "mariadb":
+        check_one_moment(old, "shop", "Aria", "old", "root")
     mysql(old, "alter user root@localhost identified by ''", "old")  # as in linuxserver's image
     assert b"end of dump" in old.run("dump")
     mysql(old, "alter user root@localhost identified by 'changed'", "")
@@ -593,6 +615,7 @@ def test_mysql_without_root_keeps_the_database_of_the_application(host, image, v
                  "select @@log_bin, @@log_bin_trust_function_creators", "new", "app") \
         == ["1", "4", "9", "8", "700000", "e", "1", "0"]
 
+    check_one_moment(new, "my-shop", "MyISAM", "new", "app")
     small = dump.replace(b"FF" * 700000, b"FF")
     assert "Add --log-bin-trust-function-creators" in new.refuses("load", small)    # as if configure could not write
     old.run("load", small)

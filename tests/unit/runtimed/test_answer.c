@@ -79,6 +79,7 @@ static const struct {
 	{"d1=db,1,100 d2=db,2,2 d3=db,3,60", "old db", 3, "0 0"},
 	{"d1=db,1,100 d2=db,2,2 c1=db.confirmed,3,1 d3=db,3,2", "old db", 3, "0 1"},
 	{"f1=db,1,100 d2=db,2,2", "old db", 3, "0 0"},
+	{"d1=db,1,100 f2=db,2,900 d3=db,3,2", "old db", 3, "98 0"},
 	{"f1=db,1,100 92=db,2,60 f3=db,3,40", "old db", 3, "60 0"},
 	/* an hourly backup counts, unless a small volume has only emptied a log */
 	{"f1=db,1,30000000 92=db,2,14000000", "old db", 3, "53 0"},

@@ -342,6 +342,8 @@ static void add_backup(struct canon *canon, const struct jaco_backup *backup)
 	}
 	if (backup->is_still && !backup->is_drill)
 		add(canon, "backup.stop", backup->is_auto ? "auto" : "true");
+	else if (backup->never_stops && !backup->is_drill)
+		add(canon, "backup.stop", "false");
 	if (backup->is_drill) {
 		add_list(canon, "backup.omit", backup->omit.items, backup->omit.n);
 		add(canon, "backup.load", backup->recipe ? NULL : backup->load);

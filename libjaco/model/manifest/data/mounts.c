@@ -87,18 +87,31 @@ enum jaco_mounts_role jaco_mounts_role(const struct jaco_service *service,
 							     : JACO_MOUNTS_FOREIGN;
 }
 
-const struct jaco_mount *jaco_mounts_find_only_data(const struct jaco_service *service)
+static const struct jaco_mount *mounts_find_only(const struct jaco_service *service,
+						 const char *except)
 {
 	const struct jaco_mount *found = NULL;
 
 	for (size_t i = 0; i < service->n_mounts; i++) {
-		if (jaco_mounts_role(service, &service->mounts[i]) != JACO_MOUNTS_DATA)
+		if (jaco_mounts_role(service, &service->mounts[i]) != JACO_MOUNTS_DATA ||
+		    jaco_str_eq(jaco_path_name(service->mounts[i].target), except))
 			continue;
 		if (found)
 			return NULL;
 		found = &service->mounts[i];
 	}
 	return found;
+}
+
+const struct jaco_mount *jaco_mounts_find_only_data(const struct jaco_service *service)
+{
+	return mounts_find_only(service, NULL);
+}
+
+/* MongoDB's image declares a second volume, which only a sharded cluster uses. */
+const struct jaco_mount *jaco_mounts_find_database(const struct jaco_service *service)
+{
+	return mounts_find_only(service, "configdb");
 }
 
 bool jaco_mounts_is_configuration(const struct jaco_mount *mount)

@@ -57,3 +57,6 @@ int jaco_mounts_check_load(const struct jaco_manifest *manifest, const struct ja
 
 /* The mount with JACO_MOUNTS_DATA; NULL if @service has none or several. */
 const struct jaco_mount *jaco_mounts_find_only_data(const struct jaco_service *service);
+
+/* The mount that has all files of the database @service; NULL if they may be in several. */
+const struct jaco_mount *jaco_mounts_find_database(const struct jaco_service *service);

@@ -74,6 +74,7 @@ static void backup_fill_stop(struct jaco_read *read, const struct jaco_yaml_node
 	part->is_still = part->is_auto = jaco_str_eq(node->text, "auto");
 	if (!part->is_auto)
 		jaco_fill_bool(read, node, &part->is_still);
+	part->never_stops = !part->is_still;
 }
 
 static const struct jaco_key_row volume_rows[] = {

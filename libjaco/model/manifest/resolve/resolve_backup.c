@@ -61,7 +61,7 @@ static struct jaco_yaml_node *backup_make_service(const struct backups *backups,
 	backup_set_text(backups, map, "image", JACO_BACKUP_IMAGE, part->pos);
 	backup_set_text(backups, map, "entrypoint", "/bin/sh " JACO_BACKUP_RUN, part->pos);
 	backup_set_list(backups, map, "command", &argv, part->pos);
-	if (part->is_auto && !part->is_drill)
+	if (part->is_auto && !part->is_drill) /* for the script of 0.2 */
 		backup_set_list(backups, map, "environment",
 				&(struct jaco_strings){(const char *[]){"STOP=auto"}, 1},
 				part->pos);

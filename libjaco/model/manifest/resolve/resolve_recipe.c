@@ -148,7 +148,7 @@ static void recipe_keep_part(struct jaco_read *read, struct overlay_backup *back
 		    part->kind == JACO_BACKUP_VOLUME && !part->path) {
 			other->is_still = true;
 			other->may_copy &= part->may_copy;
-			other->is_auto = false;
+			other->is_auto = other->never_stops = false;
 		} else {
 			jaco_read_error(read, part->pos, "rename the volume or the service",
 					"\"%.63s\" appears twice in backup", part->part);
