@@ -39,7 +39,8 @@
 #include "libjaco/wire/print.h"
 #include "libjaco/wire/records.h"
 
-#define META_MAX 65536
+#define META_MAX     65536
+#define RESTORES_MAX 8 /* as in cluster_meta */
 
 struct restore {
 	struct jaco_arena arena;
@@ -347,6 +348,17 @@ static int expect_data(struct restore *restore, struct machine *machine, struct 
 	return rc;
 }
 
+/* See runtimed/backup/owner.sh. */
+static void note_restore(struct wire_cluster_meta *cluster, uint64_t now, struct jaco_arena *arena)
+{
+	struct wire_strs all = {.n = 0};
+
+	wire_strs_add(&all, jaco_arena_printf(arena, "%" PRIu64, now / 1000), arena);
+	for (size_t i = 0; i < cluster->restores.n && all.n < RESTORES_MAX; i++)
+		wire_strs_add(&all, cluster->restores.v[i], arena);
+	cluster->restores = all;
+}
+
 /* The transaction that the first start makes, with the group of one it is made in. */
 static int plan(struct restore *restore, const char *host, struct wire_cluster_meta *cluster,
 		uint64_t cluster_revision, const char *fingerprint, struct jaco_err *err)
@@ -366,6 +378,7 @@ static int plan(struct restore *restore, const char *host, struct wire_cluster_m
 	struct draft *txn = &restore->txn;
 
 	restore->result.cluster_epoch = ++cluster->cluster_epoch;
+	note_restore(cluster, now, &restore->arena);
 	draft_replace(txn, "/cluster/meta", cluster_revision, &wire_cluster_meta_desc, cluster);
 	draft_delete_prefix(txn, "/node/");
 	/* they may have been completed since, and must neither switch nor remove anything now */

@@ -92,9 +92,12 @@ static void backup_add_identity(struct jaco_buf *out, const struct slot *slot)
 {
 	const struct wire_deployment *record =
 		jaco_keys_find_deployment(slot->rt->view, slot->deployment);
+	jaco_auto(jaco_buf) struct jaco_buf restores = JACO_BUF_INIT;
 	char cluster[GRANT_NAME_BYTES];
 
 	grant_name_cluster(slot->rt, cluster);
+	grant_print_restores(slot->rt, &restores);
+	backup_add_variable(out, &(struct wire_pair){"RESTORES", jaco_buf_str(&restores)});
 	jaco_buf_printf(out, "CLUSTER=%s DATA_EPOCH=%" PRIu64 "-%" PRIu64 "\n", cluster,
 			record ? record->created : 0, record ? record->epoch : 0);
 }

@@ -151,5 +151,5 @@ browse_put() {
 	run_jaco_files "$3" /tmp/restored/data /data "$1"
 	unset RESTIC_PROGRESS_FPS
 	blocked=0 wait=--retry-lock=0s # the mark tells a repaired loss from a queue that fills again
-	[ "$bytes" -lt 100000 ] || impatient mark "$part.repaired" >/dev/null 2>&1 || true
+	[ "$bytes" -lt 100000 ] || impatient mark "$part" repaired >/dev/null 2>&1 || true
 }

@@ -27,7 +27,7 @@ save_dump() {
 		rm -f "$busy"
 		is_uncopyable=1
 	fi
-	save_pipe dump end --tag "$part" 2>/tmp/dump-errors && saved=1 || saved=
+	save_pipe dump end --tag "$part$trial" 2>/tmp/dump-errors && saved=1 || saved=
 	if [ ! -e /jaco/no-dump ]; then
 		cat /tmp/dump-errors >&2
 		[ "$saved" ]

@@ -12,7 +12,7 @@ remove_incomplete() {
 
 # save_volume [OPTION...] PATH.  Remove a snapshot that lacks files, unless they were deleted during the backup.
 save_volume() {
-	back_up --tag "$part" "$@" 2>/tmp/errors && return
+	back_up --tag "$part$trial" "$@" 2>/tmp/errors && return
 	status=$?
 	cat /tmp/errors >&2
 	[ -z "$limit" ] || ! grep -q 'signal terminated' /tmp/errors ||
@@ -29,7 +29,7 @@ save_volume() {
 # when the pipe is opened, writes a line, and starts them when it is closed.
 save_stopped() {
 	before=$(newest)
-	copy=$(restic backup "$wait" --host jaco --tag "$part:copy" ${before:+--parent "$before"} /data |
+	copy=$(restic backup "$wait" --host jaco --tag "$part$trial:copy" ${before:+--parent "$before"} /data |
 		sed -n 's/^snapshot \(.*\) saved$/\1/p')
 	[ -n "$copy" ] || return 1
 	saved=
@@ -41,7 +41,7 @@ save_stopped() {
 	wait=--retry-lock=10s blocked=1800 limit=
 	remove_incomplete
 	until [ -e /jaco/end ]; do sleep 1; done
-	expire --host jaco --tag "$part:copy" --unsafe-allow-remove-all
+	tagged :copy expire --host jaco --unsafe-allow-remove-all
 	[ -s /jaco/end ] || [ -z "$saved" ] || return 0
 	[ -z "$saved" ] || remove_now 1800 "$(newest)" >&2 || true
 	cat /jaco/end >&2

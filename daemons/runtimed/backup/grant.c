@@ -31,12 +31,25 @@ struct grant {
 	int64_t seen_ms;
 };
 
+static const struct wire_cluster_meta *grant_find_cluster(const struct runtimed *rt)
+{
+	return jaco_view_get(rt->view, "/cluster/meta");
+}
+
 void grant_name_cluster(const struct runtimed *rt, char out[static GRANT_NAME_BYTES])
 {
-	const struct wire_cluster_meta *meta = jaco_view_get(rt->view, "/cluster/meta");
+	const struct wire_cluster_meta *meta = grant_find_cluster(rt);
 
 	(void)jaco_str_format(out, GRANT_NAME_BYTES, "jaco-%.8s-%" PRIu64 "-", rt->cluster_id,
 			      meta ? meta->cluster_epoch : 0);
+}
+
+void grant_print_restores(const struct runtimed *rt, struct jaco_buf *out)
+{
+	const struct wire_cluster_meta *meta = grant_find_cluster(rt);
+
+	for (size_t i = 0; meta && i < meta->restores.n; i++)
+		jaco_buf_printf(out, "%s%s", i ? " " : "", meta->restores.v[i]);
 }
 
 /* Replace the record that the view has at @key; with NULL, delete it. */

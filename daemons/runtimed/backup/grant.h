@@ -20,6 +20,9 @@
  * one: its original may still run. */
 void grant_name_cluster(const struct runtimed *rt, char out[static GRANT_NAME_BYTES]);
 
+/* The times of this cluster's restores, separated by spaces. */
+void grant_print_restores(const struct runtimed *rt, struct jaco_buf *out);
+
 /* "yes", "no" or "wait".  The right for a removal ends as soon as a restore reads the storage. */
 const char *grant_take(struct slot *slot, bool is_removal);
 

@@ -13,30 +13,32 @@ note_unsaved() {
 save_images_of() {
 	owner=$1 added=
 	shift
-	grep -F "\"$owner:images\"" /tmp/all-images >/tmp/saved || true
+	grep -F -e "\"$owner:images\"" -e "\"$owner:images$trial\"" /tmp/all-images >/tmp/saved || true
 	while read -r image pipe; do
 		set -- "$@" --keep-tag "$image"
 		! grep -qF "\"$image\"" /tmp/saved || continue
 		same=$(grep -F "=${image#*=} " /tmp/images | cut -d ' ' -f 1) # of services built from one Dockerfile
 		echo "$same" | sed 's/.*/"&"/' >>/tmp/saved
-		if save_pipe "$pipe" "$pipe.end" --tag "$owner:images" --tag "$(printf %s "$same" | tr '\n' ,)" \
+		if save_pipe "$pipe" "$pipe.end" --tag "$owner:images$trial" --tag "$(printf %s "$same" | tr '\n' ,)" \
 			</dev/null 2>/tmp/image-errors; then
 			added=1
 		else
 			note_unsaved "$owner" "${image%=*}: $(tail -n 1 /tmp/image-errors)"
 		fi
 	done </tmp/images
-	[ -z "$added" ] || expire --host jaco --tag "$owner:images" --group-by host --keep-last 10 "$@"
+	[ -z "$added" ] || (
+		all_names=$(add_trials "$owner:images")
+		tagged '' expire --host jaco --group-by host --keep-last 10 "$@"
+	)
 }
 
 # Write the snapshots of the images of the deployments $@ to /tmp/all-images, one on each line.
 list_images() {
 	for name; do
 		shift
-		set -- "$@" --tag "$name:images"
+		set -- "$@" --tag "$name:images" --tag "$name:images$trial"
 	done
-	restic snapshots --no-lock --json "$@" >/tmp/image-list
-	sed 's/{"time":/\n&/g' /tmp/image-list >/tmp/all-images
+	list_lines /tmp/all-images "$@"
 }
 
 # Save the images that a restored cluster could not pull, and tell runtimed which of them have failed.

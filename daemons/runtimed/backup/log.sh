@@ -76,7 +76,7 @@ log_open() {
 
 log_snapshot() {
 	log_store
-	restic backup "$wait" --quiet --no-scan --host jaco --group-by paths,host --tag "$part:log" \
+	restic backup "$wait" --quiet --no-scan --host jaco --group-by paths,host --tag "$part$trial:log" \
 		--tag "series=$series" --tag "position=$(tr ' ' : </tmp/position)" /log >/dev/null
 }
 
@@ -133,6 +133,7 @@ log_save() {
 		log_report "$3" $((${#base} == 1)) 0
 		return
 	fi
+	require_storage </dev/null
 	[ "$3" = "$series" ] || base=0 base_from=0 base_end=0 base_time=0 until=${10}
 	if [ "$3 $6" != "$series $timeline" ] || ! log_is_group_open; then
 		rm -rf /log
@@ -157,8 +158,9 @@ log_save() {
 
 # restic saves nothing if the command fails, which it does unless the stream has its last line.
 log_base() {
+	require_storage </dev/null
 	log_load
-	restic backup "$wait" --quiet --json --host jaco --tag "$part:base" --tag "series=$series" \
+	restic backup "$wait" --quiet --json --host jaco --tag "$part$trial:base" --tag "series=$series" \
 		--stdin-filename base.tar --stdin-from-command -- /bin/sh -c \
 		'{ tee /dev/fd/3 <&4 | tail -c 32 | tail -n 1 >/tmp/base.end; } 3>&1 && grep -qxE "complete [1-9][0-9]{0,17}" /tmp/base.end' \
 		4<&0 >/tmp/base.json

@@ -37,7 +37,7 @@ remove_expired() {
 		removal=$?
 	[ $removal != 0 ] || [ -z "${2:-}" ] || alone "$1" prune >/dev/null || removal=$?
 	release_grant
-	[ $removal != 0 ] || [ -z "${2:-}" ] || mark jaco.pruned || removal=$?
+	[ $removal != 0 ] || [ -z "${2:-}" ] || write_mark jaco.pruned || removal=$?
 	return $removal
 }
 
@@ -92,6 +92,7 @@ tidy_state() {
 		remove_expired 15 || [ $? = 11 ]
 		return
 	fi
+	expire_trials
 	judge_size
 	remove_old "$@"
 	[ "$shrink" != 0 ] || touch /cache/parts/state 2>/dev/null || true

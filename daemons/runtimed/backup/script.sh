@@ -13,7 +13,7 @@
 #   directory prepare|exchange|discard PATH NEW KEPT  create NEW for a database in PATH; move PATH to KEPT and NEW to
 #                    PATH; remove NEW.  Their parent is at /host
 #   state            print the latest dump, where no runtimed answers: for `jaco restore`
-#   create           create the repository, unless it exists
+#   create           create the repository, unless it exists; see owner.sh
 #   confirm          remove old backups again, although the data shrank
 #   restored WHEN:AT:ID  record that a restore switched at WHEN to the log's state of AT, or for 0 to backup ID
 #   restores         print these records as JSON
@@ -33,7 +33,15 @@ set -a
 # shellcheck disable=SC1091
 . /jaco/storage
 set +a
-all_names=$part${FORMER_NAMES:-} # of a part that was renamed; each former one follows a comma
+
+# Print the names $1, separated by commas, and those that they had in this cluster's trials: see owner.sh.
+add_trials() {
+	printf %s "$1"
+	for time in ${RESTORES:-}; do echo ",$1" | sed "s/,[^,]*/&@$time/g" | tr -d '\n'; done
+}
+
+all_names=$(add_trials "$part${FORMER_NAMES:-}") # of a part that was renamed; each former one follows a comma
+trial='' trial_pattern='@[0-9]+[":.]'
 wait=--retry-lock=10s
 blocked=1800 # seconds for which restic is started again while the storage is locked
 limit=       # a command that runs restic, such as timeout
@@ -205,6 +213,34 @@ snapshots() {
 	tagged '' restic snapshots --no-lock --json "$@"
 }
 
+# list_lines FILE OPTION...: write the snapshots to FILE, one on each line.
+list_lines() {
+	lines_file=$1
+	shift
+	restic snapshots --no-lock --json "$@" >"$lines_file" || return
+	sed -i 's/{"time":/\n&/g' "$lines_file"
+}
+
+# Print when JACO made the last snapshot of the file $1 outside a trial, in seconds; or 0.
+find_last_written() {
+	time=$(grep '"hostname":"jaco' "$1" | grep -vE "$trial_pattern" | tail -n 1 | cut -c 10-28 | tr T ' ')
+	date -u -d "${time:-@0}" +%s
+}
+
+# The state of a trial counts only if its original has saved nothing since.
+print_state() {
+	try_lock restic cat config >/dev/null
+	list_lines /tmp/lines
+	written=$(find_last_written /tmp/lines)
+	for time in $(grep -oE "\"$part$trial_pattern" /tmp/lines | tr -cd '0-9\n' | sort -u); do
+		[ "$time" -ge "$written" ] || continue
+		echo "this is the state of the cluster that was restored at $(date -u -d "@$time" '+%F %R') UTC" >/tmp/note
+		set -- "$@" --tag "$part@$time"
+	done
+	[ $# = 0 ] || cat /tmp/note >&2
+	dump --tag "$part" "$@" latest /dump
+}
+
 # The snapshot of an update is dated back.
 newest() {
 	snapshots --latest 1 ${UPDATE:+--host "$host"} >/tmp/list
@@ -263,9 +299,15 @@ open_backup() {
 }
 
 # A snapshot with the tag $1, and the tag $2 if that is given, records when something was done.
-mark() {
+write_mark() {
 	echo | restic backup "$wait" --quiet --host jaco --tag "$1${2:+,$2}" --stdin --stdin-filename "${1##*.}"
 }
+
+# mark NAME KIND [TAG]: an outsider has nothing to record.
+mark() (
+	may_write || exit $(($? != 4))
+	write_mark "$1$trial.$2" "${3:-}"
+)
 
 # Write data/ to $1, with its owner and mode.
 restore() {
@@ -424,14 +466,16 @@ create() {
 			echo "the repository already exists and has another password. Pass its recovery file with --env-file" >&2
 		exit 1
 	}
+	take_storage
 }
 
 # An hourly run does only what is cheap.
 save() {
+	[ -p /jaco/dump ] || [ ! -p /jaco/copy ] || exit_if_unchanged
+	require_storage
 	if [ -p /jaco/dump ]; then
 		save_dump
 	elif [ -p /jaco/copy ]; then
-		exit_if_unchanged
 		save_files
 	else
 		skip_if_hourly "its writers would have to stop"
@@ -463,19 +507,16 @@ act() {
 			dump "$id" /
 		fi
 		;;
-	state)
-		list_backups
-		dump --tag "$part" latest /dump
-		;;
+	state) print_state ;;
 	restore)
 		open_backup "$1"
 		fetch_files "${2:-}" ''
 		;;
 	drill) drill "$@" ;;
-	confirm) mark "$part.confirmed" ;;
+	confirm) mark "$part" confirmed ;;
 	restored)
 		wait=--retry-lock=20s blocked=0 # a command is waiting, and runtimed tries again
-		impatient mark "$part.restored" "restored=$1"
+		impatient mark "$part" restored "restored=$1"
 		;;
 	restores) tagged .restored restic snapshots --no-lock --json ;;
 	create) create ;;

@@ -4,12 +4,13 @@ import json
 import os
 import shutil
 import subprocess
+import time
 
 import pytest
 
 import lab
 from lab_cluster import Cluster
-from lab_backup import make_image, set_up_storage
+from lab_backup import create_repository, make_image, running_host, set_up_storage
 from test_backup_storage import restic
 from test_images import build, docker
 from test_saved_data import inside
@@ -78,3 +79,63 @@ def test_application_is_restored_without_its_source_or_registry(tmp_path):
         assert "api" in items(first) and inside(first, "api", "echo $RELEASE") == "second\n"
         assert first.http("shop.localhost", "/")[0] == 200
         assert "nothing is missing" in first.do("backup", "restore", "--missing")
+
+        # The old cluster may still run, so its names keep their backups.
+        def list_tagged(tag):
+            return json.loads(restic(first, recovery, "snapshots", "--no-lock", "--json", "--tag", tag).stdout)
+        before = list_tagged("shop/data"), list_tagged("jaco-backup/state")
+        for marker in "trial", "later":
+            inside(first, "store", "echo %s > /data/marker" % marker)
+            first.do("backup", *(["run"] if marker == "trial" else ["restore", "shop/data", "--yes", "--wait"]))
+        assert inside(first, "store", "cat /data/marker") == "trial\n"
+        assert (list_tagged("shop/data"), list_tagged("jaco-backup/state")) == before
+        assert not list_tagged("shop/data.restored")
+        assert restic(first, recovery, "backup", "--host", "jaco", "--tag", "shop/data", recovery).returncode == 0
+        refused = first.jaco("run", "shop/backup-data")
+        assert refused.returncode != 0 and "another copy of this cluster saves here" in refused.stderr, refused
+
+
+def test_one_copy_of_a_cluster_owns_the_storage(tmp_path):
+    """The script runs alone here, since hours must pass."""
+    def run(restored, *argv):
+        (scripts / "storage").write_text("RESTIC_REPOSITORY=/storage RESTIC_PASSWORD=x CLUSTER=jaco-c1-2- "
+                                         "RESTORES=%s\n" % (now - restored * 3600 if restored else ""))
+        return subprocess.run(["docker", "-H", "unix://" + host.socket, "run", "--rm", "--network=none", "-v",
+                               "%s:/jaco" % scripts, "-v", "%s/storage:/storage" % tmp_path, "restic/restic:0.18.1",
+                               "sh", "/jaco/run", *argv], capture_output=True, text=True, timeout=60)
+
+    def direct(*argv, text=""):
+        return subprocess.run(["restic", "-r", tmp_path / "storage", "--no-cache", *argv], input=text, text=True,
+                              env=dict(os.environ, RESTIC_PASSWORD="x", TZ="UTC"), capture_output=True, check=True)
+
+    def save(tag, hours):
+        direct("backup", "--host", "jaco", "--tag", tag, "--stdin", "--stdin-filename", "dump", "--time",
+               time.strftime("%F %T", time.gmtime(now - hours * 3600)), text=tag)
+
+    def list_tags():
+        return [row["tags"][0] for row in json.loads(direct("snapshots", "--json").stdout)]
+
+    def write(restored):
+        """The tags that this adds."""
+        n = len(list_tags())
+        done = run(restored, "confirm", "a/b")
+        assert done.returncode == 0, done
+        return list_tags()[n:]
+
+    now, state = int(time.time()), "jaco-backup/state"
+    scripts = shutil.copytree(lab.TOP + "/daemons/runtimed/backup", tmp_path / "jaco")
+    (scripts / "script.sh").rename(scripts / "run")
+    create_repository(str(tmp_path / "storage"), "x")
+    with running_host() as host:
+        save(state, 30)
+        trial = "%s@%d" % (state, now - 20 * 3600)
+        save(trial, 19)
+        assert run(0, "state", state).stdout == trial
+        save("a/b", 10)
+        assert run(0, "state", state).stdout == state
+        assert write(20) == [] and write(5) == ["a/b@%d.confirmed" % (now - 5 * 3600)]
+        assert run(20, "create", state).returncode == 0 and list_tags()[-1] == "jaco.owner.c1"
+        assert write(20) == ["a/b.confirmed"] and write(0) == write(5) == []
+        assert "wait 75 minutes" in run(0, "create", state).stderr
+        direct("rewrite", "--forget", "--new-time", time.strftime("%F %T", time.gmtime(now - 9 * 3600)))
+        assert write(7) == ["jaco.owner.c1", "a/b.confirmed"] and write(20) == []
