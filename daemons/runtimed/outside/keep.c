@@ -6,8 +6,10 @@
 
 #include <unistd.h>
 
+#include "daemons/runtimed/image/disk.h"
 #include "daemons/runtimed/outside/kept.h"
 #include "daemons/runtimed/outside/outside.h"
+#include "daemons/runtimed/outside/retained.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/keys.h"
@@ -86,7 +88,13 @@ static bool keep_is_release(const struct slot *slot)
 	return !service || !jaco_str_eq(service->spec_hash, slot->c.labels.spec_hash);
 }
 
-/* A container for each release would fill the disk. */
+/* A container for each release must not use up the disk's reserve. */
+static bool keep_may_retain(const struct slot *slot)
+{
+	return !keep_is_release(slot) || !retained_has_service(slot) ||
+	       disk_check_copy(slot->rt, NULL, 0, &JACO_ERR_INIT) >= 0;
+}
+
 static void keep_retain(struct keep *keep, const struct jaco_err *why)
 {
 	const struct slot *slot = keep->outside->slot;
@@ -99,7 +107,7 @@ static void keep_retain(struct keep *keep, const struct jaco_err *why)
 	}
 	JACO_LOG_FAILURE(JACO_LOG_WARNING, "cannot archive the files of a container", why,
 			 KV_STR(replica, slot->id));
-	keep->outside->is_retained = slot->has_container && !keep_is_release(slot);
+	keep->outside->is_retained = slot->has_container && keep_may_retain(slot);
 	keep_finish(keep, true);
 }
 

@@ -4,8 +4,7 @@
  *
  * The container has stopped by then, and its successor does not wait for the removal.  It stays
  * until the archive is on disk, so an attempt that is interrupted is simply repeated.  If no
- * complete archive can be written, the container stays for a week (retained.h), unless a
- * release replaces it. */
+ * complete archive can be written, the container stays for a week (retained.h). */
 #pragma once
 
 #include "daemons/runtimed/slot/slot.h"

@@ -143,6 +143,17 @@ const char *retained_find(const struct runtimed *rt, const char *deployment, uin
 	return NULL;
 }
 
+bool retained_has_service(const struct slot *slot)
+{
+	const struct retained *all = slot->rt->retained;
+
+	for (size_t i = 0; all && i < all->known.n; i++)
+		if (jaco_str_eq(all->known.v[i].deployment, slot->deployment) &&
+		    jaco_str_eq(all->known.v[i].service, slot->service_name))
+			return true;
+	return false;
+}
+
 void retained_close(struct runtimed *rt)
 {
 	if (!rt->retained)

@@ -25,4 +25,7 @@ void retained_fill(const struct runtimed *rt, struct wire_obs_engine *record,
  *  Valid until the next event. */
 const char *retained_find(const struct runtimed *rt, const char *deployment, uint64_t id);
 
+/* Is an earlier container of the service of @slot kept? */
+bool retained_has_service(const struct slot *slot);
+
 void retained_close(struct runtimed *rt);

@@ -176,9 +176,12 @@ def retain(host):
     wait_for("the kept container", lambda: list_retained(host))
 
 
-def test_release_keeps_no_container(host):
+def test_release_keeps_the_container_if_its_files_do_not_fit(host):
     write_late(host, FILM)
-    replace(host, lambda: host.apply(write(host, "web-uploads:/srv/uploads", "media:/srv/photos")))
+    host.apply(write(host, "web-uploads:/srv/uploads", "media:/srv/photos"))
+    name, = wait_for("the kept container", lambda: list_retained(host))
+    wait_for("the film", lambda: bytes(ROOM) in export(host).values())
+    host.api.call("DELETE", "/containers/" + name)
 
 
 def test_kept_container_goes_with_its_deployment(host):
