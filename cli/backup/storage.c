@@ -383,10 +383,11 @@ static bool storage_is_at(const char *repository, const char *host)
 	return *host && strncasecmp(at, host, strlen(host)) == 0 && strchr(":/", at[strlen(host)]);
 }
 
-/* Only a warning: such a service may pass the data on to another machine. */
-static void storage_warn_inside(struct cli *cli, const struct jaco_view *view)
+/* Only its owner knows whether such a service passes the data on to another machine. */
+static int storage_check_inside(struct cli *cli, const struct jaco_view *view, struct jaco_err *err)
 {
 	const char *repository = cli_arg(cli, 0), *owner = NULL;
+	int rc;
 
 	JACO_VIEW_FOREACH_RECORD(view, "/route/", wire_route, route)
 		if (storage_is_at(repository, route->domain))
@@ -400,12 +401,16 @@ static void storage_warn_inside(struct cli *cli, const struct jaco_view *view)
 							      (size_t)(port - node->peer_addr)))))
 			owner = node->host;
 	}
-	if (owner)
-		fprintf(stderr,
-			"warning: this storage is part of the cluster (%s), so the backups would "
-			"be "
-			"lost with it. Choose a storage outside the cluster\n",
-			owner);
+	if (!owner)
+		return 0;
+	rc = cli_confirm(
+		cli,
+		jaco_arena_printf(&cli->arena,
+				  "This storage is part of the cluster (%s), so the backups would "
+				  "be lost with it. Does it pass them on to another machine?",
+				  owner),
+		"yes", err);
+	return rc ? rc : jaco_err_set(err, JACO_CONFLICT, "choose a storage outside the cluster");
 }
 
 static int storage_survey(struct setup *setup, struct jaco_err *err)
@@ -423,8 +428,7 @@ static int storage_survey(struct setup *setup, struct jaco_err *err)
 	state = jaco_keys_find_deployment(&view, DEPLOYMENT);
 	setup->had_storage = state && !state->deleting;
 	setup->has_tester = jaco_keys_find_deployment(&view, TESTER) != NULL;
-	storage_warn_inside(cli, &view);
-	return 0;
+	return storage_check_inside(cli, &view, err);
 }
 
 /* The first node creates the repository; every node must reach it. */

@@ -182,7 +182,7 @@ class Bench:
         host.stop()
         host.start("env", *map("=".join, self.clock.env.items()))
         host.do("backup", "setup", self.address("jaco"), "--env-file", host.dir + "/keys",
-                "--recovery", host.dir + "/r")
+                "--recovery", host.dir + "/r", "--yes")
         compose = {"services": {"web": {"image": "jaco/test:1", "volumes": ["%s:/srv/%s" % (v, v) for v in VOLUMES]}},
                    "volumes": dict.fromkeys(VOLUMES)}
         host.apply(lab.write_manifest(host, "shop", json.dumps(compose), (

@@ -34,7 +34,8 @@ def start_storage(host, stack):
     server = subprocess.Popen(host.enter("rclone", "serve", "restic", "-q", "--addr", address, host.dir + "/storage"))
     stack.callback(server.kill)
     wait_for("the storage", lambda: host.jaco("backup", "setup", "rest:http://%s/" % address, "--env-file",
-                                              str(settings), "--recovery", host.dir + "/recovery").returncode == 0)
+                                              str(settings), "--recovery", host.dir + "/recovery",
+                                              "--yes").returncode == 0)
     stop_saving_state(host)
     return server
 

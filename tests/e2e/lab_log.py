@@ -85,7 +85,7 @@ class Shop:
             lab_databases.make_image(self.by.socket, "postgres")
         if address:
             os.makedirs(self.storage, exist_ok=True)
-            self.by.do("backup", "setup", address, "--recovery", self.recovery)
+            self.by.do("backup", "setup", address, "--recovery", self.recovery, "--yes")
         else:
             lab_backup.set_up_storage(self.by, saves_state=False)
 

@@ -91,6 +91,13 @@ def test_two_servers_are_one_note_for_all_standbys(site):
     assert len(notes) == 1 and "blog/web, gen/web" in notes[0]
 
 
+def test_storage_inside_the_cluster_is_refused(site):
+    words = "backup", "setup", "rest:http://n2:8000/", "--recovery", site.cluster.home + "/keys"
+    status, _, errors = site.cluster.jaco(*words)
+    assert status != 0 and "part of the cluster (n2)" in errors and "jaco-backup" not in site.jaco("get", "deployments")
+    site.jaco(*words, "--yes")
+
+
 def test_later_deployment_is_protected_also_after_a_plain_setup(site):
     site.set_up("--protect-all")
     site.jaco("backup", "setup", "rest:http://other.test/", "--recovery", site.cluster.home + "/other")

@@ -95,7 +95,8 @@ def test_setup_reports_why_storage_is_unreachable(host):
     with open(host.dir + "/keys", "w", encoding="ascii") as f:
         f.write("AWS_ACCESS_KEY_ID=x\nAWS_SECRET_ACCESS_KEY=x\n")
     for storage in ("rest:http://10.99.0.1:1/", "s3:http://10.99.0.1:1/acme"):
-        r = host.jaco("backup", "setup", storage, "--env-file", host.dir + "/keys", "--recovery", host.dir + "/none")
+        r = host.jaco("backup", "setup", storage, "--env-file", host.dir + "/keys", "--recovery", host.dir + "/none",
+                      "--yes")
         assert r.returncode != 0 and r.stderr.endswith("n1: dial tcp 10.99.0.1:1: connect: connection refused\n"), r
 
 
@@ -140,6 +141,8 @@ def test_sftp_setup_shows_keys_and_asks_for_confirmation(host, sshd):
     assert prints.stdout.split()[1] in said
     with open(place + "/authorized_keys", "w") as f:
         f.write(key[0] + "\n")
+    os.write(master, b"y\n")
+    assert "part of the cluster" in read_tty(master, "[y/N]")
     os.write(master, b"y\n")
     said += read_tty(master, "no such text")
     assert setup.wait(60) == 0, said
@@ -201,7 +204,7 @@ def test_append_only_storage_keeps_all_backups(host):
               stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
     lab.wait_for("the server", lambda: host.jaco(
         "backup", "setup", "rest:https://%s/" % address, "--append-only", "--env-file", host.dir + "/env",
-        "--recovery", host.dir + "/append.recovery").returncode == 0)
+        "--recovery", host.dir + "/append.recovery", "--yes").returncode == 0)
     keys = host.dir + "/append.recovery"
     lab_backup.lower_key_cost(place, keys)
     for _ in range(4):

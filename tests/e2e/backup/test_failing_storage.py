@@ -71,7 +71,7 @@ def test_unreachable_storage_fails_a_backup_with_its_error(host):
     server = lab.begin(*host.enter("rclone", "serve", "restic", "--addr", address, host.dir + "/rest"),
                        stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
     lab.wait_for("the server", lambda: host.jaco("backup", "setup", "rest:http://%s/" % address, "--env-file", env.name,
-                                                 "--recovery", host.dir + "/rest.recovery").returncode == 0)
+                                                 "--recovery", host.dir + "/rest.recovery", "--yes").returncode == 0)
     server.kill()
     server.wait()
     reason = failed_backup(host)
