@@ -25,13 +25,26 @@ save_volume() {
 	return 1
 }
 
+# Print a snapshot like $1, without the files in /tmp/changed.  restic then reads those again, although further writes
+# through mmap(2) may have left their times as they were.
+omit_changed() {
+	: >/tmp/rewritten
+	while IFS= read -r file; do [ ! -f "$file" ] || printf '%s\n' "$file"; done </tmp/changed |
+		sed 's/[][\\*?]/\\&/g; s/\$/$$/g; s/ $/[ ]/' | head -n 1000 >/tmp/omitted
+	[ ! -s /tmp/omitted ] || restic rewrite "$wait" --exclude-file /tmp/omitted "$1" >/tmp/rewritten
+	sed -n 's/^saved new snapshot //p' /tmp/rewritten | grep . || echo "$1"
+}
+
 # Copy the volume while it is in use, under another tag.  Then copy what has changed: runtimed stops the writers
 # when the pipe is opened, writes a line, and starts them when it is closed.
 save_stopped() {
-	before=$(newest)
+	before=$(newest) began=$(($(date +%s) - 2))
+	sync -f /data || true
 	copy=$(restic backup "$wait" --host jaco --tag "$part$trial:copy" ${before:+--parent "$before"} /data |
 		sed -n 's/^snapshot \(.*\) saved$/\1/p')
 	[ -n "$copy" ] || return 1
+	list_changed $began
+	copy=$(omit_changed "$copy")
 	saved=
 	restic cat config "$wait" >/dev/null # a running prune would prolong the downtime
 	wait=--retry-lock=1m blocked=0 limit="timeout 10m"
@@ -188,12 +201,12 @@ save_without_copy() {
 	if [ ! -p /jaco/stop ] || ! has_changed_database; then
 		save_in_place
 		[ -s /tmp/changed ] || return 0
-		if ! has_changed_database; then
+		if [ ! -p /jaco/stop ] || ! { has_changed_database || has_rewritten_binary; }; then
 			echo "warning: $part was read while it changed, since it cannot be copied: $obstacle" >&2
 			return
 		fi
-		if [ ! -p /jaco/stop ]; then
-			echo "its database was read while it changed. Remove stop: false, or allow a copy: $obstacle" >&2
+		if ! has_changed_database; then
+			echo "a file was rewritten while it was read. Write stop: true for it, or allow a copy: $obstacle" >&2
 			return 1
 		fi
 		torn="$torn $(newest)"

@@ -133,20 +133,24 @@ def test_copies_that_do_not_fit_together_take_turns(host):
         check_no_warning(run)
 
 
+def check_torn(host):
+    run = host.jaco("run", "unknown/backup-files")
+    assert run.returncode != 0 and "Write stop: true for it, or allow a copy: n1 lacks" in run.stderr, run
+
+
 def test_without_room_only_a_recognized_database_stops(host):
     leave_free(host, 200)
-    assert "was read while it changed, since it cannot be copied: n1 lacks" in back_up(host, "unknown")
+    check_torn(host)
     assert count_starts(host, "unknown") == 2
     assert "stop briefly" in back_up(host, "known")
     assert count_starts(host, "known") == 2
     check_one_moment(host, "known")
     inside(host, "unknown", "echo SQLite format 3 >store")
     unprotected = (OVERLAY % "unknown").replace("protect: true\nbackup: {", "backup: {volumes: [%s], ")
-    for volume in "{name: files, stop: false}", "files":
-        host.apply(lab.write_manifest(host, "unknown", WRITER % {"path": "/srv"}, unprotected % volume))
-        if "false" in volume:
-            refused = host.jaco("run", "unknown/backup-files")
-            assert refused.returncode != 0 and "Remove stop: false" in refused.stderr, refused
+    host.apply(lab.write_manifest(host, "unknown", WRITER % {"path": "/srv"},
+                                  unprotected % "{name: files, stop: false}"))
+    assert "was read while it changed, since it cannot be copied: n1 lacks" in back_up(host, "unknown")
+    host.apply(lab.write_manifest(host, "unknown", WRITER % {"path": "/srv"}, unprotected % "files"))
     assert "stop briefly" in back_up(host, "unknown")
     assert count_starts(host, "unknown") == 3
     check_one_moment(host, "unknown")
@@ -155,7 +159,7 @@ def test_without_room_only_a_recognized_database_stops(host):
 def test_large_volume_needs_a_copy_only_if_a_binary_file_is_rewritten(host):
     leave_free(host, 1300)
     inside(host, "unknown", "rm store; fallocate -l 1100000000 large; touch -d 2020-01-01 large")
-    assert "cannot be copied" in back_up(host, "unknown")
+    check_torn(host)
     uploads = WRITER.replace("for name in a z;", "echo line >>log; for name in new$$n;").replace("0.003", "3")
     host.apply(lab.write_manifest(host, "unknown", uploads % {"path": "/srv"}, OVERLAY % "unknown"))
     lab.wait_for("two uploads", lambda: "new2" in inside(host, "unknown", "ls"))

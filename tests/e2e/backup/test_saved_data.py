@@ -1,7 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
 """Backups of databases and volumes, with the real restic.  Later tests use the backups of earlier ones."""
 import contextlib
+import itertools
 import json
+import mmap
 import os
 import pathlib
 import re
@@ -389,7 +391,18 @@ def test_the_writer_is_stopped_while_changes_are_copied(host):
     def state():
         return host.jaco("exec", "writer/web", "--", "cat", "/srv/state").stdout
     host.apply(lab.write_manifest(host, "writer", WRITER, WRITER_OVERLAY))
-    host.do("backup", "run", "writer/files")
+    volume, = (v["Mountpoint"] for v in host.api.call("GET", "/volumes")["Volumes"] if "writer" in v["Name"])
+    snapshots = pathlib.Path(host.dir, "storage/snapshots")
+    pathlib.Path(volume, "[m]apped").write_bytes(bytes(9))
+    with open(volume + "/[m]apped", "r+b") as file, mmap.mmap(file.fileno(), 9) as mapped:
+        known = set(snapshots.iterdir())
+        run = lab.begin(*host.enter(lab.JACO, "--root", host.root, "backup", "run", "writer/files"))
+        for n in itertools.takewhile(lambda _: set(snapshots.iterdir()) <= known and run.poll() is None,
+                                     itertools.count()):
+            mapped[:] = b"%09d" % n     # this seldom changes the file's time
+            time.sleep(0.005)
+        assert run.wait(120) == 0
+    assert host.do("backup", "restore", "writer/files", "--path", "[m]apped", "--output", "-") == "%09d" % n
     lab.wait_for("the writer", lambda: state() == "running\n")
     host.do("backup", "restore", "writer/files", "--output", host.dir + "/files.tar")
     assert subprocess.run(["tar", "-xOf", host.dir + "/files.tar", "--wildcards", "*state"],
