@@ -8,6 +8,7 @@
 #include "daemons/runtimed/backup/restic.h"
 #include "daemons/runtimed/engine/attach.h"
 #include "daemons/runtimed/image/disk.h"
+#include "daemons/runtimed/slot/quote.h"
 #include "daemons/runtimed/slot/slot.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
@@ -161,9 +162,10 @@ static void single_on_failure(struct single_command *command, int status,
 static void single_on_output(void *ctx, bool is_stderr, const void *data, size_t n)
 {
 	struct single_command *command = ctx;
+	const struct fill *fill = command->single->fill;
 
 	if (is_stderr)
-		(void)last_output_add(command->words, "", data, n);
+		quote_add(fill->rt, fill->record->deployment, command->words, data, n);
 	else
 		jaco_buf_add(&command->single->output, data, n);
 }
@@ -218,7 +220,11 @@ static void single_succeed(struct single *single)
 	struct fill *fill = single->fill;
 
 	if (omitted) {
-		(void)jaco_str_copy(fill->result, sizeof(fill->result), omitted);
+		jaco_auto(jaco_buf) struct jaco_buf masked = JACO_BUF_INIT;
+
+		(void)jaco_str_copy(fill->result, sizeof(fill->result),
+				    quote_copy(fill->rt, fill->record->deployment, omitted,
+					       strlen(omitted), &masked));
 		last_output_sanitize(fill->result);
 	}
 	fill->keeps = single_find_line(single, "kept") != NULL;
