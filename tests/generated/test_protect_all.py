@@ -107,11 +107,14 @@ def test_later_deployment_is_protected_also_after_a_plain_setup(site):
     assert not site.saved()
 
 
-def test_plan_warns_that_a_backup_key_ends_the_default(site):
+def test_backup_key_does_not_end_the_default_by_accident(site):
     site.set_up("--protect-all")
     site.deploy(WEB)
     site.save(WEB, "backup: {volumes: [files]}")
-    assert "add protect: true" in site.cluster.jaco("diff")[2]
+    status, _, errors = site.cluster.jaco("apply")
+    assert status != 0 and "add protect: true" in errors and site.rows()["files"]["standby"]
+    site.save(WEB, "backup: {volumes: [files]}\nprotect: false")
+    site.jaco("apply", "--dry-run")
     site.save(WEB, "backup: {volumes: [files]}\nprotect: true")
     assert "add protect: true" not in site.cluster.jaco("apply", "--wait")[2] and site.rows()["files"]["standby"]
 

@@ -77,11 +77,10 @@ def test_service_of_a_forgotten_profile_blocks_no_release(site):
     assert {row["service"] for row in json.loads(site.jaco("get", "replicas", "gen", "-o", "json"))} == {"web", *others}
 
 
-@pytest.mark.parametrize("overlay, warning", [("protect:", "nothing is protected"),
-                                              ("services: [{name: web, standby: true}]", "start-first has no effect")])
-def test_strict_accepts_what_a_release_has_accepted(site, overlay, warning):
-    site.save({"web": app("files:/data", image="redis:7", deploy={"update_config": {"order": "start-first"}})}, overlay)
-    assert warning in warnings(site, "apply", "--strict")
+def test_strict_accepts_what_a_release_has_accepted(site):
+    site.save({"web": app("files:/data", image="redis:7", deploy={"update_config": {"order": "start-first"}})},
+              "services: [{name: web, standby: true}]")
+    assert "start-first has no effect" in warnings(site, "apply", "--strict")
 
 
 def test_strict_accepts_an_unused_volume_with_a_template_of_swarm(site):

@@ -374,6 +374,7 @@ static int admission_check(struct apply *apply, struct jaco_err *err)
 	if (admission_check_size(apply, err) < 0 || preview_check(apply, err) < 0 ||
 	    admission_check_pull(apply, err) < 0 || admission_check_guests(apply, err) < 0 ||
 	    variables_check(apply, err) < 0 || rollback_check_images(apply, err) < 0 ||
+	    protection_check_default(apply, err) < 0 ||
 	    exposure_check(apply, override_read_ways(&apply->env, apply->manifest, apply->arena),
 			   err) < 0)
 		return jaco_err_pass(err);

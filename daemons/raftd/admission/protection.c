@@ -86,24 +86,24 @@ static void protection_check_standby(struct apply *apply, const struct jaco_serv
 }
 
 /* A user who adds backup: to change a schedule does not mean to lose the rest. */
-static void protection_check_default(struct apply *apply)
+int protection_check_default(struct apply *apply, struct jaco_err *err)
 {
 	const struct jaco_yaml_node *backup = jaco_yaml_get(apply->files.jaco_tree, "backup");
 
-	if (backup && backup->kind == JACO_YAML_MAP &&
-	    !jaco_yaml_get(apply->files.jaco_tree, "protect") &&
-	    jaco_load_has_default(apply->old_files.jaco_tree, apply->old_files.compose_tree))
-		jaco_advice_add(&apply->findings, backup->pos, "backup",
-				"to keep all data protected, add protect: true",
-				"with this key, the cluster no longer protects the deployment by "
-				"default");
+	if (!apply->cause->is_by_user || !backup || backup->kind != JACO_YAML_MAP ||
+	    jaco_yaml_get(apply->files.jaco_tree, "protect") ||
+	    !jaco_load_has_default(apply->old_files.jaco_tree, apply->old_files.compose_tree))
+		return 0;
+	jaco_findings_error(&apply->findings, JACO_VALIDATION_FAILED, backup->pos, "backup",
+			    "add protect: true to keep it, or protect: false to end it",
+			    "this key would end the protection that the deployment has by default");
+	return jaco_findings_to_err(&apply->findings, err);
 }
 
 void protection_warn(struct apply *apply)
 {
 	size_t n = 0;
 
-	protection_check_default(apply);
 	for (size_t i = 0; i < apply->manifest->n_services; i++) {
 		const struct jaco_service *service = &apply->manifest->services[i];
 

@@ -5,6 +5,9 @@
 
 #include "daemons/raftd/admission/apply.h"
 
+/* Refuse files that would end the cluster's default protection without saying so. */
+int protection_check_default(struct apply *apply, struct jaco_err *err);
+
 /* Add the warnings to the findings of @apply. */
 void protection_warn(struct apply *apply);
 

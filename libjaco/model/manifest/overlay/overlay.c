@@ -324,9 +324,8 @@ static void fill_protect(struct jaco_read *read, const struct jaco_yaml_node *no
 	struct overlay *overlay = out;
 
 	if (read->is_client && jaco_yaml_is_null(node))
-		jaco_advice_add(read->findings, node->pos, "protect",
-				"write protect: true, or protect: false",
-				"it has no value, so nothing is protected");
+		(void)jaco_read_error(read, node->pos, "write protect: true, or protect: false",
+				      "it has no value");
 	overlay->is_protected = node->kind == JACO_YAML_MAP;
 	if (overlay->is_protected)
 		jaco_fill_rows(read, node, protect_rows, &overlay->protect_exclude, "protect");
