@@ -25,6 +25,7 @@
 #include "libjaco/io/notify.h"
 #include "libjaco/io/proc.h"
 #include "libjaco/io/sock.h"
+#include "libjaco/wire/daemons.h"
 
 #define LOCK_WAIT_MS     1000
 #define BACKOFF_FIRST_MS 100
@@ -32,9 +33,7 @@
 #define STEADY_MS        10000 /* a run that long forgets the back-off */
 #define STOP_MS          20000 /* then SIGKILL */
 
-static const char *const names[] = {"raftd",  "schedd", "ipamd",    "meshd", "fwd-nft",  "dnsd",
-				    "proxyd", "certd",  "runtimed", "hookd", "dashboard"};
-#define N_CHILDREN JACO_ARRAY_SIZE(names)
+#define N_CHILDREN (JACO_DAEMONS + 1) /* and the dashboard */
 static_assert(N_CHILDREN <= FDSTORE_OWNERS_MAX, "each daemon's sockets are kept apart");
 
 struct supervisor;
@@ -295,16 +294,17 @@ static int prepare(struct cli *cli, struct supervisor *supervisor, struct jaco_e
 		struct child *child = &supervisor->children[i];
 
 		child->supervisor = supervisor;
-		child->name = names[i];
+		child->name = i < JACO_DAEMONS ? jaco_daemons[i].name : "dashboard";
 		child->backoff_ms = BACKOFF_FIRST_MS;
 		child->proc = JACO_PROC_INIT;
 		child->listen_fd = -1;
-		if (jaco_str_eq(child->name, "dashboard")) {
+		if (i == JACO_DAEMONS) {
 			if (listen_for_dashboard(child, err) < 0)
 				return -(int)err->code;
 			continue;
 		}
-		if (supervise_find_binary(cli_opt(cli, "libexec"), names[i], child->path, err) < 0)
+		if (supervise_find_binary(cli_opt(cli, "libexec"), child->name, child->path, err) <
+		    0)
 			return -(int)err->code;
 	}
 	if (jaco_loop_open(&supervisor->loop, err) < 0)

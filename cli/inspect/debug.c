@@ -9,6 +9,7 @@
 #include "cli/terminal/out.h"
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/config.h"
+#include "libjaco/wire/daemons.h"
 #include "libjaco/wire/print.h"
 
 static const struct out_column daemon_columns[] = {
@@ -111,9 +112,6 @@ int debug_rpc(struct cli *cli, struct jaco_err *err)
 	return 0;
 }
 
-static const char *const daemons[] = {"raftd", "schedd",  "ipamd",  "meshd",
-				      "fwd-nft", "dnsd", "proxyd", "certd", "runtimed", "hookd"};
-
 static int ask_daemon(struct cli *cli, const char *name, struct wire_daemon_status *out)
 {
 	struct cli other = {.arena = JACO_ARENA_INIT, .is_chosen = true};
@@ -138,16 +136,16 @@ static int ask_daemon(struct cli *cli, const char *name, struct wire_daemon_stat
 
 int debug_daemons(struct cli *cli, struct jaco_err *err)
 {
-	struct wire_daemon_status rows[JACO_ARRAY_SIZE(daemons)];
+	struct wire_daemon_status rows[JACO_DAEMONS];
 	size_t away = 0;
 
 	if (target_choose(cli, err) < 0 || (cli->is_remote && cli_connect(cli, err) < 0))
 		return -(int)err->code;
-	for (size_t i = 0; i < JACO_ARRAY_SIZE(daemons); i++)
-		away += ask_daemon(cli, daemons[i], &rows[i]) < 0;
-	out_rows(cli, &wire_daemon_status_desc, rows, JACO_ARRAY_SIZE(daemons), daemon_columns);
-	return away ? jaco_err_set(err, JACO_UNAVAILABLE, "%zu of %zu daemons are not responding",
-				   away, JACO_ARRAY_SIZE(daemons))
+	for (size_t i = 0; i < JACO_DAEMONS; i++)
+		away += ask_daemon(cli, jaco_daemons[i].name, &rows[i]) < 0;
+	out_rows(cli, &wire_daemon_status_desc, rows, JACO_DAEMONS, daemon_columns);
+	return away ? jaco_err_set(err, JACO_UNAVAILABLE, "%zu of %d daemons are not responding",
+				   away, JACO_DAEMONS)
 		    : 0;
 }
 

@@ -41,6 +41,7 @@
 #include "libjaco/daemon/node_name.h"
 #include "libjaco/io/fs.h"
 #include "libjaco/io/sock.h"
+#include "libjaco/wire/daemons.h"
 
 #define LOCK_WAIT_MS 3000 /* the raftd before us may be in its last moments */
 
@@ -53,15 +54,6 @@ const struct jaco_service_row raftd_methods[] = {
 #include "libjaco/wire/def/raftd.def"
 	{NULL, NULL}};
 #include "libjaco/wire/pass_end.h"
-
-static const struct {
-	const char *name;
-	uint32_t role;
-} role_sockets[] = {
-	{"schedd", ROLE_SCHEDD},   {"ipamd", ROLE_IPAMD},   {"meshd", ROLE_MESHD},
-	{"fwd-nft", ROLE_FWD},	   {"dnsd", ROLE_DNSD},	    {"proxyd", ROLE_PROXYD},
-	{"runtimed", ROLE_RUNTIMED}, {"certd", ROLE_CERTD},
-	{"hookd", ROLE_HOOKD}};
 
 /* --- what peers say --- */
 
@@ -208,13 +200,14 @@ int raftd_listen(struct raftd *raftd, struct jaco_err *err)
 	server->fallback = relayed_call;
 	server->find = jaco_method_find;
 	server->hook_ctx = raftd;
-	for (size_t i = 0; i < JACO_ARRAY_SIZE(role_sockets); i++) {
+	for (size_t i = 0; i < JACO_DAEMONS_PEERS; i++) {
 		if (!jaco_str_format(path, sizeof(path), "%s/raftd/%s.sock", daemon->run_dir,
-				     role_sockets[i].name))
+				     jaco_daemons_peers[i].name))
 			return jaco_err_set(err, JACO_VALIDATION_FAILED,
 					    "socket path too long below %s", daemon->run_dir);
-		(void)jaco_str_format(group, sizeof(group), "jaco-%s", role_sockets[i].name);
-		if (jaco_server_listen(server, path, 0660, group, role_sockets[i].role, err) < 0)
+		(void)jaco_str_format(group, sizeof(group), "jaco-%s", jaco_daemons_peers[i].name);
+		if (jaco_server_listen(server, path, 0660, group, jaco_daemons_peers[i].role, err) <
+		    0)
 			return -(int)err->code;
 	}
 	if (jaco_server_listen(server, daemon->config.unix_socket, 0660, "jaco", ROLE_ADMIN, err) <

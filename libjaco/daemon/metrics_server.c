@@ -8,16 +8,11 @@
 #include "libjaco/daemon/common.h"
 #include "libjaco/daemon/httpd.h"
 #include "libjaco/io/life.h"
+#include "libjaco/wire/daemons.h"
 
 #define ANSWER_MS 2000
 #define RETRY_MS  10000
 #define TEXT_MAX  (4 * 1024 * 1024)
-
-static const char *const daemon_names[] = {"raftd", "schedd", "ipamd", "meshd",   "fwd-nft",
-					   "dnsd",  "proxyd", "certd", "runtimed",
-					   "hookd"};
-
-#define N_DAEMONS JACO_ARRAY_SIZE(daemon_names)
 
 struct jaco_metrics_server {
 	struct jaco_daemon *daemon;
@@ -35,7 +30,7 @@ struct jaco_gather {
 		struct jaco_gather *gather;
 		struct jaco_client client;
 		bool is_open, is_up;
-	} parts[N_DAEMONS];
+	} parts[JACO_DAEMONS];
 	size_t n_awaited;
 	struct jaco_buf text;
 	jaco_gathered_fn *done;
@@ -46,7 +41,7 @@ static void gather_free(struct jaco_life *life)
 {
 	struct jaco_gather *gather = JACO_CONTAINER_OF(life, struct jaco_gather, life);
 
-	for (size_t i = 0; i < N_DAEMONS; i++)
+	for (size_t i = 0; i < JACO_DAEMONS; i++)
 		if (gather->parts[i].is_open)
 			jaco_client_close(&gather->parts[i].client);
 	jaco_buf_fini(&gather->text);
@@ -65,8 +60,8 @@ static void gather_finish(struct jaco_gather *gather)
 
 	jaco_metrics_family(&gather->text, name, "gauge",
 			    "1 if this daemon of the node is responding.");
-	for (size_t i = 0; i < N_DAEMONS; i++) {
-		(void)jaco_str_format(label, sizeof(label), "daemon=\"%s\"", daemon_names[i]);
+	for (size_t i = 0; i < JACO_DAEMONS; i++) {
+		(void)jaco_str_format(label, sizeof(label), "daemon=\"%s\"", jaco_daemons[i].name);
 		jaco_metrics_sample(&gather->text, name, label, gather->parts[i].is_up);
 	}
 	jaco_life_end(&gather->life);
@@ -100,7 +95,7 @@ static void gather_query(struct jaco_gather *gather, size_t i, const char *route
 
 	part->gather = gather;
 	part->is_open = true;
-	if (!jaco_daemon_connect(gather->daemon, &part->client, daemon_names[i]))
+	if (!jaco_daemon_connect(gather->daemon, &part->client, jaco_daemons[i].name))
 		return;
 	gather->n_awaited++;
 	(void)jaco_client_call(&part->client, &wire_daemon_metrics, &filter, ANSWER_MS,
@@ -120,8 +115,8 @@ struct jaco_gather *jaco_metrics_gather(struct jaco_daemon *daemon, const char *
 	jaco_life_timer(&gather->life, &gather->none, gather_on_empty, gather);
 	if (!routes_of)
 		daemon_render_metrics(daemon, &gather->text);
-	for (size_t i = 0; i < N_DAEMONS; i++) {
-		gather->parts[i].is_up = jaco_str_eq(daemon_names[i], daemon->spec->name);
+	for (size_t i = 0; i < JACO_DAEMONS; i++) {
+		gather->parts[i].is_up = jaco_str_eq(jaco_daemons[i].name, daemon->spec->name);
 		if (!gather->parts[i].is_up)
 			gather_query(gather, i, routes_of);
 	}

@@ -15,6 +15,7 @@
 #include "libjaco/base/assert.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
+#include "libjaco/wire/daemons.h"
 
 #define ACCEPT_REST_MS 100
 #define DEAD_PEER_MS   30000 /* unanswered data or probes: the path is gone (tcp(7)) */
@@ -108,28 +109,10 @@ static const struct jaco_chan_ops conn_ops = {.on_data = on_data, .on_end = on_e
 
 /* --- arriving --- */
 
-static const char *role_name(uint32_t role)
-{
-	static const struct {
-		uint32_t role;
-		const char *name;
-	} names[] = {
-		{ROLE_SCHEDD, "schedd"}, {ROLE_IPAMD, "ipamd"},	  {ROLE_MESHD, "meshd"},
-		{ROLE_FWD, "fwd-nft"},	 {ROLE_DNSD, "dnsd"},	  {ROLE_PROXYD, "proxyd"},
-		{ROLE_RUNTIMED, "runtimed"}, {ROLE_CERTD, "certd"}, {ROLE_RAFTD, "raftd"},
-		{ROLE_HOOKD, "hookd"},
-	};
-
-	for (size_t i = 0; i < JACO_ARRAY_SIZE(names); i++)
-		if (names[i].role == role)
-			return names[i].name;
-	return NULL;
-}
-
 static void identify(struct jaco_conn *conn)
 {
 	struct jaco_peercred cred = {.user = "unknown"};
-	const char *daemon = role_name(conn->role);
+	const struct jaco_daemons_row *daemon = jaco_daemons_find_role(conn->role);
 
 	(void)jaco_sock_peercred(conn->chan.fd, &cred, NULL); /* "unknown" says enough */
 	conn->uid = cred.uid;
@@ -137,7 +120,8 @@ static void identify(struct jaco_conn *conn)
 	conn->is_relay = conn->role & ROLE_RAFTD && (cred.uid == 0 || cred.uid == geteuid() ||
 						     strcmp(cred.user, "jaco-raftd") == 0);
 	if (daemon)
-		(void)jaco_str_format(conn->identity, sizeof(conn->identity), "system:%s", daemon);
+		(void)jaco_str_format(conn->identity, sizeof(conn->identity), "system:%s",
+				      daemon->name);
 	else
 		(void)jaco_str_format(conn->identity, sizeof(conn->identity), "local:%s",
 				      cred.user);

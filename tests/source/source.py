@@ -6,7 +6,7 @@ import subprocess
 import sys
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-DAEMONS = ("raftd", "schedd", "ipamd", "meshd", "fwd-nft", "dnsd", "proxyd", "certd", "runtimed", "hookd")
+DAEMONS = tuple(re.findall(r'^DAEMON\("([^"]+)"', (ROOT / "libjaco/wire/daemons.def").read_text(), re.M))
 
 
 def tracked(*suffixes, under=""):

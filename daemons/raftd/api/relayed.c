@@ -17,6 +17,7 @@
 #include "libjaco/model/ids.h"
 #include "libjaco/rules/kept_files.h"
 #include "libjaco/rules/operation.h"
+#include "libjaco/wire/daemons.h"
 
 static void relayed_on_audited(struct raftd *raftd, struct jaco_call *call, uint64_t revision,
 			       void *ctx)
@@ -335,7 +336,7 @@ int raftd_on_daemon_call(struct raftd *raftd, struct jaco_call *call,
 {
 	const struct jaco_method *method = jaco_method_find(req->method);
 
-	if (!jaco_str_is_in(req->daemon, relay_daemons, RELAY_DAEMONS))
+	if (!jaco_daemons_find(req->daemon) || jaco_str_eq(req->daemon, "raftd"))
 		return jaco_err_set(err, JACO_VALIDATION_FAILED,
 				    "daemon: there is no daemon %s to forward calls to",
 				    req->daemon);

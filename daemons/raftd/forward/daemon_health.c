@@ -15,6 +15,7 @@
 #include "libjaco/base/repeat.h"
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"
+#include "libjaco/wire/daemons.h"
 #include "libjaco/wire/faults.h"
 
 #define ROUND_MS   3000
@@ -39,7 +40,7 @@ struct daemon_health {
 	struct relay *relay;
 	const struct jaco_err *trouble;
 	struct jaco_timer round;
-	struct check checks[RELAY_DAEMONS];
+	struct check checks[JACO_DAEMONS_PEERS];
 	struct stat config_file;          /* when it was last loaded */
 	char config_error[JACO_TEXT_MAX]; /* "": none */
 };
@@ -49,15 +50,15 @@ void daemon_health_publish(struct daemon_health *daemon_health)
 	jaco_auto(jaco_buf) struct jaco_buf packed = JACO_BUF_INIT;
 	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
 	struct node *node = daemon_health->node;
-	struct wire_silent_daemon silent[RELAY_DAEMONS];
-	struct wire_daemon_fault faults[RELAY_DAEMONS];
+	struct wire_silent_daemon silent[JACO_DAEMONS_PEERS];
+	struct wire_daemon_fault faults[JACO_DAEMONS_PEERS];
 	struct wire_obs_daemons report = {.silent.v = silent, .faults.v = faults};
 	const struct record *record = NULL;
 	struct kv_bytes value = {.data = NULL};
 	struct jaco_err err = JACO_ERR_INIT;
 	char key[JACO_KEY_MAX];
 
-	for (size_t i = 0; i < RELAY_DAEMONS; i++) {
+	for (size_t i = 0; i < JACO_DAEMONS_PEERS; i++) {
 		const struct check *check = &daemon_health->checks[i];
 		struct wire_daemon_fault one = {.name = check->name};
 
@@ -188,7 +189,7 @@ static void daemon_health_on_round(struct jaco_timer *timer, void *ctx)
 	static const struct wire_nothing nothing;
 	struct daemon_health *daemon_health = ctx;
 
-	for (size_t i = 0; i < RELAY_DAEMONS; i++) {
+	for (size_t i = 0; i < JACO_DAEMONS_PEERS; i++) {
 		struct check *check = &daemon_health->checks[i];
 		struct jaco_client *client =
 			check->pending ? NULL : relay_client(daemon_health->relay, check->name);
@@ -212,9 +213,9 @@ struct daemon_health *daemon_health_new(struct node *node, struct relay *relay,
 	daemon_health->node = node;
 	daemon_health->relay = relay;
 	daemon_health->trouble = trouble;
-	for (size_t i = 0; i < RELAY_DAEMONS; i++)
-		daemon_health->checks[i] =
-			(struct check){.daemon_health = daemon_health, .name = relay_daemons[i]};
+	for (size_t i = 0; i < JACO_DAEMONS_PEERS; i++)
+		daemon_health->checks[i] = (struct check){.daemon_health = daemon_health,
+							  .name = jaco_daemons_peers[i].name};
 	jaco_timer_init(&node->daemon->loop, &daemon_health->round, daemon_health_on_round,
 			daemon_health);
 	jaco_timer_arm(&daemon_health->round, ROUND_MS);
@@ -225,7 +226,7 @@ void daemon_health_free(struct daemon_health *daemon_health)
 {
 	if (!daemon_health)
 		return;
-	for (size_t i = 0; i < RELAY_DAEMONS; i++)
+	for (size_t i = 0; i < JACO_DAEMONS_PEERS; i++)
 		jaco_client_cancel(daemon_health->checks[i].pending);
 	jaco_timer_fini(&daemon_health->round);
 	jaco_free(daemon_health);

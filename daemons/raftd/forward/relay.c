@@ -11,21 +11,18 @@
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/daemon.h"
 #include "libjaco/io/life.h"
+#include "libjaco/wire/daemons.h"
 
 #define RELAY_DEADLINE_MS 30000
 #define DRAIN_POLL_MS     20
-
-const char *const relay_daemons[RELAY_DAEMONS] = {"schedd", "ipamd",  "meshd", "fwd-nft",
-						  "dnsd",   "proxyd", "certd", "runtimed",
-						  "hookd"};
 
 struct relay {
 	struct node *node;
 	struct link *link;
 	struct spread *spread;
-	struct jaco_client clients[RELAY_DAEMONS];
-	bool is_open[RELAY_DAEMONS];
-	ino_t sockets[RELAY_DAEMONS]; /* that the clients connected to */
+	struct jaco_client clients[JACO_DAEMONS_PEERS];
+	bool is_open[JACO_DAEMONS_PEERS];
+	ino_t sockets[JACO_DAEMONS_PEERS]; /* that the clients connected to */
 	TAILQ_HEAD(, relay_stream) streams;
 };
 
@@ -62,10 +59,10 @@ struct jaco_client *relay_client(struct relay *relay, const char *name)
 	struct stat st = {0};
 	char path[108];
 
-	for (size_t i = 0; i < RELAY_DAEMONS; i++) {
+	for (size_t i = 0; i < JACO_DAEMONS_PEERS; i++) {
 		struct jaco_client *client = &relay->clients[i];
 
-		if (strcmp(relay_daemons[i], name) != 0)
+		if (strcmp(jaco_daemons_peers[i].name, name) != 0)
 			continue;
 		jaco_daemon_peer_path(relay->node->daemon, name, path);
 		if ((stat(path, &st) < 0 || st.st_ino == relay->sockets[i]) && client->is_up)
@@ -267,7 +264,7 @@ void relay_free(struct relay *relay)
 		relay_stream_end(stream);
 	}
 	jaco_life_settle(&relay->node->daemon->loop);
-	for (size_t i = 0; i < RELAY_DAEMONS; i++)
+	for (size_t i = 0; i < JACO_DAEMONS_PEERS; i++)
 		if (relay->is_open[i])
 			jaco_client_close(&relay->clients[i]);
 	jaco_free(relay);

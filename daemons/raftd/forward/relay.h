@@ -6,11 +6,6 @@
 
 #include "daemons/raftd/forward/spread.h"
 
-#define RELAY_DAEMONS 9
-
-/* The other daemons of a node. */
-extern const char *const relay_daemons[RELAY_DAEMONS];
-
 struct relay;
 
 /* Connects to each daemon on first use. */
