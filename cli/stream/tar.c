@@ -41,89 +41,35 @@ static bool tar_parse_kind(char type, enum tar_kind *out)
 	return false;
 }
 
-/* Fill @entry from @head, except for fields that an extended header has already set. */
-static int tar_parse_header(const struct jaco_tar_head *head, struct tar_entry *entry,
-			    bool has_size, struct jaco_err *err)
+static int tar_parse_header(const struct jaco_tar_head *head, struct jaco_tar_entry *found,
+			    struct tar_entry *entry, struct jaco_err *err)
 {
-	uint64_t mode, uid, gid, size, mtime;
-	bool has_prefix = memcmp(head->magic, "ustar", 6) == 0 && head->prefix[0];
+	uint64_t mode, mtime;
 
-	if (!jaco_tar_number(head->mode, sizeof(head->mode), &mode) ||
-	    !jaco_tar_number(head->uid, sizeof(head->uid), &uid) ||
-	    !jaco_tar_number(head->gid, sizeof(head->gid), &gid) ||
-	    !jaco_tar_number(head->size, sizeof(head->size), &size) ||
+	if (!jaco_tar_complete(found, head) ||
+	    !jaco_tar_number(head->mode, sizeof(head->mode), &mode) ||
 	    !jaco_tar_number(head->mtime, sizeof(head->mtime), &mtime))
 		return tar_err_invalid(err);
+	if (found->is_cut)
+		return jaco_err_set(err, JACO_PARSE_FAILED, "a name in it is too long");
+	if (found->is_sparse)
+		return jaco_err_set(err, JACO_PARSE_FAILED, "sparse files are not supported");
 	if (!tar_parse_kind(head->type, &entry->kind))
 		return jaco_err_set(err, JACO_PARSE_FAILED, "an entry has an unsupported type (%d)",
 				    head->type);
-	if (!entry->path[0])
-		(void)jaco_str_format(entry->path, sizeof(entry->path), "%.*s%s%.*s",
-				      has_prefix ? (int)sizeof(head->prefix) : 0, head->prefix,
-				      has_prefix ? "/" : "", (int)sizeof(head->name), head->name);
-	if (!entry->link[0])
-		(void)jaco_str_format(entry->link, sizeof(entry->link), "%.*s",
-				      (int)sizeof(head->link), head->link);
+	(void)jaco_str_copy(entry->path, sizeof(entry->path), found->path);
+	(void)jaco_str_copy(entry->link, sizeof(entry->link), found->link);
 	entry->mode = (uint32_t)(mode & 07777);
-	entry->uid = entry->uid ? entry->uid : (uint32_t)uid;
-	entry->gid = entry->gid ? entry->gid : (uint32_t)gid;
+	entry->uid = (uint32_t)found->uid;
+	entry->gid = (uint32_t)found->gid;
+	entry->size = found->size;
 	entry->mtime_s = (int64_t)JACO_MIN(mtime, (uint64_t)INT64_MAX);
-	if (!has_size)
-		entry->size = size;
 	return 0;
 }
 
-/* Apply one pax record, "LENGTH KEY=VALUE\n". */
-static int tar_parse_pax_record(struct tar_entry *entry, const char *key, const char *value,
-				size_t n, bool *has_size, struct jaco_err *err)
+static int tar_read_extension(struct tar_reader *reader, const struct jaco_tar_head *head,
+			      struct jaco_tar_entry *found, struct jaco_err *err)
 {
-	bool is_path = jaco_str_eq(key, "path");
-	uint64_t number;
-
-	if (is_path || jaco_str_eq(key, "linkpath")) {
-		if (n >= TAR_PATH_MAX || memchr(value, '\0', n))
-			return jaco_err_set(err, JACO_PARSE_FAILED, "a name in it is too long");
-		memcpy(is_path ? entry->path : entry->link, value, n);
-		(is_path ? entry->path : entry->link)[n] = '\0';
-	} else if (jaco_str_eq(key, "size")) {
-		*has_size = true;
-		if (!jaco_str_to_u64(value, INT64_MAX, &entry->size))
-			return tar_err_invalid(err);
-	} else if (jaco_str_eq(key, "uid") && jaco_str_to_u64(value, UINT32_MAX, &number)) {
-		entry->uid = (uint32_t)number;
-	} else if (jaco_str_eq(key, "gid") && jaco_str_to_u64(value, UINT32_MAX, &number)) {
-		entry->gid = (uint32_t)number;
-	} else if (jaco_str_starts(key, "GNU.sparse.")) {
-		return jaco_err_set(err, JACO_PARSE_FAILED, "sparse files are not supported");
-	}
-	return 0;
-}
-
-/* @text is modified. */
-static int tar_parse_pax_records(struct tar_entry *entry, char *text, size_t n, bool *has_size,
-				 struct jaco_err *err)
-{
-	while (n > 0) {
-		char *key, *value;
-		size_t length = jaco_tar_record(text, n, &key, &value);
-
-		if (length == 0)
-			return tar_err_invalid(err);
-		value[-1] = text[length - 1] = '\0';
-		if (tar_parse_pax_record(entry, key, value, (size_t)(text + length - 1 - value),
-					 has_size, err) < 0)
-			return -(int)err->code;
-		text += length;
-		n -= length;
-	}
-	return 0;
-}
-
-/* Read an extended header, which describes the next entry. */
-static int tar_read_extended(struct tar_reader *reader, const struct jaco_tar_head *head,
-			     bool *has_size, struct jaco_err *err)
-{
-	struct tar_entry *entry = &reader->entry;
 	jaco_auto(jaco_buf) struct jaco_buf text = JACO_BUF_INIT;
 	uint64_t size;
 	size_t whole;
@@ -134,13 +80,8 @@ static int tar_read_extended(struct tar_reader *reader, const struct jaco_tar_he
 	(void)jaco_buf_reserve(&text, whole + 1);
 	if (reader->read(reader->ctx, text.data, whole, err) < 0)
 		return -(int)err->code;
-	text.data[size] = '\0';
-	if (head->type == 'x')
-		return tar_parse_pax_records(entry, text.data, (size_t)size, has_size, err);
-	if (head->type != 'g' &&
-	    !jaco_str_copy(head->type == 'L' ? entry->path : entry->link, TAR_PATH_MAX, text.data))
-		return jaco_err_set(err, JACO_PARSE_FAILED, "a name in it is too long");
-	return 0;
+	return jaco_tar_extend(found, head->type, text.data, (size_t)size) ? 0
+									   : tar_err_invalid(err);
 }
 
 static int tar_skip_entry(struct tar_reader *reader, struct jaco_err *err)
@@ -162,12 +103,13 @@ static int tar_skip_entry(struct tar_reader *reader, struct jaco_err *err)
 int tar_next(struct tar_reader *reader, struct jaco_err *err)
 {
 	struct tar_entry *entry = &reader->entry;
-	bool has_size = false;
+	struct jaco_tar_entry found;
 	struct jaco_tar_head head;
 
 	if (tar_skip_entry(reader, err) < 0)
 		return -(int)err->code;
 	*entry = (struct tar_entry){.kind = TAR_FILE};
+	jaco_tar_reset(&found);
 	for (;;) {
 		if (reader->read(reader->ctx, &head, BLOCK, err) < 0)
 			return -(int)err->code;
@@ -177,15 +119,13 @@ int tar_next(struct tar_reader *reader, struct jaco_err *err)
 							  : tar_err_invalid(err);
 		if (!jaco_tar_is_sealed(&head))
 			return tar_err_invalid(err);
-		if (!head.type || !strchr("xgLK", head.type))
+		if (!jaco_tar_is_extension(&head))
 			break;
-		if (tar_read_extended(reader, &head, &has_size, err) < 0)
+		if (tar_read_extension(reader, &head, &found, err) < 0)
 			return -(int)err->code;
 	}
-	if (tar_parse_header(&head, entry, has_size, err) < 0)
+	if (tar_parse_header(&head, &found, entry, err) < 0)
 		return -(int)err->code;
-	if (entry->kind != TAR_FILE) /* a link may carry the size of its target */
-		entry->size = 0;
 	reader->left = entry->size;
 	reader->padding = (uint32_t)(-entry->size % BLOCK);
 	return 1;

@@ -1,14 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * tar.h - the header of an entry in a tar archive, and a reader that splits a stream at these
- * headers (POSIX.1-2008, pax, "ustar Interchange Format"). */
+ * tar.h - the headers of an entry in a tar archive, and a reader that splits a stream at them
+ * (POSIX.1-2008, pax, "ustar Interchange Format" and "pax Header Block"; GNU long names). */
 #pragma once
 
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
-#define JACO_TAR_BLOCK 512
+#define JACO_TAR_BLOCK      512
+#define JACO_TAR_PATH_BYTES 4096 /* PATH_MAX of Linux */
 
 struct jaco_tar_head {
 	char name[100], mode[8], uid[8], gid[8], size[12], mtime[12], checksum[8], type;
@@ -34,6 +35,28 @@ bool jaco_tar_number(const char *field, size_t n, uint64_t *out);
 /* Split the pax record "LENGTH KEY=VALUE\n" at the start of the @n bytes of @text.  Returns its
  * length, or 0 if it is malformed. */
 size_t jaco_tar_record(char *text, size_t n, char **out_key, char **out_value);
+
+/* What the headers of one entry say together.  Zero-initialized: nothing yet. */
+struct jaco_tar_entry {
+	char path[JACO_TAR_PATH_BYTES], link[JACO_TAR_PATH_BYTES];
+	uint64_t size; /* of the content that follows */
+	uint64_t uid, gid;
+	bool has_size, has_uid, has_gid; /* from an extension */
+	bool is_cut;                     /* a name is too long, or has a NUL */
+	bool is_sparse;                  /* the content is not that of the file */
+};
+
+/* Is the content of @head a description of the next entry? */
+bool jaco_tar_is_extension(const struct jaco_tar_head *head);
+
+/* Add the @n bytes of an extension of @type to @entry.  False: they are malformed. */
+bool jaco_tar_extend(struct jaco_tar_entry *entry, char type, const char *text, size_t n);
+
+/* Take from the entry's own @head what no extension has set.  False: it has an invalid number. */
+bool jaco_tar_complete(struct jaco_tar_entry *entry, const struct jaco_tar_head *head);
+
+/* Prepare @entry for the next headers. */
+void jaco_tar_reset(struct jaco_tar_entry *entry);
 
 enum jaco_tar_part { JACO_TAR_PARTIAL_HEAD, JACO_TAR_HEAD, JACO_TAR_CONTENT, JACO_TAR_PADDING };
 

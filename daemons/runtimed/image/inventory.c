@@ -17,13 +17,12 @@
 
 #define HASHES_MAX      (4U << 20)
 #define EXTENSION_BYTES 8192
-#define PATH_BYTES      4096
 
 /* The position in a layer, or in the export. */
 struct inventory_cursor {
 	struct jaco_tar_reader tar;
 	bool is_over;
-	char path[PATH_BYTES];           /* from an extension, for the next entry */
+	struct jaco_tar_entry entry;
 	char extension[EXTENSION_BYTES]; /* pax records, or a long name of GNU tar */
 	size_t n_extension;
 	uint64_t content; /* hash */
@@ -36,7 +35,7 @@ struct inventory {
 	uint64_t *hashes; /* sorted once the export begins */
 	size_t n, cap;
 	bool is_export, is_unsure;
-	char damage[PATH_BYTES];
+	char damage[JACO_TAR_PATH_BYTES];
 };
 
 struct inventory *inventory_new(void)
@@ -86,7 +85,7 @@ static void inventory_end_file(struct inventory *inventory)
 {
 	const struct inventory_cursor *at = &inventory->at;
 	bool is_regular = at->tar.head.type == '0' || at->tar.head.type == '\0';
-	const char *path = at->path;
+	const char *path = at->entry.path;
 	uint64_t name, exact;
 
 	while (*path == '/' || jaco_str_starts(path, "./"))
@@ -104,42 +103,18 @@ static void inventory_end_file(struct inventory *inventory)
 	}
 }
 
-/* False if the records are malformed, or change how the content is stored. */
-static bool inventory_read_pax(struct inventory_cursor *at)
-{
-	for (size_t i = 0, n; i < at->n_extension; i += n) {
-		char *key, *value;
-
-		n = jaco_tar_record(at->extension + i, at->n_extension - i, &key, &value);
-		if (n == 0)
-			return false;
-		at->extension[i + n - 1] = '\0';
-		if (jaco_str_starts(key, "size=") || jaco_str_starts(key, "GNU.sparse."))
-			return false;
-		if (jaco_str_starts(key, "path="))
-			(void)jaco_str_copy(at->path, sizeof(at->path), value);
-	}
-	return true;
-}
-
 static void inventory_end_entry(struct inventory *inventory)
 {
 	struct inventory_cursor *at = &inventory->at;
-	const struct jaco_tar_head *head = &at->tar.head;
-	bool has_prefix = head->prefix[0] && memcmp(head->magic, "ustar", sizeof("ustar")) == 0;
 
-	if (head->type == 'x') {
-		inventory->is_unsure |= !inventory_read_pax(at);
-	} else if (head->type == 'L') {
-		(void)jaco_str_format(at->path, sizeof(at->path), "%.*s", (int)at->n_extension,
-				      at->extension);
-	} else if (head->type != 'K') { /* the long target of a link */
-		if (!at->path[0])
-			(void)jaco_str_format(at->path, sizeof(at->path), "%.155s/%.100s",
-					      has_prefix ? head->prefix : "", head->name);
-		inventory_end_file(inventory);
-		at->path[0] = '\0';
+	if (jaco_tar_is_extension(&at->tar.head)) {
+		inventory->is_unsure |= !jaco_tar_extend(&at->entry, at->tar.head.type,
+							 at->extension, at->n_extension);
+		return;
 	}
+	inventory->is_unsure |= at->entry.is_sparse;
+	inventory_end_file(inventory);
+	jaco_tar_reset(&at->entry);
 }
 
 /* An archive ends with zeros, and the other files of an image are JSON. */
@@ -152,6 +127,10 @@ static void inventory_begin_entry(struct inventory *inventory)
 	at->n_extension = 0;
 	at->is_over = !jaco_tar_is_sealed(head) ||
 		      !jaco_tar_number(head->size, sizeof(head->size), &at->tar.left);
+	if (!at->is_over && !jaco_tar_is_extension(head)) {
+		at->is_over = !jaco_tar_complete(&at->entry, head);
+		at->tar.left = at->entry.size;
+	}
 	inventory->is_unsure |= at->is_over && !strchr("{[", head->name[0]);
 }
 

@@ -10,8 +10,6 @@
 #include "libjaco/base/err.h"
 #include "libjaco/base/tar.h"
 
-#define SIEVE_PATH_BYTES 4096
-
 enum sieve_kind { SIEVE_FILE, SIEVE_DIRECTORY, SIEVE_SYMLINK, SIEVE_LINK };
 
 /* Devices and pipes never pass. */
@@ -36,9 +34,8 @@ struct sieve {
 	struct jaco_buf held; /* the headers of the next entry */
 	char extension;       /* the type of the header whose content is being held; 0: none */
 	size_t extension_at;
-	bool is_passing, has_size;
-	uint64_t size;
-	char path[SIEVE_PATH_BYTES], link[SIEVE_PATH_BYTES];
+	bool is_passing;
+	struct jaco_tar_entry entry;
 };
 
 /* Read the next @n bytes, and append to @out what passes.  Errors: PARSE_FAILED. */
