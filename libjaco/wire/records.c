@@ -390,9 +390,11 @@ static struct wire_standby_policy *to_standby(const struct jaco_manifest *manife
 	return out;
 }
 
-static void set_service(struct wire_service *out, const struct jaco_manifest *manifest,
+static void set_service(struct wire_service *out, const struct jaco_schema_survey *survey,
 			const struct jaco_service *service, struct jaco_arena *arena)
 {
+	const struct jaco_manifest *manifest = survey->manifest;
+
 	*out = (struct wire_service){
 		.name = service->name,
 		.image = service->image,
@@ -414,7 +416,7 @@ static void set_service(struct wire_service *out, const struct jaco_manifest *ma
 		.single = service->is_single || service->standby_of,
 		.shares = service->shares,
 		.has_schema = jaco_schema_is_readable(service),
-		.inspectable = jaco_schema_covers(manifest, service),
+		.inspectable = jaco_schema_covers(survey, service),
 		.standby = to_standby(manifest, service, arena),
 		.standby_of = service->standby_of,
 		.host_users = jaco_str_eq(service->userns_mode, "host"),
@@ -508,6 +510,8 @@ struct wire_deployment *jaco_records_deployment(const struct jaco_manifest *mani
 {
 	struct wire_deployment *out = jaco_arena_alloc(arena, sizeof(*out));
 	bool *is_placed = jaco_arena_alloc_n(arena, manifest->n_services + 1, sizeof(*is_placed));
+	jaco_auto(jaco_schema_survey) struct jaco_schema_survey survey =
+		jaco_schema_survey(manifest);
 	size_t n_before;
 
 	out->name = manifest->deployment;
@@ -524,7 +528,7 @@ struct wire_deployment *jaco_records_deployment(const struct jaco_manifest *mani
 		for (size_t i = 0; i < manifest->n_services; i++) {
 			if (is_placed[i] || !is_ready(manifest, is_placed, &manifest->services[i]))
 				continue;
-			set_service(&out->services.v[out->services.n++], manifest,
+			set_service(&out->services.v[out->services.n++], &survey,
 				    &manifest->services[i], arena);
 			if (manifest->services[i].backup && !manifest->services[i].backup->is_drill)
 				out->services.v[out->services.n - 1].job->data =

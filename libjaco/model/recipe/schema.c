@@ -63,25 +63,38 @@ static const char *schema_find_host(const struct jaco_pair *variable)
 	return NULL;
 }
 
+struct jaco_schema_survey jaco_schema_survey(const struct jaco_manifest *manifest)
+{
+	struct jaco_schema_survey survey = {.manifest = manifest};
+
+	for (size_t i = 0; i < manifest->n_services; i++) {
+		struct jaco_service *service = &manifest->services[i];
+
+		survey.has_hidden |= schema_is_hidden(service);
+		survey.has_readable |= jaco_schema_is_readable(service);
+		jaco_strmap_put(&survey.hosts, service->name, service);
+		for (size_t k = 0; k < service->dns_names.n; k++)
+			jaco_strmap_put(&survey.hosts, service->dns_names.items[k], service);
+		for (size_t k = 0; k < service->n_attachments; k++)
+			for (size_t a = 0; a < service->attachments[k].aliases.n; a++)
+				jaco_strmap_put(&survey.hosts,
+						service->attachments[k].aliases.items[a], service);
+	}
+	return survey;
+}
+
+void jaco_schema_survey_fini(struct jaco_schema_survey *survey)
+{
+	jaco_strmap_fini(&survey->hosts);
+}
+
 /* A socket counts: it is in a volume of the deployment. */
-static bool schema_is_own_host(const struct jaco_manifest *manifest, const char *text)
+static bool schema_is_own_host(const struct jaco_schema_survey *survey, const char *text)
 {
 	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
 	const char *host = jaco_arena_strndup(&arena, text, strcspn(text, ":/?;,"));
 
-	for (size_t i = 0; *host && i < manifest->n_services; i++) {
-		const struct jaco_service *service = &manifest->services[i];
-		bool is_named =
-			jaco_str_eq(service->name, host) ||
-			jaco_str_is_in(host, service->dns_names.items, service->dns_names.n);
-
-		for (size_t k = 0; k < service->n_attachments; k++)
-			is_named |= jaco_str_is_in(host, service->attachments[k].aliases.items,
-						   service->attachments[k].aliases.n);
-		if (is_named)
-			return true;
-	}
-	return !*host;
+	return !*host || jaco_strmap_find(&survey->hosts, host);
 }
 
 static bool schema_has_neighbours(const struct jaco_manifest *manifest,
@@ -97,24 +110,19 @@ static bool schema_has_neighbours(const struct jaco_manifest *manifest,
 	return false;
 }
 
-bool jaco_schema_covers(const struct jaco_manifest *manifest, const struct jaco_service *service)
+bool jaco_schema_covers(const struct jaco_schema_survey *survey, const struct jaco_service *service)
 {
-	bool has_database = false;
-
-	if (service->job || !(jaco_service_may_complete(service) || service->is_stateful))
+	if (survey->has_hidden || service->job ||
+	    !(jaco_service_may_complete(service) || service->is_stateful))
 		return false;
 	for (size_t i = 0; i < service->environment.n; i++) {
 		const char *host = service->environment.items[i].value
 					   ? schema_find_host(&service->environment.items[i])
 					   : NULL;
 
-		if (host && !schema_is_own_host(manifest, host))
+		if (host && !schema_is_own_host(survey, host))
 			return false;
 	}
-	for (size_t i = 0; i < manifest->n_services; i++) {
-		if (schema_is_hidden(&manifest->services[i]))
-			return false;
-		has_database |= jaco_schema_is_readable(&manifest->services[i]);
-	}
-	return has_database || (service->is_stateful && !schema_has_neighbours(manifest, service));
+	return survey->has_readable ||
+	       (service->is_stateful && !schema_has_neighbours(survey->manifest, service));
 }
