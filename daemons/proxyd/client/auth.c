@@ -114,3 +114,20 @@ enum hasher_verdict auth_check(struct worker *worker, const struct dispatch_requ
 	jaco_wipe(credentials, sizeof(credentials));
 	return verdict;
 }
+
+enum hasher_verdict auth_check_password(struct worker *worker, const struct dispatch_request *req,
+					const struct route *route)
+{
+	char credentials[CREDENTIALS_MAX];
+	struct hasher_question question = {.hash = route->password.hash,
+					   .credentials = credentials,
+					   .source = auth_source(worker, req)};
+	enum hasher_verdict verdict = HASHER_WRONG;
+
+	if (credentials_read(http1_find(req->head, HTTP1_F_AUTHORIZATION), credentials) &&
+	    jaco_str_starts(credentials, route->password.name) &&
+	    credentials[strlen(route->password.name)] == ':')
+		verdict = hasher_check(worker, &question, req->wait);
+	jaco_wipe(credentials, sizeof(credentials));
+	return verdict;
+}

@@ -21,3 +21,7 @@ struct jaco_netmatch_ip auth_site(struct jaco_netmatch_ip ip);
  * one. */
 enum hasher_verdict auth_check(struct worker *worker, const struct dispatch_request *req,
 			       const struct route *route);
+
+/* Does the request carry route->password?  The application may have a user of the same name. */
+enum hasher_verdict auth_check_password(struct worker *worker, const struct dispatch_request *req,
+					const struct route *route);

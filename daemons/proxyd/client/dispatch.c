@@ -41,6 +41,19 @@ static bool dispatch_log_in(struct worker *w, const struct dispatch_request *req
 	return true;
 }
 
+/* A browser sends the password to the open paths of the domain too.  Returns false while the check
+ * is pending. */
+static bool dispatch_find_password(struct worker *w, const struct dispatch_request *req,
+				   const struct admit_request *admit_req, struct admit_verdict *v)
+{
+	enum hasher_verdict verdict = auth_check_password(w, req, v->match.route);
+
+	v->has_password = verdict == HASHER_RIGHT;
+	if (verdict == HASHER_BUSY)
+		admit_login(admit_req, ADMIT_BUSY, v);
+	return verdict != HASHER_WAIT;
+}
+
 struct rate_ctx {
 	const struct worker *worker;
 	const struct dispatch_request *req;
@@ -127,6 +140,10 @@ const struct admit_verdict *dispatch_admit(struct worker *w, const struct dispat
 	admit(&admit_req, &verdict);
 	if (verdict.step == ADMIT_LOGIN && !dispatch_log_in(w, req, &admit_req, &verdict))
 		return NULL;
+	verdict.has_password = false;
+	if (verdict.step != ADMIT_ANSWER && verdict.match.route->password.name &&
+	    !dispatch_find_password(w, req, &admit_req, &verdict))
+		return NULL;
 	if (verdict.step == ADMIT_PASS && !req->is_tls && !req->is_trusted &&
 	    verdict.match.route->ask_path)
 		dispatch_want_host_certificate(w, req);
@@ -173,6 +190,7 @@ void dispatch_begin(struct worker *w, const struct dispatch_request *req,
 		.is_trusted = req->is_trusted,
 		.is_tls = req->is_tls,
 		.is_h2 = req->is_h2,
+		.has_password = verdict->has_password,
 	};
 	const struct route *route = verdict->match.route;
 	struct jaco_netmatch_ip client_ip = auth_client(w, req), source = auth_site(client_ip);

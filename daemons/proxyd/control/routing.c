@@ -430,6 +430,16 @@ static const struct wire_route *routing_merge_rules(struct builder *b, const str
 	return r;
 }
 
+static struct route_user routing_read_password(const struct wire_route *own)
+{
+	const struct wire_basic_user *user = own->basic_auth.v;
+
+	return own->password && own->basic_auth.n > 0 &&
+			       jaco_ingress_check_hash(user->password_hash, &JACO_ERR_INIT) == 0
+		       ? (struct route_user){user->user, user->password_hash}
+		       : (struct route_user){};
+}
+
 /* @base: as in struct route. */
 static int routing_add_route(struct builder *b, const struct jaco_way *way,
 			     const struct route *base, struct jaco_err *err)
@@ -441,8 +451,7 @@ static int routing_add_route(struct builder *b, const struct jaco_way *way,
 		.domain = r->domain,
 		.path = r->path,
 		.base = base,
-		.password_user =
-			own->password && own->basic_auth.n ? own->basic_auth.v[0].user : NULL,
+		.password = routing_read_password(own),
 		.rate_name =
 			limited ? jaco_ways_name(limited->domain, limited->path, &b->arena) : NULL,
 		.deployment = r->deployment,

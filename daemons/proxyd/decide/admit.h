@@ -45,6 +45,7 @@ struct admit_verdict {
 	enum admit_step step;
 	struct answer answer;
 	struct route_match match;
+	bool has_password;               /* for forward_client; the caller sets it */
 	char fields[ADMIT_FIELDS_BYTES]; /* storage for answer.fields */
 };
 

@@ -28,13 +28,3 @@ bool credentials_read(const struct http1_field *field, char out[static CREDENTIA
 	out[n] = '\0';
 	return !memchr(out, '\0', (size_t)n) && strchr(out, ':');
 }
-
-bool credentials_name_user(const struct http1_field *field, const char *user)
-{
-	char credentials[CREDENTIALS_MAX];
-	bool is_named = credentials_read(field, credentials) &&
-			jaco_str_starts(credentials, user) && credentials[strlen(user)] == ':';
-
-	jaco_wipe(credentials, sizeof(credentials));
-	return is_named;
-}

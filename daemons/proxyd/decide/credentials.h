@@ -9,6 +9,3 @@
 
 /* Turn "Basic <base64>" into "user:password", which the caller wipes.  @field may be NULL. */
 bool credentials_read(const struct http1_field *field, char out[static CREDENTIALS_MAX]);
-
-/* Does the Authorization @field log in as @user? */
-bool credentials_name_user(const struct http1_field *field, const char *user);

@@ -4,7 +4,6 @@
 #include "daemons/proxyd/decide/forward.h"
 
 #include "daemons/proxyd/decide/cors.h"
-#include "daemons/proxyd/decide/credentials.h"
 #include "daemons/proxyd/decide/forwarded.h"
 #include "libjaco/base/str.h"
 
@@ -115,13 +114,6 @@ static bool passes_to_replica(const struct http1_field *field, const struct forw
 	return false;
 }
 
-/* A browser sends the password to the open paths of the domain too. */
-static bool forward_has_password(const struct route *route, const struct http1_field *field)
-{
-	return field->id == HTTP1_F_AUTHORIZATION && route->password_user &&
-	       credentials_name_user(field, route->password_user);
-}
-
 void forward_request(struct forward_out *out, const struct http1_head *head,
 		     struct http1_span path, const struct forward_client *client,
 		     const struct route *route, enum http1_framing framing, bool upgrade)
@@ -140,7 +132,7 @@ void forward_request(struct forward_out *out, const struct http1_head *head,
 
 		if (!passes_to_replica(f, client, head->expects_continue) ||
 		    is_ruled_out(&route->request, f) || http1_is_nominated(head, f) ||
-		    forward_has_password(route, f))
+		    (client->has_password && f->id == HTTP1_F_AUTHORIZATION))
 			continue;
 		put_field(out, f->name, f->name_n, f->value, f->value_n);
 	}

@@ -28,6 +28,7 @@ struct forward_client {
 	bool is_trusted;    /* its forwarding fields are believed */
 	bool is_tls;
 	bool is_h2;         /* it speaks HTTP/2 */
+	bool has_password;  /* its Authorization is that of jaco password */
 	char request_id[FORWARD_ID_BYTES]; /* used when no trusted one came */
 };
 

@@ -481,7 +481,8 @@ int route_table_add(struct route_table *table, const struct route *spec, struct 
 	route->sticky_cookie = copy(table, spec->sticky_cookie);
 	route->sticky_same_site = copy(table, spec->sticky_same_site);
 	route->maintenance = copy(table, spec->maintenance);
-	route->password_user = copy(table, spec->password_user);
+	route->password = (struct route_user){copy(table, spec->password.name),
+					      copy(table, spec->password.hash)};
 	route->rate_name = spec->rate_name || !spec->rate.burst
 				   ? copy(table, spec->rate_name)
 				   : jaco_arena_printf(&table->arena, "%s%s", domain, route->path);

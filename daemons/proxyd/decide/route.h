@@ -142,7 +142,7 @@ struct route {
 	struct route_header_ops request, response;
 	const struct route_user *users;
 	uint16_t n_users;
-	const char *password_user; /* replicas never get this user's password; may be NULL */
+	struct route_user password; /* of jaco password, which replicas never get; or NULLs */
 	const struct jaco_netmatch *allow;
 	uint16_t n_allow;
 	const char *const *cors; /* allowed origins; "*": any */

@@ -102,7 +102,8 @@ def test_password_leaves_paths_open_and_never_reaches_the_application(site, user
         status, _, seen = site.ask(url, login="ops:right")
         assert status == 200 and b"authorization" not in seen.lower(), seen
     assert b"Bearer abc" in site.ask("a.test/api", fields="Authorization: Bearer abc\r\n")[2]
-    assert b"Authorization: Basic" in site.ask("a.test/api", login="client:key")[2]
+    for login in "client:key", "ops:key-of-the-application":
+        assert b"Authorization: Basic" in site.ask("a.test/api", login=login)[2]
 
 
 def test_login_without_a_certificate_asks_no_public_client_for_a_password(site, users):
