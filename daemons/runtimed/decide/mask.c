@@ -214,9 +214,13 @@ void mask_add_secret(struct mask *mask, const void *content, size_t n)
 
 static void mask_add_service(struct collector *c, const struct jaco_service *service)
 {
-	for (size_t i = 0; i < service->environment.n; i++)
-		mask_add_named(c, service->environment.items[i].key,
-			       service->environment.items[i].value);
+	for (size_t i = 0; i < service->environment.n; i++) {
+		const struct jaco_pair *variable = &service->environment.items[i];
+
+		mask_add_named(c, variable->key, variable->value);
+		if (variable->value && strchr(variable->value, '='))
+			mask_add_settings(c, variable->value, " ;&?\n");
+	}
 	mask_add_command(c, &service->command);
 	mask_add_command(c, &service->entrypoint);
 	for (size_t i = 0; i < service->n_files; i++)

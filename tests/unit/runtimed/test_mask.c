@@ -33,10 +33,14 @@ JT_CASE(password_of_any_url_is_masked)
 
 JT_CASE(values_are_found_in_their_encodings_and_names_of_the_deployment_stay)
 {
-	struct jaco_pair variables[] = {
-		{"DB_PASSWORD", "it's \"mine\"/1"}, {"ADMIN_PASS", "test"},
-		{"POSTGRES_PASSWORD", "postgres"},  {"KEY_FILE", "/run/secrets/key"},
-		{"LOG_LEVEL", "verbose"},           {"BROKER", "amqp://me:qu%40ntum@mq"}};
+	struct jaco_pair variables[] = {{"DB_PASSWORD", "it's \"mine\"/1"},
+					{"ADMIN_PASS", "test"},
+					{"POSTGRES_PASSWORD", "postgres"},
+					{"KEY_FILE", "/run/secrets/key"},
+					{"LOG_LEVEL", "verbose"},
+					{"BROKER", "amqp://me:qu%40ntum@mq"},
+					{"DB", "Host=h;Password=s3same"},
+					{"URL", "jdbc:mysql://h/db?user=me&password=0pen"}};
 	const char *command[] = {"redis-server", "--requirepass", "hunter22", "--port", "6379"};
 	const char *set[] = {"sk_live_123", "true", "debug", "shop"};
 	struct jaco_service service = {
@@ -50,6 +54,7 @@ JT_CASE(values_are_found_in_their_encodings_and_names_of_the_deployment_stay)
 		{"key xsk_live_123x is revoked", "key x***x is revoked"},
 		{"it's \"mine\"/1; it's \\\"mine\\\"/1", "***; ***"},
 		{"?p=it%27s%20%22mine%22%2F1&", "?p=***&"},
+		{"Host=h;Password=s3same, or 0pen", "Host=h;Password=***, or ***"},
 		{"test in the latest", "*** in the latest"},
 		{"AUTH hunter22 on 6379; qu@ntum", "AUTH *** on 6379; ***"},
 	};
