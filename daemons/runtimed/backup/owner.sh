@@ -9,6 +9,7 @@
 # $RESTORES has the times of this cluster's restores in seconds, the latest first.
 # shellcheck disable=SC2154,SC2034
 trial_seconds=21600
+other_days=90       # another copy may be the one that users reach, and this one the forgotten original
 silent_seconds=4500 # a cluster saves its state every hour
 
 # Set $owner_tag and $restored_at, which tell this cluster from other copies of it.
@@ -77,10 +78,12 @@ take_storage() {
 	claim_storage
 }
 
-# Note what the trials of other copies have left.
+# Note what the trials of other copies left long ago.
 expire_trials() {
 	[ -z "${APPEND_ONLY:-}" ] || return 0
 	list_lines /tmp/lines
-	grep -E "$trial_pattern" /tmp/lines | grep -vE "@($(echo "${RESTORES:-0}" | tr ' ' '|'))[\":.]" |
+	grep '"hostname":"jaco' /tmp/lines | grep -E "$trial_pattern" |
+		grep -vE "@($(echo "${RESTORES:-0}" | tr ' ' '|'))[\":.]" |
+		awk -v day="$(date -u -d "@$(($(date +%s) - other_days * 86400))" +%F)" 'substr($0, 10, 10) < day' |
 		sed -n 's/.*"id":"\([0-9a-f]\{16\}\).*/\1/p' >>/tmp/expired
 }

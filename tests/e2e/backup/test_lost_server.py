@@ -139,3 +139,9 @@ def test_one_copy_of_a_cluster_owns_the_storage(tmp_path):
         assert "wait 75 minutes" in run(0, "create", state).stderr
         direct("rewrite", "--forget", "--new-time", time.strftime("%F %T", time.gmtime(now - 9 * 3600)))
         assert write(7) == ["jaco.owner.c1", "a/b.confirmed"] and write(20) == []
+
+        # An original that returns must not remove what the cluster in use has saved.
+        save("a/b@1", 100 * 24)
+        (scripts / "tidy.sh").write_text("act() { expire_trials; cat /tmp/expired; }\n")
+        oldest = json.loads(direct("snapshots", "--json").stdout)[0]
+        assert oldest["tags"] == ["a/b@1"] and run(0, "tidy", state).stdout.split() == [oldest["id"][:16]]
