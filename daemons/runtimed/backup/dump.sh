@@ -27,7 +27,9 @@ save_dump() {
 		rm -f "$busy"
 		is_uncopyable=1
 	fi
+	earlier=1 # than a copy that replaces it in an update
 	save_pipe dump end --tag "$part$trial" 2>/tmp/dump-errors && saved=1 || saved=
+	earlier=0
 	if [ ! -e /jaco/no-dump ]; then
 		cat /tmp/dump-errors >&2
 		[ "$saved" ]

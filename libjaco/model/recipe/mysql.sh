@@ -150,24 +150,34 @@ list_checksums() {
 		replace(table_name, '\`', '\`\`'), '\`;')" "$no_transactions order by 1" | sql
 }
 
-# Writers wait for this, so it goes to a local file, and is given up soon.  Behind a long query, the lock would also
-# keep readers waiting.  Leaves the dump at descriptor 5.
-dump_under_lock() {
-	[ "$(query_tables "sum(data_length) < $lock_bytes")" = 1 ] &&
-		[ -z "$(sql -e "select 1 from information_schema.processlist where command = 'Query' and time > 5")" ] &&
-		spool=$(sql -e 'select @@tmpdir') && [ "$(stat -f -c %T "$spool")" != tmpfs ] &&
+# spool_dump COMMAND...: run it into a local file, and leave that at descriptor 5.
+spool_dump() {
+	spool=$(sql -e 'select @@tmpdir') && [ "$(stat -f -c %T "$spool")" != tmpfs ] &&
 		spool=$(mktemp "$spool/jaco.XXXXXX") || return 1
 	# shellcheck disable=SC2094
 	exec 4>"$spool" 5<"$spool"
 	rm "$spool"
-	(
-		ulimit -f $((lock_bytes / 256))
-		isolation=--lock-all-tables limit="timeout -s KILL $lock_seconds"
-		[ -z "$own_login" ] || isolation=--lock-tables
-		print_dump >&4
-	) && return
+	(ulimit -f $((lock_bytes / 256)) && "$@" >&4) && return
 	exec 4>&- 5<&-
 	return 1
+}
+
+print_unwritten_dump() {
+	before=$(list_checksums) && print_dump && [ "$(list_checksums)" = "$before" ]
+}
+
+# Writers wait for this, so it is given up soon.  Behind a long query, the lock would also keep readers waiting.
+print_locked_dump() {
+	[ -z "$(sql -e "select 1 from information_schema.processlist where command = 'Query' and time > 5")" ] || return 1
+	isolation=--lock-all-tables limit="timeout -s KILL $lock_seconds"
+	[ -z "$own_login" ] || isolation=--lock-tables
+	print_dump
+}
+
+# The lock also blocks InnoDB, so a table that nobody writes is no reason for it.
+dump_small_server() {
+	[ "$(query_tables "sum(data_length) < $lock_bytes")" = 1 ] &&
+		{ spool_dump print_unwritten_dump || spool_dump print_locked_dump; }
 }
 
 # A transaction sees one moment only of InnoDB.
@@ -180,7 +190,7 @@ dump() {
 	others=$(query_tables 'count(*)' "$no_transactions")
 	if [ "$others" = 0 ]; then
 		print_dump
-	elif dump_under_lock 2>/dev/null; then
+	elif dump_small_server 2>/dev/null; then
 		cat <&5
 	else
 		dump_unless_written list_checksums print_dump
