@@ -161,7 +161,13 @@ load_step() {
 
 # An exchange that has begun must end, or the database would stay unusable.
 discard_step() {
-	! has_database "$copy" || (is_repeated=1 exchange_step) >/dev/null || [ $? = 82 ]
+	if has_database "$copy"; then
+		set +e # in a condition, the step would continue after an error
+		(set -e && is_repeated=1 && exchange_step) >/dev/null
+		status=$?
+		set -e
+		[ $status = 0 ] || [ $status = 82 ]
+	fi
 	echo "set lock_wait_timeout = 600; drop database if exists $aside;" | query
 }
 
