@@ -242,3 +242,24 @@ void jaco_name_fold_domain(char *name)
 	if (n > 1 && name[n - 1] == '.')
 		name[n - 1] = '\0';
 }
+
+static bool name_has_word(const char *name, const char *word)
+{
+	for (const char *at = name; (at = strstr(at, word)); at++)
+		if ((at == name || strchr("-_", at[-1])) &&
+		    strchr("-_0123456789", at[strlen(word)]))
+			return true;
+	return false;
+}
+
+bool jaco_name_is_staging(const char *name, const char *original)
+{
+	static const char *const words[] = {"staging", "stage", "stg",  "test",
+					    "testing", "dev",   "qa",   "preprod",
+					    "sandbox", "uat",   "copy", "lost"};
+
+	for (size_t i = 0; i < JACO_ARRAY_SIZE(words); i++)
+		if (name_has_word(name, words[i]) && !name_has_word(original, words[i]))
+			return true;
+	return false;
+}

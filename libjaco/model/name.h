@@ -56,3 +56,6 @@ bool jaco_name_is_dns(const char *name);
 
 /* Lower-case @name in place and drop one trailing dot. */
 void jaco_name_fold_domain(char *name);
+
+/* Has the copy @name a word such as staging or test that its @original lacks? */
+bool jaco_name_is_staging(const char *name, const char *original);

@@ -6,6 +6,7 @@
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/keys.h"
 #include "libjaco/model/manifest/service.h"
+#include "libjaco/model/name.h"
 #include "libjaco/wire/records.h"
 
 static bool schedules_is_drill(const struct wire_deployment *record, const char *job)
@@ -31,28 +32,12 @@ bool jaco_schedules_is_off(const struct wire_deployment *record, const struct wi
 	       jaco_schedules_is_users(record, service);
 }
 
-static bool schedules_has_word(const char *name, const char *word)
-{
-	for (const char *at = name; (at = strstr(at, word)); at++)
-		if ((at == name || strchr("-_", at[-1])) &&
-		    strchr("-_0123456789", at[strlen(word)]))
-			return true;
-	return false;
-}
-
 bool jaco_schedules_begin_off(const struct jaco_view *view, const char *name, const char *original)
 {
-	static const char *const words[] = {"staging", "stage", "stg",  "test",
-					    "testing", "dev",   "qa",   "preprod",
-					    "sandbox", "uat",   "copy", "lost"};
 	const struct wire_deployment *record =
 		original ? jaco_keys_find_deployment(view, original) : NULL;
-	bool is_off = record && !record->deleting;
 
-	for (size_t i = 0; original && i < JACO_ARRAY_SIZE(words); i++)
-		is_off |= schedules_has_word(name, words[i]) &&
-			  !schedules_has_word(original, words[i]);
-	return is_off;
+	return (record && !record->deleting) || (original && jaco_name_is_staging(name, original));
 }
 
 void jaco_schedules_set(struct wire_deployment *record, const char *job, bool is_off,

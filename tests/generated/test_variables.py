@@ -413,9 +413,9 @@ def test_end_of_maintenance_keeps_the_files_own_and_the_service_that_still_answe
     assert closed(gen) == ["old"] and [target["service"] for target in route(gen)["former"]] == ["web"]
 
 
-def set_password(gen, name):
+def set_password(gen, name, **more):
     """The simulator has no standard input for jaco password."""
-    gen.run("rpc", "env.set", json.dumps({"deployment": name, "set": {"routes.basic_auth": "ops:" + HASH}}))
+    gen.run("rpc", "env.set", json.dumps({"deployment": name, "set": {"routes.basic_auth": "ops:" + HASH}, **more}))
 
 
 def test_preview_takes_a_password_during_its_deletion(gen):

@@ -79,7 +79,8 @@ def test_copies_and_previews_follow_the_password_until_they_get_their_own(gen): 
 
     gen.apply({"web": server()}, ROUTES + "preview: {domain: pr.localhost}\n")
     assert "password" not in copy(gen, "early")
-    set_password(gen, "gen")
+    assert "jaco password early --off" in refuse_password(gen) and not logins(gen, "early.localhost")
+    set_password(gen, "gen", confirmed=True)
     advice = re.search("run: jaco (password late --off)", copy(gen, "late"))[1]
     gen.run("apply", "--preview", "a", "--wait")
     assert list_locked() == ["web", "early", "late", "gen-a.pr"]

@@ -8,6 +8,7 @@
 #include "daemons/raftd/request/deployment.h"
 #include "libjaco/base/str.h"
 #include "libjaco/model/ingress.h"
+#include "libjaco/model/name.h"
 #include "libjaco/rules/variables.h"
 #include "libjaco/wire/records.h"
 
@@ -259,7 +260,14 @@ static int override_store(struct draft *txn, const struct api_facts *facts,
 	return 0;
 }
 
-/* A token may not change a copy that it does not cover: that may be the site of a customer. */
+/* One set of files also serves customers, whose sites a password would close. */
+static bool override_may_be_customer(const struct wire_deployment *copy, const struct env *env)
+{
+	return !copy->preview_of && !override_has_login(env) &&
+	       !jaco_name_is_staging(copy->name, copy->original);
+}
+
+/* A token may not change a copy that it does not cover. */
 static int override_pass_on(struct draft *txn, const struct api_facts *facts,
 			    const struct jaco_call *call, const struct env *env,
 			    const struct wire_env_set *req, struct jaco_err *err)
@@ -285,6 +293,14 @@ static int override_pass_on(struct draft *txn, const struct api_facts *facts,
 					    "the token of %s does not cover %s, a copy of %s that "
 					    "needs the password too",
 					    call->identity, record->name, from->deployment);
+		if (req->set.n > 0 && !req->confirmed &&
+		    override_may_be_customer(record, &changed[n]))
+			return jaco_err_set(
+				err, JACO_CONFLICT,
+				"the password would also close %s, a copy of %s that may "
+				"serve customers. To close all copies, add --yes. To keep "
+				"this one open, first run: jaco password %s --off",
+				record->name, from->deployment, record->name);
 		override_copy_login(&changed[n], from, txn->arena);
 		if (is_covered && changed[n].is_changed &&
 		    override_store(txn, facts, call, &changed[n++], req, err) < 0)
