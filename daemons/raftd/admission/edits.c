@@ -95,46 +95,101 @@ static bool edits_has_content(const struct jaco_file *file, const void *data, si
 	return file->content_bytes == n && (n == 0 || memcmp(file->content, data, n) == 0);
 }
 
-static int edits_check_file(struct apply *apply, const struct jaco_service *before,
-			    const struct jaco_file *old, struct jaco_err *err)
+/* The file of @manifest that takes the place of the @file of @service, or NULL. */
+static const struct jaco_file *edits_find_counterpart(const struct jaco_manifest *manifest,
+						      const struct jaco_service *service,
+						      const struct jaco_file *file)
 {
-	const char *deployment = apply->manifest->deployment;
-	const struct jaco_service *after = jaco_manifest_service(apply->manifest, before->name);
-	const struct jaco_file *now =
-		after ? JACO_FIND(after->files, after->n_files, .target, old->target) : NULL;
+	const struct jaco_service *same = jaco_manifest_service(manifest, service->name);
+	const struct jaco_file *found =
+		same ? JACO_FIND(same->files, same->n_files, .target, file->target) : NULL;
+
+	for (size_t i = 0; !found && file->source && i < manifest->n_services; i++)
+		found = JACO_FIND(manifest->services[i].files, manifest->services[i].n_files,
+				  .source, file->source);
+	return found;
+}
+
+/* Read the changes to @file into @out, unless @other mounts them too or they were asked about.
+ * Returns 1 if there are any. */
+static int edits_read_own(struct apply *apply, const struct jaco_service *service,
+			  const struct jaco_file *file, const struct jaco_manifest *other,
+			  struct wire_strs *seen, struct wire_edit_content *out,
+			  struct jaco_err *err)
+{
 	const struct wire_edit *record;
-	struct wire_edit_content stored;
 	char name[JACO_EDITS_NAME_BYTES];
 
-	if (!old->is_kept || before->copy_of || !after ||
-	    (now && now->is_kept && edits_has_content(now, old->content, old->content_bytes)))
+	if (!file->is_kept || file->is_read_only || service->copy_of)
 		return 0;
-	jaco_edits_name(before, old, name);
-	record = jaco_view_get(apply->facts->view, edits_key(deployment, name, apply->arena));
-	if (!record)
+	jaco_edits_name(service, file, name);
+	record = jaco_view_get(apply->facts->view,
+			       edits_key(apply->manifest->deployment, name, apply->arena));
+	if (!record || wire_strs_has(seen, name))
 		return 0;
-	if (edits_open(apply->facts->seal_key, record, apply->arena, &stored, err) < 0)
+	wire_strs_add(seen, record->name, apply->arena);
+	if (edits_is_mounted(other, name))
+		return 0;
+	if (edits_open(apply->facts->seal_key, record, apply->arena, out, err) < 0)
 		return jaco_err_pass(err);
-	if (edits_has_content(old, stored.content.data, stored.content.n) ||
-	    (now && edits_has_content(now, stored.content.data, stored.content.n)))
+	return !edits_has_content(file, out->content.data, out->content.n);
+}
+
+static int edits_check_leaving(struct apply *apply, const struct jaco_service *service,
+			       const struct jaco_file *file, struct wire_strs *seen,
+			       struct jaco_err *err)
+{
+	struct wire_edit_content stored;
+	int rc = edits_read_own(apply, service, file, apply->manifest, seen, &stored, err);
+	const struct jaco_file *next =
+		rc > 0 ? edits_find_counterpart(apply->manifest, service, file) : NULL;
+
+	if (rc <= 0)
+		return rc;
+	if (next ? edits_has_content(next, stored.content.data, stored.content.n)
+		 : !jaco_manifest_service(apply->manifest, service->name))
 		return 0;
 	jaco_err_set(err, JACO_CONFLICT,
 		     "%s has changed %.200s, and %s continue without those changes; only this "
 		     "release, revision %" PRIu64 ", has them. To get its version first, run: "
 		     "jaco cp %s/%s:%.200s .",
-		     before->name, old->target, guard_warns(apply, GUARD_EDITED) ? "will" : "would",
-		     apply->old.revision, deployment, before->name, old->target);
+		     service->name, file->target,
+		     guard_warns(apply, GUARD_EDITED) ? "will" : "would", apply->old.revision,
+		     apply->manifest->deployment, service->name, file->target);
+	return guard_judge(apply, GUARD_EDITED, err);
+}
+
+/* After git revert, a user expects the file as it is in Git. */
+static int edits_check_returning(struct apply *apply, const struct jaco_service *service,
+				 const struct jaco_file *file, struct wire_strs *seen,
+				 struct jaco_err *err)
+{
+	struct wire_edit_content stored;
+	int rc = edits_read_own(apply, service, file, apply->old_manifest, seen, &stored, err);
+
+	if (rc <= 0)
+		return rc;
+	jaco_err_set(err, JACO_CONFLICT,
+		     "%s would get %.200s with the changes that containers made to this version in "
+		     "an earlier release. To start without them, change the file in any way",
+		     service->name, file->target);
 	return guard_judge(apply, GUARD_EDITED, err);
 }
 
 int edits_check(struct apply *apply, struct jaco_err *err)
 {
-	const struct jaco_manifest *old = apply->old_manifest;
+	const struct jaco_manifest *old = apply->old_manifest, *now = apply->manifest;
+	struct wire_strs seen = {.n = 0};
 
 	for (size_t i = 0; old && i < old->n_services; i++)
 		for (size_t k = 0; k < old->services[i].n_files; k++)
-			if (edits_check_file(apply, &old->services[i], &old->services[i].files[k],
-					     err) < 0)
+			if (edits_check_leaving(apply, &old->services[i],
+						&old->services[i].files[k], &seen, err) < 0)
+				return jaco_err_pass(err);
+	for (size_t i = 0; old && apply->cause->is_by_user && i < now->n_services; i++)
+		for (size_t k = 0; k < now->services[i].n_files; k++)
+			if (edits_check_returning(apply, &now->services[i],
+						  &now->services[i].files[k], &seen, err) < 0)
 				return jaco_err_pass(err);
 	return 0;
 }

@@ -120,6 +120,7 @@ static void bind_file(const struct create_out *o, size_t index, json_t *binds, j
 {
 	const struct jaco_file *file = &o->service->files[index];
 	const char *dir = file->is_kept ? o->in->edits_dir : o->in->files_dir;
+	bool is_writable = file->is_kept && !file->is_read_only;
 	char name[JACO_EDITS_NAME_BYTES];
 	json_t *mount;
 
@@ -129,11 +130,11 @@ static void bind_file(const struct create_out *o, size_t index, json_t *binds, j
 		(void)jaco_str_format(name, sizeof(name), "%zu", index);
 	if (!strchr(file->target, ':')) {
 		json_array_append_new(binds, json_sprintf("%s/%s:%s:%s,z", dir, name, file->target,
-							  file->is_kept ? "rw" : "ro"));
+							  is_writable ? "rw" : "ro"));
 		return;
 	}
 	mount = json_pack("{s:s, s:s, s:b}", "Type", "bind", "Target", file->target, "ReadOnly",
-			  !file->is_kept);
+			  !is_writable);
 	json_object_set_new(mount, "Source", json_sprintf("%s/%s", dir, name));
 	json_array_append_new(mounts, mount);
 }

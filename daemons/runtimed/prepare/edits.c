@@ -387,7 +387,8 @@ static void edits_continue(struct slot *slot)
 		const struct jaco_file *file = &slot->service->files[slot->edit_at++];
 		struct edit *edit = file->is_kept ? edits_seed(slot, file, &err) : NULL;
 
-		if (err.code)
+		if (err.code ||
+		    (edit && !file->is_read_only && files_give(slot, edit->path, &err) < 0))
 			break;
 		if (edit && edits_is_stale(edit) && !edit->is_too_large) {
 			slot->rpc = edits_fetch(edit, edits_on_prepared, slot);

@@ -192,6 +192,19 @@ int files_put(const struct slot *slot, const struct jaco_file *file, const char 
 			     files_host_id(slot, tar_number(file->gid), true), err);
 }
 
+int files_give(const struct slot *slot, const char *path, struct jaco_err *err)
+{
+	char user[sizeof("4294967295")];
+	uint32_t uid;
+
+	(void)jaco_str_copy(user, sizeof(user), slot->service->user ?: "");
+	user[strcspn(user, ":")] = '\0';
+	uid = tar_number(user);
+	return uid && chown(path, files_host_id(slot, uid, false), (gid_t)-1) < 0
+		       ? jaco_err_errno(err, "%s", path)
+		       : 0;
+}
+
 int files_write(const struct slot *slot, struct jaco_err *err)
 {
 	const struct jaco_service *service = slot->service;

@@ -39,6 +39,9 @@ int files_write(const struct slot *slot, struct jaco_err *err);
 int files_put(const struct slot *slot, const struct jaco_file *file, const char *path,
 	      struct jaco_err *err);
 
+/* Make the service's user the owner of @path, if user: is a number. */
+int files_give(const struct slot *slot, const char *path, struct jaco_err *err);
+
 /* Overwrite @path in place, since a container has it mounted.  Errors: the same. */
 int files_overwrite(const char *path, const void *data, size_t n, mode_t mode, uid_t uid, gid_t gid,
 		    struct jaco_err *err);

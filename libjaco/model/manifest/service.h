@@ -236,7 +236,9 @@ struct jaco_attachment {
 struct jaco_file {
 	const char *name; /* key under top-level configs or secrets */
 	bool is_secret;
-	bool is_kept;            /* a mount without :ro: containers change it, data/edits.h */
+	bool is_kept;            /* a mount that containers change, data/edits.h */
+	bool is_read_only;       /* with is_kept: only the containers of other mounts do */
+	const char *source;      /* with is_kept: in the project, "./a.yml"; NULL for content: */
 	bool is_external;        /* content is `jaco secret` value engine_name of this deployment */
 	const char *engine_name; /* top-level name:, else name */
 	const char *target;      /* absolute path in the container */

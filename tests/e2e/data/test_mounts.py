@@ -167,6 +167,38 @@ def test_changes_to_a_text_file_outlive_its_container_and_its_node(cluster):
     cluster.n1.delete("login")
 
 
+def test_services_share_the_changes_to_one_text_file(cluster):
+    def apply(writer, *options, status=0):
+        project.describe(["./users.yml:/config/users.yml"], writer, user="1000:1000")
+        compose = json.loads((project.files / "compose.yaml").read_text())
+        compose["services"]["auth"] = {"image": "jaco/test:1", "stop_signal": "KILL",
+                                       "volumes": ["./users.yml:/etc/users.yml:ro"]}
+        (project.files / "compose.yaml").write_text(json.dumps(compose))
+        return project.jaco("apply", "--wait", *options, status=status).stderr
+
+    def read():
+        return cluster.n1.do("exec", "team/auth", "--", "sh", "-c", "cat /etc/users.yml; ! echo x >>/etc/users.yml")
+
+    project = Project(cluster, "team")
+    users = project.files / "users.yml"
+    users.write_text("ann\nbob\n")
+    apply("admin")
+    project.run("echo ann >/config/users.yml")
+    wait_for("the change in the other service", lambda: read() == "ann\n")
+    apply("console")
+    wait_for("the change in the renamed service", lambda: project.run("cat /config/users.yml") == "ann\n")
+    users.write_text("cy\n")
+    assert "jaco cp team/console:/config/users.yml" in apply("console", status=65)
+    apply("console", "--no-adopt")
+    assert read() == "cy\n"
+    users.write_text("ann\nbob\n")
+    assert "change the file in any way" in apply("console", status=65)
+    users.write_text("ann\nbob\n\n")
+    apply("console")
+    assert read() == "ann\nbob\n\n"
+    cluster.n1.delete("team")
+
+
 def test_files_that_another_checkout_lacks_do_not_become_directories(cluster):
     project = Project(cluster, "proxy")
     files = {"state": "", "Caddyfile": "text", "site.conf": "text"}

@@ -269,7 +269,8 @@ static bool ship(struct jaco_client *client, const struct jaco_yaml_entry *servi
 		jaco_yaml_set_text(client->arena, file, "x-jaco-mode", file->pos,
 				   jaco_arena_printf(client->arena, "%04o", parcel.files[i].mode));
 		if (is_copy && !client->options->preview)
-			jaco_yaml_set_text(client->arena, file, "x-jaco-kept", file->pos, "true");
+			jaco_yaml_set_text(client->arena, file, "x-jaco-kept", file->pos,
+					   jaco_client_relative(client, source.path));
 		if (is_file)
 			*item = *file;
 		else
@@ -823,6 +824,40 @@ static void fold_drop_overridden(struct jaco_client *client, const struct jaco_y
 	jaco_strmap_fini(&last);
 }
 
+/* The other mounts of a file that containers change get those changes, as under docker compose. */
+static void fold_share_changes(struct jaco_client *client, const struct jaco_yaml_node *services)
+{
+	jaco_auto(jaco_strmap) struct jaco_strmap kept = JACO_STRMAP_INIT;
+	struct jaco_yaml_node **readers = NULL;
+	size_t n = 0;
+
+	for (size_t i = 0; i < services->n; i++) {
+		const struct jaco_yaml_node *volumes =
+			jaco_yaml_get(services->entries[i].value, "volumes");
+
+		for (size_t k = 0; volumes && k < volumes->n; k++) {
+			struct jaco_yaml_node *item = volumes->entries[k].value;
+
+			if (!jaco_yaml_text(item, "x-jaco-mode") || !jaco_yaml_text(item, "source"))
+				continue;
+			if (jaco_yaml_get(item, "x-jaco-kept"))
+				jaco_strmap_put(&kept, jaco_yaml_text(item, "source"), item);
+			else
+				*JACO_ARENA_APPEND(client->arena, readers, n) = item;
+		}
+	}
+	for (size_t i = 0; i < n; i++) {
+		const struct jaco_yaml_node *writer =
+			jaco_strmap_find(&kept, jaco_yaml_text(readers[i], "source"));
+
+		if (!writer)
+			continue;
+		jaco_yaml_set_text(client->arena, readers[i], "read_only", readers[i]->pos, "true");
+		jaco_yaml_set_text(client->arena, readers[i], "x-jaco-kept", readers[i]->pos,
+				   jaco_yaml_text(writer, "x-jaco-kept"));
+	}
+}
+
 /* What is only read comes first: there is a bound for all. */
 void jaco_client_fold_mounts(struct jaco_client *client, struct jaco_yaml_node *root)
 {
@@ -841,6 +876,7 @@ void jaco_client_fold_mounts(struct jaco_client *client, struct jaco_yaml_node *
 		jaco_client_fold_pasted(client, root, &folding.written);
 	fold_all(&folding, services, fold_reader);
 	fold_all(&folding, services, fold_writer);
+	fold_share_changes(client, services);
 	jaco_client_seed_directories(client);
 	if (!client->options->has_no_directory || !client->findings->n_errors)
 		fold_all(&folding, services, fold_rest);

@@ -137,6 +137,10 @@ static void add_files(struct canon *canon, const struct jaco_service *s)
 							  : "",
 				      file->uid ? file->uid : "0", file->gid ? file->gid : "0",
 				      file->mode, digest));
+		if (file->source)
+			add(canon, joined(canon, "shared_files", file->target),
+			    jaco_arena_printf(canon->arena, "%s%s", file->source,
+					      file->is_read_only ? " ro" : ""));
 	}
 }
 

@@ -131,7 +131,7 @@ struct long_mount {
 	struct jaco_mount mount;
 	const char *encoding;     /* of content: */
 	struct jaco_opt_i64 mode; /* the same */
-	bool is_kept;             /* the same */
+	const char *kept;         /* the same */
 };
 
 static void fill_type(struct jaco_read *read, const struct jaco_yaml_node *node, void *out)
@@ -221,7 +221,7 @@ static const struct jaco_key_row mount_rows[] = {
 	{"volume", JACO_HONOURED, .rows = volume_rows, .text = "volume options",
 	 .offset = offsetof(struct long_mount, mount)},
 	{"x-jaco-encoding", JACO_HONOURED, jaco_fill_text, offsetof(struct long_mount, encoding)},
-	{"x-jaco-kept", JACO_HONOURED, jaco_fill_bool, offsetof(struct long_mount, is_kept)},
+	{"x-jaco-kept", JACO_HONOURED, jaco_fill_text, offsetof(struct long_mount, kept)},
 	{"x-jaco-mode", JACO_HONOURED, jaco_compose_fill_mode, offsetof(struct long_mount, mode)},
 	{NULL},
 };
@@ -234,7 +234,9 @@ static void add_content(struct jaco_read *read, struct jaco_service *service,
 	const struct jaco_mount *mount = &form->mount;
 	struct jaco_file file = {.name = mount->target,
 				 .target = mount->target,
-				 .is_kept = form->mode.is_set ? form->is_kept : !mount->read_only,
+				 .is_kept = form->kept || (!form->mode.is_set && !mount->read_only),
+				 .is_read_only = mount->read_only,
+				 .source = form->kept,
 				 .mode = form->mode.is_set ? (uint32_t)form->mode.value : 0644,
 				 .pos = mount->pos};
 

@@ -2,8 +2,8 @@
  *
  * edits.h - names the changes that containers make to a text file that an apply has sent.  Pure.
  *
- * The name covers the content that was sent.  So another version of the file starts without those
- * changes, and a rollback finds them again. */
+ * The name covers the source and the content that was sent.  So all mounts of a file share its
+ * changes, another version of it starts without them, and a rollback finds them again. */
 #pragma once
 
 #include "libjaco/model/manifest/manifest.h"
