@@ -131,16 +131,13 @@ static void restore_say_result(struct cli *cli, const struct restore *restore,
 	operation_say_loss(cli, done);
 }
 
-/* A restore needs room for a second copy.  The record of an operation has only a message. */
+/* A restore needs room for a second copy. */
 static void restore_hint_room(struct cli *cli, const struct restore *restore, struct jaco_err *err)
 {
 	const char *command = jaco_arena_printf(
 		&cli->arena, "jaco backup restore %s/%s%s%s", restore->part->deployment,
 		restore->part->name, restore->id ? " --id " : "", restore->id ? restore->id : "");
 
-	if (!strstr(err->text, "disk space for the copy") && !strstr(err->text, "has no room") &&
-	    !strcasestr(err->text, "no space left"))
-		return;
 	if (restore->backup->kind == JACO_BACKUP_VOLUME)
 		(void)backups_add_advice(
 			err,
@@ -165,7 +162,8 @@ static void restore_conclude(struct cli *cli, const struct restore *restores,
 			restore_say_result(cli, &restores[i], &all[i]);
 		if (operation_check(&all[i], &why) >= 0)
 			continue;
-		restore_hint_room(cli, &restores[i], &why);
+		if (all[i].lacks_room)
+			restore_hint_room(cli, &restores[i], &why);
 		backups_keep_error(cli, &why, err);
 	}
 	if (n == 0 || !restores->is_fresh)

@@ -494,8 +494,10 @@ static void single_check_room(struct single *single)
 
 	if (disk_check_copy(single->fill->rt,
 			    mount && mount->type == JACO_MOUNT_BIND ? mount->source : NULL, 0,
-			    &err) < 0)
+			    &err) < 0) {
+		single->fill->lacks_room = true;
 		single_fail(single, err.text);
+	}
 }
 
 static void single_check(struct fill *fill)

@@ -64,7 +64,7 @@ bool disk_is_no_space_error(const struct jaco_err *err)
 					    "disk is full"};
 
 	for (size_t i = 0; i < JACO_ARRAY_SIZE(words); i++)
-		if (strstr(err->text, words[i]))
+		if (strcasestr(err->text, words[i]))
 			return true;
 	return false;
 }

@@ -180,6 +180,7 @@ static bool operation_has_room(struct operation *operation)
 			name ? jaco_arena_strndup(&arena, to, (size_t)(name - to) + 1) : NULL;
 
 		if (disk_check_copy(fill->rt, parent, bytes, &err) < 0) {
+			fill->lacks_room = true;
 			operation_stop(operation);
 			operation_on_done(fill, &err);
 			return false;
@@ -389,6 +390,7 @@ static void operation_reset(struct operation *operation, const struct jaco_view_
 		*copy = jaco_operation_reverse(copy, &operation->arena);
 	operation->fill = (struct fill){.rt = rt, .record = copy, .done = operation_on_done};
 	operation->error = JACO_ERR_INIT;
+	operation->fill.lacks_room = false;
 	operation->phase = phase;
 	operation->attempt = attempt;
 	operation->stage = STAGE_WAITING;
@@ -508,6 +510,8 @@ static struct wire_obs_operation operation_describe(struct operation *operation)
 		.keeps = fill->keeps,
 		.waits_for = operation_text(fill->waits_for),
 		.result = operation_text(fill->result),
+		.lacks_room = has_failed &&
+			      (fill->lacks_room || disk_is_no_space_error(&operation->error)),
 		.error = has_failed ? operation_text(operation->error.text) : NULL};
 }
 

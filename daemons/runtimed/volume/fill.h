@@ -20,6 +20,7 @@ struct fill {
 	char waits_for[JACO_TEXT_MAX + 1];
 	char result[JACO_TEXT_MAX + 1];
 	bool keeps; /* as in the record */
+	bool lacks_room; /* why it has failed */
 
 	/* End the current step; @err is NULL on success.  May be called from within the step. */
 	void (*done)(struct fill *fill, const struct jaco_err *err);

@@ -235,7 +235,7 @@ static void step_fill(struct step *step)
 		step->why = "its node has found the backup";
 	}
 	if (work->error)
-		step_fail(step, work->error);
+		step_fail_with_node(step, work);
 	else if (work->is_finished && work->phase == one->phase)
 		step_on_finished(step);
 }

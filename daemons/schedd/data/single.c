@@ -116,7 +116,7 @@ void single_switch(struct step *step)
 	} else if (!work->worker || work->phase != JACO_PHASE_SWITCH) {
 		return;
 	} else if (work->error) {
-		step_fail(step, work->error);
+		step_fail_with_node(step, work);
 	} else if (work->is_finished) {
 		one->exchanged_ms = step->world->now_ms;
 		one->keeps = work->keeps;

@@ -26,6 +26,12 @@ static inline void step_fail(struct step *step, const char *message)
 	step->one->message = plan_text(step->plan, message);
 }
 
+static inline void step_fail_with_node(struct step *step, const struct world_work *work)
+{
+	step_fail(step, work->error);
+	step->one->lacks_room = work->lacks_room;
+}
+
 static inline bool step_is_due(const struct step *step, int64_t since_ms, int64_t wait_ms)
 {
 	return plan_is_due(step->plan, step->world, since_ms + wait_ms);

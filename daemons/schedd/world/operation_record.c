@@ -25,6 +25,7 @@ static void operation_record_add_work(struct world_operation *out, const struct 
 						.snapshot = work->snapshot,
 						.copied = work->copied,
 						.keeps = work->keeps,
+						.lacks_room = work->lacks_room,
 						.result = work->result,
 						.error = work->error};
 }
@@ -112,6 +113,7 @@ static struct world_operation operation_record_read(const struct jaco_view *view
 		.service = record->service,
 		.exchanged_ms = record_ms(record->exchanged),
 		.keeps = record->keeps,
+		.lacks_room = record->lacks_room,
 		.mod = entry->revision};
 
 	if (owner && owner->updated <= record->since) /* else a later release may be at fault */
@@ -162,5 +164,6 @@ struct wire_operation operation_record_update(const struct wire_operation *store
 	out.lossless = operation->is_lossless;
 	out.exchanged = (uint64_t)operation->exchanged_ms;
 	out.keeps = operation->keeps;
+	out.lacks_room = operation->lacks_room;
 	return out;
 }

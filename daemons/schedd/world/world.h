@@ -457,7 +457,7 @@ struct world_work {
 	uint64_t bytes;
 	const char *snapshot, *result, *error; /* NULL: none */
 	uint64_t copied;                       /* the time of @snapshot */
-	bool keeps;
+	bool keeps, lacks_room;
 };
 
 /* A restore, a move or a promotion; operation.h.  Texts are NULL where the record has none. */
@@ -495,7 +495,7 @@ struct world_operation {
 	bool is_exchanged;          /* its directories are in place, or it has none */
 	const char *database, *service; /* of the restore of a single database; else NULL */
 	int64_t exchanged_ms;
-	bool keeps;
+	bool keeps, lacks_room;
 	int64_t standby_ms; /* a standby that follows @service has its data up to then; 0: none */
 	struct world_work work;
 	uint64_t mod;
