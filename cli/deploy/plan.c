@@ -75,7 +75,7 @@ void plan_print_files(struct cli *cli, const struct wire_applied *got,
 		memcpy(rows, got->changes.v, n * sizeof(*rows)); /* as they came for -o json */
 		n = jaco_changes_join(rows, n, &cli->arena);
 		if (manifest && manifest->is_protected && !cli_opt(cli, "verbose"))
-			n = summary_join(rows, n, manifest, &cli->arena);
+			n = summary_join(rows, n, &cli->arena);
 		is_narrow = !plan_fits_terminal(cli, rows, n);
 		for (size_t i = 0; is_narrow && i < n; i++)
 			plan_fold_fields(&cli->arena, &rows[i]);

@@ -35,6 +35,7 @@ int jaco_enum_find(const struct jaco_enum *set, const char *word);
 	X(depend_condition, DEPEND)                                                                \
 	X(watch_kind, WATCH)                                                                       \
 	X(difference, DIFF)                                                                        \
+	X(routine, ROUTINE)                                                                        \
 	X(severity, SEVERITY)                                                                      \
 	X(overlap, OVERLAP)                                                                        \
 	X(run_state, RUN)                                                                          \
@@ -93,6 +94,12 @@ int jaco_enum_find(const struct jaco_enum *set, const char *word);
 	W(WATCH, RESYNC, "resync")
 #define JACO_WORDS_difference(W)                                                                   \
 	W(DIFF, ADDED, "added") W(DIFF, CHANGED, "changed")     W(DIFF, REMOVED, "removed")
+#define JACO_WORDS_routine(W)                                                                      \
+	W(ROUTINE, NONE, "none")                                                                   \
+	W(ROUTINE, NETWORK, "network") W(ROUTINE, JOB, "job") W(ROUTINE, SERVICE, "service")       \
+		W(ROUTINE, STANDBY, "standby") W(ROUTINE, PORT, "port")                            \
+			W(ROUTINE, VOLUME, "volume") W(ROUTINE, DIRECTORY, "directory")            \
+				W(ROUTINE, COPY, "copy")
 #define JACO_WORDS_variable_origin(W)                                                              \
 	W(ORIGIN, FILE, "file")                                                                    \
 	W(ORIGIN, SHELL, "shell")                                                                  \

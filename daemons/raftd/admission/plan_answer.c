@@ -263,7 +263,7 @@ static const char *plan_add_sharing(const struct plan *plan, const struct jaco_c
 }
 
 /* After a takeover, any node may have the original. */
-static const char *plan_describe_copy(const struct plan *plan)
+static const char *plan_describe_slow_copy(const struct plan *plan)
 {
 	JACO_VIEW_FOREACH_RECORD(plan->view, "/node/", wire_node, node) {
 		const struct wire_obs_engine *engine =
@@ -275,7 +275,7 @@ static const char *plan_describe_copy(const struct plan *plan)
 						 "takes 0.2 s or more per 100,000 files",
 						 node->host, engine->unwatched);
 	}
-	return "a copy of its files";
+	return NULL;
 }
 
 /* @effect, and the kind of the service's standby if that has changed. */
@@ -297,7 +297,55 @@ static const char *plan_add_standby(const struct plan *plan, const struct jaco_c
 	return jaco_arena_printf(plan->arena, "%s; standby by %s", effect,
 				 service->standby->kind == JACO_STANDBY_POSTGRES
 					 ? "replication"
-					 : plan_describe_copy(plan));
+					 : plan_describe_slow_copy(plan) ?: "a copy of its files");
+}
+
+/* A new service with one replica, or a new standby for one that keeps its containers. */
+static enum jaco_routine plan_classify_service(const struct plan *plan,
+					       const struct jaco_change_item *item)
+{
+	const struct jaco_service *service = jaco_manifest_service(plan->manifest, item->name);
+	bool has_new_standby = false;
+
+	if (!service || (service->standby && service->standby->kind != JACO_STANDBY_POSTGRES &&
+			 plan_describe_slow_copy(plan)))
+		return JACO_ROUTINE_NONE;
+	if (item->change == JACO_CHANGE_ADDED)
+		return service->replicas == 1 && service->placement != JACO_PLACE_GLOBAL
+			       ? JACO_ROUTINE_SERVICE
+			       : JACO_ROUTINE_NONE;
+	for (size_t i = 0; i < item->n_fields; i++) {
+		if (!jaco_str_starts(item->fields[i].key, "standby") &&
+		    !jaco_str_eq(item->fields[i].key, "failover"))
+			return JACO_ROUTINE_NONE;
+		has_new_standby |= jaco_str_eq(item->fields[i].key, "standby");
+	}
+	return has_new_standby && service->standby && !item->recreates ? JACO_ROUTINE_STANDBY
+								       : JACO_ROUTINE_NONE;
+}
+
+/* @effect: that of effect_of(). */
+static enum jaco_routine plan_classify(const struct plan *plan, const struct jaco_change_item *item,
+				       const char *effect)
+{
+	const struct jaco_service *job = jaco_manifest_service(plan->manifest, item->name);
+	const struct wire_change *mount;
+
+	if (item->kind == JACO_CHANGE_SERVICE)
+		return plan_classify_service(plan, item);
+	if (item->change != JACO_CHANGE_ADDED)
+		return JACO_ROUTINE_NONE;
+	if (item->kind == JACO_CHANGE_JOB && job && job->backup)
+		return JACO_ROUTINE_JOB;
+	if (item->kind == JACO_CHANGE_NETWORK && !effect)
+		return JACO_ROUTINE_NETWORK;
+	if (item->kind == JACO_CHANGE_PORT && effect &&
+	    !exposure_is_closed(plan->ways, item->name, plan->arena))
+		return JACO_ROUTINE_PORT;
+	mount = item->kind == JACO_CHANGE_VOLUME
+			? plan_rows_find(&plan->mounts, object_name(item, plan->arena))
+			: NULL;
+	return mount ? mount->routine : JACO_ROUTINE_NONE;
 }
 
 /* Bytes @n of the answer's message, if there is still room. */
@@ -318,13 +366,15 @@ static bool add_change(const struct plan *plan, const struct jaco_change_item *i
 		       struct wire_applied *out)
 {
 	struct jaco_arena *arena = plan->arena;
-	const char *effect = plan_add_sharing(plan, item, effect_of(plan, item));
+	const char *own = effect_of(plan, item), *effect = plan_add_sharing(plan, item, own);
 	struct wire_change change = {.kind = to_difference(item->change),
 				     .object = object_name(item, arena),
 				     .effect = plan_add_standby(plan, item, effect),
 				     .hint = plan_suggest_order(plan, item)};
 
-	if (!take_room(room, ROW_BYTES + bytes_of(change.object) + bytes_of(change.effect) +
+	if (effect == own && !change.hint)
+		change.routine = plan_classify(plan, item, own);
+	if (!take_room(room, 2 * ROW_BYTES + bytes_of(change.object) + bytes_of(change.effect) +
 				     bytes_of(change.hint)))
 		return false;
 	change.fields.v = jaco_arena_alloc_n(arena, item->n_fields + 1, sizeof(*change.fields.v));
@@ -360,7 +410,7 @@ static void plan_add_rows(const struct plan_rows *rows, size_t n_compared, size_
 		if (plan_rows_find(&compared, row->object))
 			continue;
 		if (out->changes.n < CHANGES_MAX &&
-		    take_room(room, ROW_BYTES + bytes_of(row->object) + bytes_of(row->effect)))
+		    take_room(room, 2 * ROW_BYTES + bytes_of(row->object) + bytes_of(row->effect)))
 			out->changes.v[out->changes.n++] = *row;
 		else
 			out->omitted++;

@@ -180,15 +180,17 @@ static bool mounts_takes_files(const struct mount_plan *plan, const struct jaco_
 	return false;
 }
 
-static const char *mounts_describe_data(struct mount_plan *plan, const struct jaco_use *use)
+static const char *mounts_describe_data(struct mount_plan *plan, const struct jaco_use *use,
+					bool *out_is_empty)
 {
 	const struct jaco_volume *volume = mounts_find_declared(plan, use);
 	const struct jaco_service *user = jaco_sources_find_user(plan->now, use->place);
 	const char *server = volume ? jaco_mounts_find_server(volume) : NULL;
 	const char *node = mounts_find_data(plan, use);
 	struct jaco_use alias = jaco_sources_find_alias(plan->now, use);
-	const char *state = "starts empty";
+	const char *state = NULL;
 
+	*out_is_empty = false;
 	if (server)
 		return jaco_arena_printf(plan->arena, "data, on its %s server", server);
 	if (volume && wire_dict_get(&plan->apply->adopted, volume->name))
@@ -212,7 +214,8 @@ static const char *mounts_describe_data(struct mount_plan *plan, const struct ja
 		state = "starts with the files of the container";
 	if (!node)
 		node = mounts_describe_node(plan, user ? user : use->service);
-	return jaco_arena_printf(plan->arena, "data, %s %s", state,
+	*out_is_empty = !state;
+	return jaco_arena_printf(plan->arena, "data, %s %s", state ?: "starts empty",
 				 mounts_describe_place(plan, use, node));
 }
 
@@ -242,13 +245,18 @@ static bool mounts_has_name(const struct jaco_manifest *manifest, const struct j
 static void mounts_add_data(struct mount_plan *plan, const struct jaco_use *use)
 {
 	const char *object = mounts_name_object(plan, use);
-	bool had_name = mounts_has_name(plan->old, use);
+	bool had_name = mounts_has_name(plan->old, use), is_empty;
+	struct wire_change *row;
 
 	if (plan_rows_find(plan->rows, object) ||
 	    (had_name && jaco_sources_find_user(plan->old, use->place) && *use->name != '.'))
 		return;
-	plan_rows_add(plan->rows, plan->arena, had_name ? JACO_DIFF_CHANGED : JACO_DIFF_ADDED,
-		      object, mounts_describe_data(plan, use));
+	row = plan_rows_add(plan->rows, plan->arena, had_name ? JACO_DIFF_CHANGED : JACO_DIFF_ADDED,
+			    object, mounts_describe_data(plan, use, &is_empty));
+	if (is_empty && !had_name && use->mount->type == JACO_MOUNT_VOLUME)
+		row->routine = JACO_ROUTINE_VOLUME;
+	else if (is_empty && !had_name && (!use->path || use->mount->directory))
+		row->routine = JACO_ROUTINE_DIRECTORY;
 }
 
 /* A copy or a path.  Services that mount the same share a row. */
@@ -269,7 +277,9 @@ static void mounts_add_source(struct mount_plan *plan, const struct wire_mount_s
 		    jaco_str_eq(plan->rows->v[i].effect, effect))
 			return;
 	plan_rows_add(plan->rows, plan->arena, old.kind ? JACO_DIFF_CHANGED : JACO_DIFF_ADDED,
-		      object, effect);
+		      object, effect)
+		->routine =
+		old.kind || now.kind == JACO_USE_PATH ? JACO_ROUTINE_NONE : JACO_ROUTINE_COPY;
 }
 
 /* Data that the new files no longer mount.  If its name stands for other data now, it gets a row

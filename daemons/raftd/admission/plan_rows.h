@@ -17,11 +17,15 @@ static inline const struct wire_change *plan_rows_find(const struct plan_rows *r
 	return JACO_FIND(rows->v, rows->n, .object, object);
 }
 
-static inline void plan_rows_add(struct plan_rows *rows, struct jaco_arena *arena,
-				 enum jaco_difference kind, const char *object, const char *effect)
+/* The row is valid until the next one is added. */
+static inline struct wire_change *plan_rows_add(struct plan_rows *rows, struct jaco_arena *arena,
+						enum jaco_difference kind, const char *object,
+						const char *effect)
 {
-	*JACO_ARENA_APPEND(arena, rows->v, rows->n) =
-		(struct wire_change){.kind = kind, .object = object, .effect = effect};
+	struct wire_change *row = JACO_ARENA_APPEND(arena, rows->v, rows->n);
+
+	*row = (struct wire_change){.kind = kind, .object = object, .effect = effect};
+	return row;
 }
 
 /* plan_neighbours.c: rows for the names and login services that other deployments use. */
