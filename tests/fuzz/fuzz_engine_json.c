@@ -5,8 +5,8 @@
 #include <stdint.h>
 #include <string.h>
 
-#include "daemons/runtimed/engine/demux.h"
-#include "daemons/runtimed/engine/json.h"
+#include "libjaco/engine/demux.h"
+#include "libjaco/engine/json.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -3,9 +3,9 @@
  * fuzz_log_record.c - any output of a container becomes valid JSON. */
 #include <jansson.h>
 
-#include "daemons/runtimed/engine/demux.h"
 #include "daemons/runtimed/telemetry/log_record.h"
 #include "libjaco/base/assert.h"
+#include "libjaco/engine/demux.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -4,12 +4,12 @@
 #include <string.h>
 
 #include "cli/stream/tar.h"
-#include "daemons/runtimed/engine/owners.h"
 #include "daemons/runtimed/image/inventory.h"
 #include "daemons/runtimed/image/splice.h"
 #include "daemons/runtimed/outside/sieve.h"
 #include "daemons/runtimed/outside/written.h"
 #include "libjaco/base/assert.h"
+#include "libjaco/engine/owners.h"
 #include "libjaco/model/image_filter.h"
 
 struct input {

@@ -16,8 +16,8 @@ ELSEWHERE = {"Platform": "platform", "Mounts": "Mounts"}
 verdict = source.Verdict()
 keys = dict(re.findall(r'\t\{"(\w+)", JACO_(\w+),',
                        source.text("libjaco/model/manifest/compose/compose_service.c").split("service_rows[]")[1]))
-requests = "".join(source.text(n) for n in source.tracked(".c", under="daemons/runtimed/")
-                   if re.search("/(create/|engine/docker)", n))
+requests = "".join(source.text(n) for n in source.tracked(".c")
+                   if n.startswith(("daemons/runtimed/create/", "libjaco/engine/docker")))
 parity = source.text("tests/e2e/compose/test_compose_parity.py")
 seen = set()
 for number, line in enumerate(source.text(TABLE).split("\n"), 1):

@@ -5,11 +5,11 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "daemons/runtimed/engine/attach.h"
 #include "daemons/runtimed/oneoff/once.h"
 #include "daemons/runtimed/slot/quote.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
+#include "libjaco/engine/attach.h"
 #include "libjaco/io/sock.h"
 #include "libjaco/model/manifest/data/mounts.h"
 #include "libjaco/model/manifest/yaml/read.h"

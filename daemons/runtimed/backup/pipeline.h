@@ -4,8 +4,8 @@
 #pragma once
 
 #include "daemons/runtimed/decide/last_output.h"
-#include "daemons/runtimed/engine/attach.h"
 #include "daemons/runtimed/slot/state.h"
+#include "libjaco/engine/attach.h"
 #include "libjaco/io/life.h"
 
 #define PIPELINE_OUTPUT_BYTES 512

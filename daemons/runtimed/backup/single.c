@@ -6,12 +6,12 @@
 #include <unistd.h>
 
 #include "daemons/runtimed/backup/restic.h"
-#include "daemons/runtimed/engine/attach.h"
 #include "daemons/runtimed/image/disk.h"
 #include "daemons/runtimed/slot/quote.h"
 #include "daemons/runtimed/slot/slot.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
+#include "libjaco/engine/attach.h"
 #include "libjaco/io/sock.h"
 #include "libjaco/model/manifest/data/mounts.h"
 #include "libjaco/model/recipe/aside.h"

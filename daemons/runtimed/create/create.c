@@ -8,9 +8,9 @@
 #include <string.h>
 
 #include "daemons/runtimed/create/row.h"
-#include "daemons/runtimed/engine/json_out.h"
 #include "libjaco/base/assert.h"
 #include "libjaco/base/str.h"
+#include "libjaco/engine/json_out.h"
 
 #define NS_PER_MS     1000000
 #define STOP_GRACE_MS 10000 /* as Docker has it */

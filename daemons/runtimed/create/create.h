@@ -13,8 +13,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "daemons/runtimed/engine/types.h"
 #include "libjaco/base/buf.h"
+#include "libjaco/engine/types.h"
 #include "libjaco/model/manifest/manifest.h"
 
 /* One network of the replica, in the order of the service's attachments. */

@@ -6,8 +6,8 @@
 #include <string.h>
 
 #include "daemons/runtimed/create/tar.h"
-#include "daemons/runtimed/engine/json_out.h"
 #include "libjaco/base/str.h"
+#include "libjaco/engine/json_out.h"
 #include "libjaco/model/manifest/data/edits.h"
 #include "libjaco/model/manifest/data/mounts.h"
 #include "libjaco/model/recipe/recipe.h"

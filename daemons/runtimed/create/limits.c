@@ -3,7 +3,7 @@
  * limits.c - rows of how much the container may use: memory, processors, disks, log. */
 #include "daemons/runtimed/create/row.h"
 
-#include "daemons/runtimed/engine/json_out.h"
+#include "libjaco/engine/json_out.h"
 
 #define LOG_MAX_SIZE "10m" /* an engine's own default has no bound */
 #define LOG_MAX_FILE "3"

@@ -5,9 +5,9 @@
 
 #include <string.h>
 
-#include "daemons/runtimed/engine/json_out.h"
 #include "libjaco/base/assert.h"
 #include "libjaco/base/str.h"
+#include "libjaco/engine/json_out.h"
 
 /* The host's end of our bridge; an engine without a bridge of its own has no other. */
 static bool is_our_gateway(const struct create_out *o, const char *at, size_t n)

@@ -5,8 +5,8 @@
 
 #include <string.h>
 
-#include "daemons/runtimed/engine/json_out.h"
 #include "libjaco/base/str.h"
+#include "libjaco/engine/json_out.h"
 
 /* "systempaths=unconfined" is a word of the docker command line: its API wants empty lists. */
 static void put_security_opt(struct create_out *o)

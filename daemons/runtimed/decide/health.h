@@ -33,7 +33,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "daemons/runtimed/engine/types.h"
+#include "libjaco/engine/types.h"
 #include "libjaco/model/faults.h"
 #include "libjaco/model/manifest/manifest.h"
 

@@ -12,7 +12,7 @@
 #include <stdint.h>
 
 #include "daemons/runtimed/decide/replica.h"
-#include "daemons/runtimed/engine/types.h"
+#include "libjaco/engine/types.h"
 #include "libjaco/model/manifest/service.h"
 
 enum plan_intent {

@@ -10,13 +10,13 @@
 #include <unistd.h>
 
 #include "daemons/runtimed/create/tar.h"
-#include "daemons/runtimed/engine/attach.h"
 #include "daemons/runtimed/helper/helper.h"
 #include "daemons/runtimed/slot/state.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/random.h"
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/keys.h"
+#include "libjaco/engine/attach.h"
 #include "libjaco/io/fs.h"
 #include "libjaco/io/life.h"
 #include "libjaco/io/proc.h"

@@ -7,7 +7,7 @@
  * library of this node are uploaded into it. */
 #pragma once
 
-#include "daemons/runtimed/engine/engine.h"
+#include "libjaco/engine/engine.h"
 
 /* Of the containers' names.  Older versions clean up by them too, after an upgrade was undone. */
 #define COPIER_PREFIX   "jaco-copy."

@@ -3,8 +3,8 @@
  * helper.h - creates and removes a container without network that runtimed needs for itself. */
 #pragma once
 
-#include "daemons/runtimed/engine/engine.h"
-#include "daemons/runtimed/engine/json_out.h"
+#include "libjaco/engine/engine.h"
+#include "libjaco/engine/json_out.h"
 
 /* The owner zeroes it, and sets @engine and @name. */
 struct helper {

@@ -7,7 +7,7 @@
  * or from another node.  If the revision records none yet, the first container adds its own. */
 #pragma once
 
-#include "daemons/runtimed/engine/types.h"
+#include "libjaco/engine/types.h"
 #include "libjaco/model/manifest/service.h"
 #include "libjaco/wire/wire.h"
 

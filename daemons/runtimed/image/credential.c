@@ -5,9 +5,9 @@
 
 #include <jansson.h>
 
-#include "daemons/runtimed/engine/json_out.h"
 #include "libjaco/base/path.h"
 #include "libjaco/base/str.h"
+#include "libjaco/engine/json_out.h"
 #include "libjaco/model/imageref.h"
 
 static bool is_same_host(const char *a, const char *b)

@@ -4,9 +4,9 @@
  * which one to try first.  Of several images with the same name, the newest wins. */
 #pragma once
 
-#include "daemons/runtimed/engine/types.h"
 #include "libjaco/base/arena.h"
 #include "libjaco/base/digest_run.h"
+#include "libjaco/engine/types.h"
 #include "libjaco/wire/wire.h"
 
 struct holder {

@@ -7,7 +7,7 @@
 
 #include "daemons/runtimed/decide/backoff.h"
 #include "daemons/runtimed/decide/plan.h"
-#include "daemons/runtimed/engine/engine.h"
+#include "libjaco/engine/engine.h"
 #include "libjaco/io/life.h"
 #include "libjaco/wire/rpc.h"
 

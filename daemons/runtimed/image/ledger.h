@@ -9,8 +9,8 @@
  * Pure; times are wall milliseconds. */
 #pragma once
 
-#include "daemons/runtimed/engine/types.h"
 #include "libjaco/base/buf.h"
+#include "libjaco/engine/types.h"
 
 #define LEDGER_DOUBT_MS (24LL * 3600 * 1000)
 

@@ -9,7 +9,7 @@
  * also get the files of the local image that has the omitted layers. */
 #pragma once
 
-#include "daemons/runtimed/engine/engine.h"
+#include "libjaco/engine/engine.h"
 
 struct runtimed;
 struct loader;

@@ -7,7 +7,7 @@
  * finds only an image of the named repository. */
 #pragma once
 
-#include "daemons/runtimed/engine/engine.h"
+#include "libjaco/engine/engine.h"
 
 struct runtimed;
 

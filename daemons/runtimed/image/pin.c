@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "daemons/runtimed/image/pin.h"
 
-#include "daemons/runtimed/engine/json.h"
 #include "daemons/runtimed/image/prune.h"
 #include "daemons/runtimed/slot/state.h"
+#include "libjaco/engine/json.h"
 #include "libjaco/wire/pins.h"
 
 /* Other nodes may have no login for the digests of other repositories. */

@@ -3,7 +3,7 @@
  * pin.h - describes an image of this node as a revision records it (libjaco/wire/pins.h). */
 #pragma once
 
-#include "daemons/runtimed/engine/types.h"
+#include "libjaco/engine/types.h"
 #include "libjaco/wire/wire.h"
 
 struct runtimed;

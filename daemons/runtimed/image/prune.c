@@ -8,7 +8,6 @@
 
 #include <jansson.h>
 
-#include "daemons/runtimed/engine/json_out.h"
 #include "daemons/runtimed/image/disk.h"
 #include "daemons/runtimed/image/image.h"
 #include "daemons/runtimed/image/tag.h"
@@ -18,6 +17,7 @@
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"
 #include "libjaco/daemon/keys.h"
+#include "libjaco/engine/json_out.h"
 #include "libjaco/io/fs.h"
 #include "libjaco/io/life.h"
 #include "libjaco/model/imageref.h"

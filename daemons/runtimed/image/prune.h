@@ -10,7 +10,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "daemons/runtimed/engine/types.h"
+#include "libjaco/engine/types.h"
 
 struct runtimed;
 struct engine_listed_image;

@@ -5,19 +5,19 @@
 
 #include <string.h>
 
-#include "daemons/runtimed/engine/json_cursor.h"
-#include "daemons/runtimed/image/prune.h"
 #include "daemons/runtimed/image/credential.h"
 #include "daemons/runtimed/image/disk.h"
 #include "daemons/runtimed/image/durable.h"
+#include "daemons/runtimed/image/fetch.h"
 #include "daemons/runtimed/image/lookup.h"
 #include "daemons/runtimed/image/platform.h"
+#include "daemons/runtimed/image/prune.h"
 #include "daemons/runtimed/image/tag.h"
-#include "daemons/runtimed/image/fetch.h"
 #include "daemons/runtimed/slot/state.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
 #include "libjaco/base/strmap.h"
+#include "libjaco/engine/json_cursor.h"
 #include "libjaco/model/imageref.h"
 
 #define CREDENTIALS_DEADLINE_MS 3000

@@ -3,12 +3,12 @@
 
 #include <string.h>
 
-#include "daemons/runtimed/engine/json_out.h"
 #include "daemons/runtimed/image/disk.h"
 #include "daemons/runtimed/image/inventory.h"
 #include "daemons/runtimed/slot/state.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
+#include "libjaco/engine/json_out.h"
 #include "libjaco/io/life.h"
 
 #define CONTAINER   "jaco-image-check"

@@ -7,7 +7,7 @@
  * Creating that container also tests the engine's metadata.  It is never started. */
 #pragma once
 
-#include "daemons/runtimed/engine/engine.h"
+#include "libjaco/engine/engine.h"
 
 struct runtimed;
 struct scrub;

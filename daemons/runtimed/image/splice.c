@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "daemons/runtimed/image/splice.h"
 
-#include "daemons/runtimed/engine/json_out.h"
 #include "libjaco/base/str.h"
+#include "libjaco/engine/json_out.h"
 
 static const char *const oci_files[] = {"index.json", "oci-layout"};
 static const char zeros[2 * JACO_TAR_BLOCK];

@@ -7,7 +7,7 @@
  * configured with a CA or a proxy, and supports redirects and registries without HEAD. */
 #pragma once
 
-#include "daemons/runtimed/engine/engine.h"
+#include "libjaco/engine/engine.h"
 
 struct runtimed;
 struct tag_query;

@@ -7,7 +7,7 @@
  * attached.  After that, or after runtimed restarts, it is removed like any other unwanted one. */
 #pragma once
 
-#include "daemons/runtimed/engine/attach.h"
+#include "libjaco/engine/attach.h"
 #include "libjaco/model/manifest/data/mounts.h"
 #include "libjaco/wire/wire.h"
 

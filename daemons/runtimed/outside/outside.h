@@ -6,10 +6,10 @@
  * before the container is removed.  Only one of these works for a slot at a time. */
 #pragma once
 
-#include "daemons/runtimed/engine/attach.h"
 #include "daemons/runtimed/outside/sieve.h"
 #include "daemons/runtimed/outside/written.h"
 #include "daemons/runtimed/slot/slot.h"
+#include "libjaco/engine/attach.h"
 
 struct outside {
 	struct slot *slot;

@@ -4,9 +4,9 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#include "daemons/runtimed/engine/owners.h"
 #include "daemons/runtimed/slot/slot.h"
 #include "libjaco/base/str.h"
+#include "libjaco/engine/owners.h"
 #include "libjaco/io/fs.h"
 
 #define PROCESSES_MAX 64

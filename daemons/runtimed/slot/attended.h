@@ -9,7 +9,7 @@
 #include <stdint.h>
 #include <sys/queue.h>
 
-#include "daemons/runtimed/engine/types.h"
+#include "libjaco/engine/types.h"
 
 struct runtimed;
 struct slot;

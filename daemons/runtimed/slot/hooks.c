@@ -5,11 +5,11 @@
 
 #include <string.h>
 
-#include "daemons/runtimed/engine/json_cursor.h"
 #include "daemons/runtimed/slot/budget.h"
 #include "daemons/runtimed/slot/quote.h"
 #include "daemons/runtimed/slot/slot.h"
 #include "libjaco/base/str.h"
+#include "libjaco/engine/json_cursor.h"
 
 static const struct jaco_hooks *hooks_list(const struct slot *slot)
 {

@@ -12,10 +12,10 @@
 
 #include <jansson.h>
 
-#include "daemons/runtimed/engine/json_out.h"
 #include "libjaco/base/hash.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
+#include "libjaco/engine/json_out.h"
 #include "libjaco/io/fs.h"
 #include "libjaco/io/sock.h"
 

@@ -8,11 +8,11 @@
 
 #include <sys/queue.h>
 
-#include "daemons/runtimed/engine/engine.h"
 #include "daemons/runtimed/slot/shortage.h"
 #include "daemons/runtimed/slot/space.h"
 #include "daemons/runtimed/slot/spec.h"
 #include "libjaco/daemon/daemon.h"
+#include "libjaco/engine/engine.h"
 
 struct slot;
 

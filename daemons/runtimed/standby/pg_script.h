@@ -3,7 +3,7 @@
  * pg_script.h - runs an action of pg_primary.sh, pg_follower.sh or a recipe in a container. */
 #pragma once
 
-#include "daemons/runtimed/engine/attach.h"
+#include "libjaco/engine/attach.h"
 #include "libjaco/model/manifest/service.h"
 #include "libjaco/wire/wire.h"
 

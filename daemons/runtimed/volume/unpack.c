@@ -7,13 +7,13 @@
 
 #include <string.h>
 
-#include "daemons/runtimed/engine/attach.h"
 #include "daemons/runtimed/helper/helper.h"
 #include "daemons/runtimed/image/disk.h"
 #include "daemons/runtimed/image/image.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
 #include "libjaco/base/tar.h"
+#include "libjaco/engine/attach.h"
 #include "libjaco/model/imageref.h"
 
 #define ROOT    "/" JACO_SENT_ROOT

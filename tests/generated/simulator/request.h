@@ -3,10 +3,10 @@
  * request.h - a request to the modelled engine, which answers after a random delay. */
 #pragma once
 
-#include "daemons/runtimed/engine/attach.h"
-#include "daemons/runtimed/engine/call.h"
 #include "daemons/runtimed/image/fetch.h"
 #include "daemons/runtimed/image/tag.h"
+#include "libjaco/engine/attach.h"
+#include "libjaco/engine/call.h"
 #include "tests/generated/simulator/simulator.h"
 
 #define READ_MS   5

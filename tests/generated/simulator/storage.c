@@ -6,8 +6,8 @@
 #include <time.h>
 
 #include "cli/stream/channel.h"
-#include "daemons/runtimed/engine/attach.h"
 #include "libjaco/base/str.h"
+#include "libjaco/engine/attach.h"
 #include "tests/generated/simulator/request.h"
 
 #define POLL_MS 250

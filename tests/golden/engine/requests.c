@@ -9,8 +9,8 @@
 #include <string.h>
 
 #include "daemons/runtimed/create/create.h"
-#include "daemons/runtimed/engine/engine.h"
 #include "libjaco/base/str.h"
+#include "libjaco/engine/engine.h"
 #include "libjaco/model/ids.h"
 
 #define NETWORKS_MAX 8

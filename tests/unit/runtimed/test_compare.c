@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include <string.h>
 
-#include "daemons/runtimed/engine/json.h"
+#include "libjaco/engine/json.h"
 #include "tests/lib/test.h"
 
 #define MOUNT(options)                                                                             \

@@ -4,8 +4,8 @@
  * network. */
 #include "daemons/runtimed/create/create.h"
 
-#include "daemons/runtimed/engine/engine.h"
 #include "libjaco/base/str.h"
+#include "libjaco/engine/engine.h"
 #include "tests/lib/test.h"
 
 /* Those that shape a container. */

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "daemons/runtimed/engine/json.h"
+#include "libjaco/engine/json.h"
 
 #include "libjaco/base/str.h"
 #include "tests/lib/test.h"

@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * json_event.c - parses the engine's line-based streams: events and pull progress. */
-#include "daemons/runtimed/engine/json.h"
+#include "libjaco/engine/json.h"
 
 #include <limits.h>
 #include <string.h>
 
-#include "daemons/runtimed/engine/json_cursor.h"
 #include "libjaco/base/str.h"
+#include "libjaco/engine/json_cursor.h"
 
 enum engine_health engine_json_health(const char *text)
 {

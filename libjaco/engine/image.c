@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * image.c - lists, tags, removes, saves and loads engine images.  Archives are streamed. */
-#include "daemons/runtimed/engine/call.h"
+#include "libjaco/engine/call.h"
 
 #include <string.h>
 
-#include "daemons/runtimed/engine/json.h"
 #include "libjaco/base/str.h"
+#include "libjaco/engine/json.h"
 
 #define REGISTRY_MS 5000 /* an apply waits for it */
 

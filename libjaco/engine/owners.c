@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "daemons/runtimed/engine/owners.h"
+#include "libjaco/engine/owners.h"
 
 #include <string.h>
 

@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * docker.c - implements the non-streaming engine calls: handshake, containers and images. */
-#include "daemons/runtimed/engine/call.h"
+#include "libjaco/engine/call.h"
 
 #include <string.h>
 
-#include "daemons/runtimed/engine/json.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
+#include "libjaco/engine/json.h"
 
 #define USAGE_MAX (256 * 1024)
 

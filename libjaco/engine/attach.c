@@ -4,18 +4,18 @@
  *
  * Without a terminal, output arrives in chunks with the header that demux.h describes.  Chunks are
  * passed on as they arrive, since the output need not consist of lines. */
-#include "daemons/runtimed/engine/attach_inner.h"
+#include "libjaco/engine/attach_inner.h"
 
 #include <fcntl.h>
 #include <string.h>
 #include <sys/socket.h>
 
-#include "daemons/runtimed/engine/call.h"
-#include "daemons/runtimed/engine/json_cursor.h"
-#include "daemons/runtimed/engine/json_out.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/random.h"
 #include "libjaco/base/str.h"
+#include "libjaco/engine/call.h"
+#include "libjaco/engine/json_cursor.h"
+#include "libjaco/engine/json_out.h"
 #include "libjaco/io/sock.h"
 
 #define HEADER_BYTES 8

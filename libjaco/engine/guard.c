@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * guard.c - reports writes of images to the guard, and delays inspections until its verdict. */
-#include "daemons/runtimed/engine/call.h"
+#include "libjaco/engine/call.h"
 
 #include "libjaco/base/mem.h"
 

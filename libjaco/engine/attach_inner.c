@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "daemons/runtimed/engine/attach_inner.h"
+#include "libjaco/engine/attach_inner.h"
 
 #include <string.h>
 
-#include "daemons/runtimed/engine/json.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
+#include "libjaco/engine/json.h"
 #include "libjaco/io/sock.h"
 
 static void on_attach_over(struct jaco_life *life)

@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * network.c - inspects, creates, connects, disconnects and removes engine networks. */
-#include "daemons/runtimed/engine/call.h"
+#include "libjaco/engine/call.h"
 
 #include <string.h>
 
-#include "daemons/runtimed/engine/json.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
+#include "libjaco/engine/json.h"
 #include "libjaco/model/engine_api.h"
 
 static void network_finish_inspect(struct engine_call *call, const struct jaco_http_reply *reply,

@@ -1,15 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * call.c - sends a request to the engine and dispatches its reply. */
-#include "daemons/runtimed/engine/call.h"
+#include "libjaco/engine/call.h"
 
 #include <string.h>
 
-#include "daemons/runtimed/engine/json.h"
-#include "daemons/runtimed/engine/json_cursor.h"
-#include "daemons/runtimed/engine/json_out.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
+#include "libjaco/engine/json.h"
+#include "libjaco/engine/json_cursor.h"
+#include "libjaco/engine/json_out.h"
 
 /* The only place that frees a call (life.h).  No function on the stack uses it any more. */
 static void on_call_over(struct jaco_life *life)

@@ -2,14 +2,14 @@
  *
  * volumes.c - those that deployments made, one by its name, and those that have to be made before
  * their container. */
-#include "daemons/runtimed/engine/call.h"
+#include "libjaco/engine/call.h"
 
 #include <string.h>
 
-#include "daemons/runtimed/engine/json.h"
-#include "daemons/runtimed/engine/json_out.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
+#include "libjaco/engine/json.h"
+#include "libjaco/engine/json_out.h"
 
 /* If it is of the cluster: with the deployment that made it. */
 static void report_volume(const struct engine_call *call, const json_t *entry)

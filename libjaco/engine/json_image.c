@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * json_image.c - parses the engine's JSON for images and for its own version and settings. */
-#include "daemons/runtimed/engine/json.h"
+#include "libjaco/engine/json.h"
 
 #include <string.h>
 
-#include "daemons/runtimed/engine/json_cursor.h"
-#include "daemons/runtimed/engine/json_out.h"
 #include "libjaco/base/digest.h"
 #include "libjaco/base/str.h"
+#include "libjaco/engine/json_cursor.h"
+#include "libjaco/engine/json_out.h"
 #include "libjaco/model/imageref.h"
 
 /* "linux/arm/v7", as registries write it. */

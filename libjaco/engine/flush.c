@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * flush.c - waits for disks on a thread, since a busy one can take minutes. */
-#include "daemons/runtimed/engine/call.h"
+#include "libjaco/engine/call.h"
 
 #include <errno.h>
 #include <fcntl.h>

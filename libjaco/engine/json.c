@@ -1,16 +1,16 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * json.c - parses the engine's JSON for containers, networks and errors. */
-#include "daemons/runtimed/engine/json.h"
+#include "libjaco/engine/json.h"
 
 #include <limits.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "daemons/runtimed/engine/json_cursor.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/path.h"
 #include "libjaco/base/str.h"
+#include "libjaco/engine/json_cursor.h"
 #include "libjaco/model/cidr.h"
 #include "libjaco/model/manifest/data/mounts.h"
 

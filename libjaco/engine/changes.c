@@ -3,10 +3,10 @@
  * changes.c - asks which files a container has written, and when.
  *
  * Docker Engine API, "ContainerChanges" and "ContainerArchiveInfo". */
-#include "daemons/runtimed/engine/call.h"
+#include "libjaco/engine/call.h"
 
-#include "daemons/runtimed/engine/json_cursor.h"
 #include "libjaco/base/str.h"
+#include "libjaco/engine/json_cursor.h"
 
 #define CHANGES_MAX (16u << 20) /* about 200,000 files; the loop waits while they are parsed */
 #define STAT_MAX    4096

@@ -3,8 +3,8 @@
  * compare.c - finds the mounts and limits that an engine has dropped from a new container.
  *
  * An engine ignores the fields that it does not know, and the limits that its kernel lacks. */
-#include "daemons/runtimed/engine/json.h"
 #include "libjaco/base/str.h"
+#include "libjaco/engine/json.h"
 
 static const char *compare_get_text(const json_t *object, const char *key)
 {

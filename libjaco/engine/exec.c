@@ -2,12 +2,12 @@
  *
  * exec.c - runs a command in a running container and reports its exit status.  Health checks use
  * this too: neither Docker nor Podman can run a check on request without counting the result. */
-#include "daemons/runtimed/engine/call.h"
+#include "libjaco/engine/call.h"
 
-#include "daemons/runtimed/engine/json.h"
-#include "daemons/runtimed/engine/json_cursor.h"
-#include "daemons/runtimed/engine/json_out.h"
 #include "libjaco/base/str.h"
+#include "libjaco/engine/json.h"
+#include "libjaco/engine/json_cursor.h"
+#include "libjaco/engine/json_out.h"
 
 #define EXEC_MS   (5 * 60 * 1000)
 #define POLLS_MAX 100 /* a command normally exits soon after its output closes */

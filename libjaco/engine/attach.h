@@ -7,7 +7,7 @@
  * terminal cannot be killed from here: it only sees EOF on stdin. */
 #pragma once
 
-#include "daemons/runtimed/engine/engine.h"
+#include "libjaco/engine/engine.h"
 
 /* Limit of the input that is queued for the command. */
 #define ENGINE_ATTACH_WAITING (64u << 10)

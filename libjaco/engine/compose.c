@@ -2,7 +2,7 @@
  *
  * compose.c - finds the volumes of docker compose and docker stack deploy and the containers that
  * use them, and disables the automatic restart of such containers. */
-#include "daemons/runtimed/engine/call.h"
+#include "libjaco/engine/call.h"
 
 #include <string.h>
 

@@ -12,10 +12,10 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "daemons/runtimed/engine/demux.h"
-#include "daemons/runtimed/engine/types.h"
 #include "libjaco/base/buf.h"
 #include "libjaco/base/err.h"
+#include "libjaco/engine/demux.h"
+#include "libjaco/engine/types.h"
 #include "libjaco/io/loop.h"
 #include "libjaco/model/cidr.h"
 #include "libjaco/model/manifest/service.h"

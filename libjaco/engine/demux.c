@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "daemons/runtimed/engine/demux.h"
+#include "libjaco/engine/demux.h"
 
 #include <string.h>
 

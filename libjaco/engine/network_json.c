@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * network_json.c - builds Docker's create request for a network, and checks existing networks. */
-#include "daemons/runtimed/engine/engine.h"
+#include "libjaco/engine/engine.h"
 
 #include <jansson.h>
 
-#include "daemons/runtimed/engine/json_out.h"
 #include "libjaco/base/assert.h"
 #include "libjaco/base/str.h"
+#include "libjaco/engine/json_out.h"
 
 /* From this API minor version on, Docker's default gateway mode has a raw rule for each container,
  * which drops the mesh's packets.  Its nftables backend rewrites that chain at each start of a

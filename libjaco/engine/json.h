@@ -10,9 +10,9 @@
 
 #include <jansson.h>
 
-#include "daemons/runtimed/engine/types.h"
 #include "libjaco/base/arena.h"
 #include "libjaco/base/err.h"
+#include "libjaco/engine/types.h"
 
 /* "/containers/json": only containers whose jaco.cluster_id is @cluster_id are counted and given to
  * @on_container, one by one. */

@@ -6,15 +6,15 @@
  * Its bridge always masquerades and it cannot be told not to; fwd-nft's own chain comes first and
  * keeps the source of what stays in the pool.  What Docker's API calls a bridge's name is never
  * answered, so a label tells it again. */
-#include "daemons/runtimed/engine/engine.h"
+#include "libjaco/engine/engine.h"
 
 #include <string.h>
 
 #include <jansson.h>
 
-#include "daemons/runtimed/engine/json_out.h"
 #include "libjaco/base/assert.h"
 #include "libjaco/base/str.h"
+#include "libjaco/engine/json_out.h"
 
 void engine_podman_network_json(const struct engine_network_spec *spec, struct jaco_buf *out)
 {

@@ -8,8 +8,8 @@
 
 #include <jansson.h>
 
-#include "daemons/runtimed/engine/engine.h"
 #include "libjaco/base/fault.h"
+#include "libjaco/engine/engine.h"
 #include "libjaco/io/http.h"
 #include "libjaco/io/life.h"
 

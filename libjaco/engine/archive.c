@@ -5,13 +5,13 @@
  * Docker Engine API, "ContainerArchiveInfo", "ContainerArchive", "PutContainerArchive".  A download
  * pauses for a slow reader.  An upload has no known length, so it is chunked (RFC 9112 section 7.1)
  * on its own connection; if that closes before the last chunk, the engine stops unpacking. */
-#include "daemons/runtimed/engine/attach_inner.h"
+#include "libjaco/engine/attach_inner.h"
 
 #include <string.h>
 
-#include "daemons/runtimed/engine/json_cursor.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
+#include "libjaco/engine/json_cursor.h"
 
 /* Bits of Go's os.FileMode, which engines use for the mode. */
 #define MODE_DIR  (1ll << 31)

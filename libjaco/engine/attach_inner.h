@@ -3,9 +3,9 @@
  * attach_inner.h - the internals of an attachment, shared by attach.c and archive.c. */
 #pragma once
 
-#include "daemons/runtimed/engine/attach.h"
-#include "daemons/runtimed/engine/call.h"
-#include "daemons/runtimed/engine/owners.h"
+#include "libjaco/engine/attach.h"
+#include "libjaco/engine/call.h"
+#include "libjaco/engine/owners.h"
 #include "libjaco/wire/chan.h"
 
 #define ENGINE_HANGUP_MARK  64

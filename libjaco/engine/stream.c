@@ -2,12 +2,12 @@
  *
  * stream.c - what the engine answers bit by bit: pulls, events, logs; cut into lines as they
  * arrive. */
-#include "daemons/runtimed/engine/call.h"
+#include "libjaco/engine/call.h"
 
 #include <inttypes.h>
 #include <string.h>
 
-#include "daemons/runtimed/engine/json.h"
+#include "libjaco/engine/json.h"
 
 void engine_call_lines(struct engine_call *call, const char *data, size_t n,
 		       void (*on_line)(struct engine_call *call, const char *line, size_t n))

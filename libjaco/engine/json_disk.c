@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * json_disk.c - parses the engine's account of its disk. */
-#include "daemons/runtimed/engine/json.h"
+#include "libjaco/engine/json.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-#include "daemons/runtimed/engine/json_cursor.h"
+#include "libjaco/engine/json_cursor.h"
 
 #define BYTES_MAX (1LL << 49) /* no sum of such sizes overflows */
 #define ITEMS_MAX 8192

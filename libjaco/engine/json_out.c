@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "daemons/runtimed/engine/json_out.h"
+#include "libjaco/engine/json_out.h"
 
 #include "libjaco/base/assert.h"
 
