@@ -1,5 +1,6 @@
 daemon_programs = []
 subdir('ipamd')
+subdir('helpers')
 subdir('runtimed')
 subdir('dnsd')
 subdir('raftd')

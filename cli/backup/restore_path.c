@@ -14,7 +14,7 @@
 #define RETURN_MS (10 * 60 * 1000) /* for a reboot or a takeover */
 #define KILLED    128              /* and above, as an exit status */
 
-/* What daemons/runtimed/files/put.h prints. */
+/* What daemons/helpers/files/put.h prints. */
 struct path_result {
 	uint64_t written, same, differ, blocked;
 	const char *first, *reason;

@@ -3,7 +3,7 @@
  * fuzz_copy_events.c - any bytes as events of fanotify: no reported name leaves its directory. */
 #include <string.h>
 
-#include "daemons/runtimed/copy/events.h"
+#include "daemons/helpers/copy/events.h"
 #include "libjaco/base/assert.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);

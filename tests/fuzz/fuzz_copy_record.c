@@ -4,7 +4,7 @@
  * They are also loaded as the description of a standby's copy. */
 #include <string.h>
 
-#include "daemons/runtimed/copy/tree.h"
+#include "daemons/helpers/copy/tree.h"
 #include "libjaco/base/assert.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);

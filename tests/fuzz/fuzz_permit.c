@@ -4,8 +4,8 @@
  * An accepted permit names one container, and never becomes fresher without a confirmation. */
 #include <string.h>
 
-#include "daemons/runtimed/copy/process.h"
-#include "daemons/runtimed/watchdog/permit.h"
+#include "daemons/helpers/copy/process.h"
+#include "daemons/helpers/watchdog/permit.h"
 #include "libjaco/base/assert.h"
 
 #define NOW_MS 1000000

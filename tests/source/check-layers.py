@@ -36,7 +36,7 @@ def check_file(verdict, name):
         if layer_of(path) > mine:
             verdict.wrong(where, f"a lower layer includes {path}")
         other = re.match(r"daemons/([^/]+)/", path)
-        if other and owner and other.group(1) != owner.group(1):
+        if other and owner and other.group(1) != owner.group(1) and (owner[1], other[1]) != ("runtimed", "helpers"):
             verdict.wrong(where, f"{owner.group(1)} includes another daemon's header {path}")
         if path.startswith(CLIENT_ONLY) and not name.startswith(("cli/", "libjaco/model/manifest/")):
             verdict.wrong(where, f"only the command line may include {path}")

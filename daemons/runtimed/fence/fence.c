@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "daemons/runtimed/fence/fence.h"
 
+#include "daemons/helpers/watchdog/permit.h"
 #include "daemons/runtimed/decide/ending.h"
 #include "daemons/runtimed/fence/watchdog.h"
 #include "daemons/runtimed/slot/slot.h"
-#include "daemons/runtimed/watchdog/permit.h"
 
 static void fence_on_reply(void *ctx, const void *out, const struct jaco_err *err)
 {

@@ -5,8 +5,8 @@
 #include <inttypes.h>
 #include <unistd.h>
 
+#include "daemons/helpers/watchdog/permit.h"
 #include "daemons/runtimed/helper/copier.h"
-#include "daemons/runtimed/watchdog/permit.h"
 #include "libjaco/base/str.h"
 #include "libjaco/io/fs.h"
 #include "libjaco/io/sock.h"

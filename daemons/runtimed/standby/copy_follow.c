@@ -6,7 +6,7 @@
 #include <inttypes.h>
 #include <string.h>
 
-#include "daemons/runtimed/copy/record.h"
+#include "daemons/helpers/copy/record.h"
 #include "daemons/runtimed/operation/relay.h"
 #include "libjaco/base/fault.h"
 #include "libjaco/base/mem.h"

@@ -5,7 +5,7 @@
 
 #include <string.h>
 
-#include "daemons/runtimed/copy/record.h"
+#include "daemons/helpers/copy/record.h"
 #include "daemons/runtimed/operation/device.h"
 #include "daemons/runtimed/operation/operation.h"
 #include "daemons/runtimed/operation/relay.h"

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "daemons/runtimed/standby/copy_watch.h"
 
-#include "daemons/runtimed/copy/filesystem.h"
+#include "daemons/helpers/copy/filesystem.h"
 #include "daemons/runtimed/helper/copier.h"
 #include "daemons/runtimed/image/disk.h"
 #include "libjaco/base/str.h"

@@ -5,7 +5,7 @@
  * The freezer is another container: only it needs the node's processes, and it reads no volume. */
 #pragma once
 
-#include "daemons/runtimed/copy/record.h"
+#include "daemons/helpers/copy/record.h"
 #include "daemons/runtimed/volume/writers.h"
 #include "libjaco/io/life.h"
 

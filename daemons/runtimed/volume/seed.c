@@ -9,8 +9,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "daemons/runtimed/copy/merge.h"
-#include "daemons/runtimed/copy/place.h"
+#include "daemons/helpers/copy/merge.h"
+#include "daemons/helpers/copy/place.h"
 #include "daemons/runtimed/helper/copier.h"
 #include "daemons/runtimed/volume/unpack.h"
 #include "libjaco/base/mem.h"

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "daemons/runtimed/copy/tree.h"
+#include "daemons/helpers/copy/tree.h"
 
 #include <string.h>
 

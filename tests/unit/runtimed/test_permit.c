@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "daemons/runtimed/watchdog/permit.h"
+#include "daemons/helpers/watchdog/permit.h"
 
 #include "tests/lib/test.h"
 
