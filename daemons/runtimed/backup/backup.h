@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * backup.h - writes the files for the container of a backup job: its script, the storage keys, and
- * a pipe for data that is not in a volume (session/feed.h).
+ * a pipe for data that is not in a volume (backup/feed.h).
  *
  * They are on tmpfs, in the slot's directory (files.h), which is mounted at JACO_BACKUP_DIR. */
 #pragma once

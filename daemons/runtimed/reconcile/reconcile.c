@@ -2,14 +2,14 @@
  *
  * reconcile.c - one pass: what the cluster wants of this node becomes intents, what is seen becomes
  * facts, plan_next() says what to do, and the step is begun.  Harmless to repeat. */
-#include "daemons/runtimed/reconcile/reconcile.h"
+#include "daemons/runtimed/backup/feed.h"
+#include "daemons/runtimed/backup/feed_images.h"
 #include "daemons/runtimed/backup/grant.h"
 #include "daemons/runtimed/backup/questions.h"
 #include "daemons/runtimed/change/work.h"
 #include "daemons/runtimed/image/update.h"
 #include "daemons/runtimed/outside/retained.h"
-#include "daemons/runtimed/session/feed.h"
-#include "daemons/runtimed/session/feed_images.h"
+#include "daemons/runtimed/reconcile/reconcile.h"
 #include "daemons/runtimed/slot/port_watch.h"
 #include "daemons/runtimed/telemetry/log_export.h"
 #include "daemons/runtimed/telemetry/logs.h"
@@ -55,9 +55,9 @@
 #include "daemons/runtimed/slot/oom.h"
 #include "daemons/runtimed/slot/probe.h"
 #include "daemons/runtimed/slot/quote.h"
+#include "daemons/runtimed/slot/run.h"
 #include "daemons/runtimed/slot/stopped.h"
 #include "daemons/runtimed/slot/stray.h"
-#include "daemons/runtimed/slot/run.h"
 #include "daemons/runtimed/standby/pg_cleanup.h"
 #include "daemons/runtimed/standby/pg_helper.h"
 #include "daemons/runtimed/standby/standby.h"

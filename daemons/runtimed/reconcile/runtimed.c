@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * runtimed.c - ties the parts together: opens and closes them, and turns pokes into passes. */
-#include "daemons/runtimed/reconcile/runtimed.h"
+#include "daemons/runtimed/backup/feed.h"
 #include "daemons/runtimed/backup/grant.h"
 #include "daemons/runtimed/backup/origin.h"
 #include "daemons/runtimed/backup/questions.h"
@@ -10,7 +10,7 @@
 #include "daemons/runtimed/change/database.h"
 #include "daemons/runtimed/image/update.h"
 #include "daemons/runtimed/outside/retained.h"
-#include "daemons/runtimed/session/feed.h"
+#include "daemons/runtimed/reconcile/runtimed.h"
 
 #include "daemons/runtimed/backup/archive.h"
 #include "daemons/runtimed/fence/resume.h"

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "daemons/runtimed/session/feed.h"
+#include "daemons/runtimed/backup/feed.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -8,10 +8,10 @@
 
 #include "daemons/runtimed/backup/backup.h"
 #include "daemons/runtimed/backup/drill.h"
+#include "daemons/runtimed/backup/feed_inner.h"
 #include "daemons/runtimed/backup/staging.h"
 #include "daemons/runtimed/prepare/files.h"
 #include "daemons/runtimed/prepare/namespace.h"
-#include "daemons/runtimed/session/feed_inner.h"
 #include "daemons/runtimed/slot/quote.h"
 #include "daemons/runtimed/volume/transfer.h"
 #include "libjaco/base/mem.h"

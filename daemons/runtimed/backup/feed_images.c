@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "daemons/runtimed/session/feed_images.h"
+#include "daemons/runtimed/backup/feed_images.h"
 
 #include <string.h>
 #include <unistd.h>
 
+#include "daemons/runtimed/backup/feed_inner.h"
 #include "daemons/runtimed/backup/origin.h"
 #include "daemons/runtimed/backup/unsaved.h"
-#include "daemons/runtimed/session/feed_inner.h"
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/keys.h"
 #include "libjaco/model/imageref.h"
