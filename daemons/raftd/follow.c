@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "daemons/raftd/access/audit.h"
-#include "daemons/raftd/admission/claim_certificate.h"
+#include "daemons/raftd/admission/routes/claim_certificate.h"
 #include "daemons/raftd/api/dashboard.h"
 #include "daemons/raftd/cluster/leave.h"
 #include "daemons/raftd/deploy/certificate.h"

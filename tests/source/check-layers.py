@@ -51,17 +51,22 @@ def rooms():
 
 
 def check_rooms(verdict):
-    """A room includes itself and those it knows; where one room is named, all beside it are."""
+    """A room includes itself and those it knows; where one room is named, all beside it are.  The folders of a room
+    belong to it, unless they are rooms too."""
     known = rooms()
     for name in source.tracked(".c", ".h", under=""):
         folder = name.rpartition("/")[0]
         if folder not in known:
             if folder.rpartition("/")[0] in {room.rpartition("/")[0] for room in known}:
                 verdict.wrong(name, f"{TABLES} does not say what {folder} knows")
-            continue
+                continue
+            folder = folder.rpartition("/")[0]
+            if folder not in known:
+                continue
         for line, path in source.includes(name):
             verdict.checked += 1
-            if path.startswith(folder.rpartition("/")[0] + "/") and not {path, path.rpartition("/")[0]} & set(known[folder]):
+            if path.startswith(folder.rpartition("/")[0] + "/") and not any(
+                    f"{path}/".startswith(f"{room}/") for room in known[folder]):
                 verdict.wrong(f"{name}:{line}", f"{folder} does not know {path}")
 
 

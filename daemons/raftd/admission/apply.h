@@ -4,8 +4,8 @@
 #pragma once
 
 #include "daemons/raftd/admission/admission.h"
-#include "daemons/raftd/admission/env.h"
 #include "daemons/raftd/admission/sharing.h"
+#include "daemons/raftd/admission/variables/env.h"
 #include "daemons/raftd/data/volume.h"
 #include "daemons/raftd/request/deployment.h"
 #include "libjaco/rules/ways.h"

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "daemons/raftd/admission/expand.h"
 
-#include "daemons/raftd/admission/together.h"
+#include "daemons/raftd/admission/data/together.h"
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/keys.h"
 #include "libjaco/model/manifest/data/protect.h"

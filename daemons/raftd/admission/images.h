@@ -11,7 +11,7 @@
  * Only an apply by a user asks the nodes, so rules 1, 2 and 4 apply to no other cause. */
 #pragma once
 
-#include "daemons/raftd/admission/plan_rows.h"
+#include "daemons/raftd/admission/plan/plan_rows.h"
 
 /* List in @out what the nodes must be asked before images_decide().  It may stay empty. */
 void images_list_questions(const struct apply *apply, struct admission_tags *out);

@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-#include "daemons/raftd/admission/converts.h"
+#include "daemons/raftd/admission/data/converts.h"
 #include "daemons/raftd/admission/revision.h"
 #include "daemons/raftd/admission/rollback.h"
 #include "daemons/raftd/admission/way_back.h"

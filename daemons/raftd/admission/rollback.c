@@ -4,11 +4,11 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "daemons/raftd/admission/data/update.h"
 #include "daemons/raftd/admission/looks.h"
 #include "daemons/raftd/admission/rollback_keep.h"
-#include "daemons/raftd/admission/rollback_url.h"
-#include "daemons/raftd/admission/secret.h"
-#include "daemons/raftd/admission/update.h"
+#include "daemons/raftd/admission/variables/rollback_url.h"
+#include "daemons/raftd/admission/variables/secret.h"
 #include "libjaco/base/str.h"
 #include "libjaco/model/imageref.h"
 #include "libjaco/model/manifest/data/mounts.h"

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "daemons/raftd/admission/way_back.h"
 
-#include "daemons/raftd/admission/update.h"
+#include "daemons/raftd/admission/data/update.h"
 #include "libjaco/rules/way_back.h"
 
 static uint64_t way_back_get_start(const struct wire_job_run *run)

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * protect.c - serves backup.protect, which makes protect the default of the cluster.
- * admission/cover.h then protects the existing deployments. */
+ * admission/data/cover.h then protects the existing deployments. */
 #include "daemons/raftd/data/storage.h"
 #include "daemons/raftd/request/api.h"
 #include "daemons/raftd/request/api_facts.h"

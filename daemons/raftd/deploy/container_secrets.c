@@ -5,7 +5,7 @@
  * It reads only the records of that deployment, so that a damaged record of another one keeps no
  * container from starting. */
 #include "daemons/raftd/access/exec.h"
-#include "daemons/raftd/admission/secret.h"
+#include "daemons/raftd/admission/variables/secret.h"
 #include "daemons/raftd/deploy/certificate.h"
 #include "daemons/raftd/request/api.h"
 #include "daemons/raftd/request/deployment.h"

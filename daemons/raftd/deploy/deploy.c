@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "daemons/raftd/deploy/deploy.h"
 
-#include "daemons/raftd/admission/env.h"
-#include "daemons/raftd/admission/original.h"
+#include "daemons/raftd/admission/data/original.h"
+#include "daemons/raftd/admission/variables/env.h"
 #include "daemons/raftd/data/storage.h"
 #include "daemons/raftd/deploy/inquiry.h"
 #include "daemons/raftd/request/api.h"

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * edit_api.c - serves edit.get and edit.put, with which nodes share a mounted file. */
-#include "daemons/raftd/admission/edits.h"
+#include "daemons/raftd/admission/data/edits.h"
 #include "daemons/raftd/request/api.h"
 
 int raftd_on_edit_get(struct raftd *raftd, struct jaco_call *call,

@@ -3,11 +3,11 @@
  * env_api.c - serves env.set and env.get: the variables of a deployment. */
 #include <string.h>
 
-#include "daemons/raftd/admission/authors.h"
-#include "daemons/raftd/admission/env.h"
 #include "daemons/raftd/admission/masked.h"
-#include "daemons/raftd/admission/override.h"
 #include "daemons/raftd/admission/revision.h"
+#include "daemons/raftd/admission/routes/override.h"
+#include "daemons/raftd/admission/variables/authors.h"
+#include "daemons/raftd/admission/variables/env.h"
 #include "daemons/raftd/deploy/deploy.h"
 #include "daemons/raftd/request/api.h"
 #include "daemons/raftd/request/deployment.h"

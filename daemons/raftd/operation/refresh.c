@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-#include "daemons/raftd/admission/cover.h"
+#include "daemons/raftd/admission/data/cover.h"
 #include "daemons/raftd/data/ledger.h"
 #include "daemons/raftd/data/legacy.h"
 #include "daemons/raftd/request/api.h"

@@ -2,7 +2,7 @@
  *
  * refresh.h - updates the table of data and the backup jobs of deployments after an upgrade, as
  * their next apply would do.  Each new leader does this once.  After that, it extends their
- * protection whenever that is due (admission/cover.h). */
+ * protection whenever that is due (admission/data/cover.h). */
 #pragma once
 
 struct raftd;

@@ -3,8 +3,8 @@
 
 #include <inttypes.h>
 
-#include "daemons/raftd/admission/secret.h"
-#include "daemons/raftd/admission/update.h"
+#include "daemons/raftd/admission/data/update.h"
+#include "daemons/raftd/admission/variables/secret.h"
 #include "daemons/raftd/deploy/redeploy.h"
 #include "libjaco/base/str.h"
 #include "libjaco/model/manifest/data/mounts.h"

@@ -3,7 +3,7 @@
  * Sealing and certificates. */
 #include "libjaco/crypto/seal.h"
 
-#include "daemons/raftd/admission/secret.h"
+#include "daemons/raftd/admission/variables/secret.h"
 #include "daemons/raftd/link/identity.h"
 #include "tests/lib/test.h"
 

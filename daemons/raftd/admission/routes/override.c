@@ -1,0 +1,334 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "daemons/raftd/admission/routes/override.h"
+
+#include <string.h>
+
+#include "daemons/raftd/access/scope.h"
+#include "daemons/raftd/admission/routes/exposure.h"
+#include "daemons/raftd/request/deployment.h"
+#include "libjaco/base/str.h"
+#include "libjaco/model/ingress.h"
+#include "libjaco/model/name.h"
+#include "libjaco/rules/variables.h"
+#include "libjaco/wire/records.h"
+
+#define USER_MAX 128 /* of basic_user.user */
+#define HASH_MAX 256 /* of basic_user.password_hash */
+
+/* Further entries beside those of rules/variables.h. */
+#define OPEN  "routes.open"  /* the paths without the password, each after a newline */
+#define GIVER "routes.giver" /* the deployment whose password it has; "": it wants none */
+
+static const char *override_find(const struct env *env, const char *name)
+{
+	const struct wire_variable_use *found =
+		JACO_FIND(env->record.uses.v, env->record.uses.n, .keys, name);
+
+	return found ? found->text : NULL;
+}
+
+bool override_has_login(const struct env *env)
+{
+	return override_find(env, JACO_OVERRIDE_LOGIN) != NULL;
+}
+
+bool override_has_maintenance(const struct env *env)
+{
+	return override_find(env, JACO_OVERRIDE_MAINTENANCE) != NULL;
+}
+
+void override_add_maintenance(const struct env *env, struct wire_route *route)
+{
+	route->probed = !route->maintenance && !route->redirect_to && override_has_maintenance(env);
+	route->maintenance |= route->probed;
+}
+
+/* A route with forward_auth has a user too. */
+void override_add_login(const struct env *env, struct wire_route *route, struct jaco_arena *arena)
+{
+	const char *login = override_find(env, JACO_OVERRIDE_LOGIN);
+	struct wire_basic_user user;
+
+	if (!login || route->redirect_to || route->basic_auth.n > 0)
+		return;
+	user = (struct wire_basic_user){
+		.user = jaco_arena_strndup(arena, login, strcspn(login, ":")),
+		.password_hash = strchr(login, ':') + 1};
+	route->basic_auth.v = jaco_arena_memdup(arena, &user, sizeof(user));
+	route->basic_auth.n = 1;
+	route->password = true;
+	for (const char *at = override_find(env, OPEN); at && *at; at += 1 + strcspn(at + 1, "\n"))
+		wire_strs_add(&route->open,
+			      jaco_arena_strndup(arena, at + 1, strcspn(at + 1, "\n")), arena);
+}
+
+struct jaco_ways_change override_read_ways(const struct env *env,
+					   const struct jaco_manifest *manifest,
+					   struct jaco_arena *arena)
+{
+	struct jaco_ways_change change = jaco_ways_read_manifest(manifest, arena);
+
+	for (size_t i = 0; i < change.n_routes; i++) {
+		override_add_login(env, &change.routes[i], arena);
+		override_add_maintenance(env, &change.routes[i]);
+	}
+	return change;
+}
+
+void override_replace(struct env *env, const char *name, const char *text, struct jaco_arena *arena)
+{
+	struct wire_variable_use *all = NULL;
+	size_t n = 0;
+
+	if (!text && !override_find(env, name))
+		return;
+	for (size_t i = 0; i < env->record.uses.n; i++)
+		if (!jaco_str_eq(env->record.uses.v[i].keys, name))
+			*JACO_ARENA_APPEND(arena, all, n) = env->record.uses.v[i];
+	if (text)
+		*JACO_ARENA_APPEND(arena, all, n) =
+			(struct wire_variable_use){.keys = name, .text = text};
+	env->record.uses.v = all;
+	env->record.uses.n = n;
+	env->is_changed = true;
+}
+
+/* --- previews and copies --- */
+
+const char *override_find_giver(const struct env *env)
+{
+	const char *giver = override_find(env, GIVER);
+
+	return giver && *giver ? giver : NULL;
+}
+
+static bool override_follows(const struct env *env)
+{
+	return override_find_giver(env) || (!override_find(env, GIVER) && !override_has_login(env));
+}
+
+static void override_copy_login(struct env *env, const struct env *from, struct jaco_arena *arena)
+{
+	override_replace(env, JACO_OVERRIDE_LOGIN, override_find(from, JACO_OVERRIDE_LOGIN), arena);
+	override_replace(env, OPEN, override_find(from, OPEN), arena);
+	override_replace(env, GIVER, override_has_login(from) ? from->deployment : NULL, arena);
+}
+
+int override_inherit(const struct api_facts *facts, const char *original, struct env *env,
+		     struct jaco_err *err)
+{
+	struct env from;
+
+	if (env_read(facts, original, &from, err) < 0)
+		return jaco_err_pass(err);
+	if (override_follows(env))
+		override_copy_login(env, &from, facts->arena);
+	return 0;
+}
+
+struct wire_strs override_list_followers(const struct api_facts *facts, const char *deployment)
+{
+	struct wire_strs all = {.n = 0};
+
+	wire_strs_add(&all, deployment, facts->arena);
+	for (size_t i = 0; i < all.n; i++)
+		JACO_VIEW_FOREACH_RECORD(facts->view, "/deployment/", wire_deployment, one)
+			if (!one->deleting && jaco_str_eq(jaco_ways_find_original(one), all.v[i]))
+				wire_strs_add(&all, one->name, facts->arena);
+	return (struct wire_strs){all.v + 1, all.n - 1};
+}
+
+/* --- a request --- */
+
+static const char *override_get_name(const struct wire_env_set *req)
+{
+	return req->set.n > 0 ? req->set.v[0].key : req->unset.v[0];
+}
+
+bool override_is_requested(const struct wire_env_set *req)
+{
+	return req->set.n + req->unset.n == 1 && !req->pushed.data &&
+	       (jaco_str_eq(override_get_name(req), JACO_OVERRIDE_MAINTENANCE) ||
+		jaco_str_eq(override_get_name(req), JACO_OVERRIDE_LOGIN));
+}
+
+/* A malformed @text may be a password, so no error quotes it. */
+static int override_check_login(const char *text, struct jaco_err *err)
+{
+	size_t n = strcspn(text, ":");
+	bool is_valid = n > 0 && n <= USER_MAX && text[n] && strlen(text + n + 1) <= HASH_MAX &&
+			jaco_str_is_utf8(text, strlen(text));
+
+	for (const char *c = text; *c; c++)
+		is_valid &= (unsigned char)*c > ' ' && *c != 0x7f;
+	if (!is_valid)
+		return jaco_err_set(err, JACO_VALIDATION_FAILED,
+				    "a login needs a password hash, and a user name of at most %d "
+				    "bytes without spaces",
+				    USER_MAX);
+	return jaco_ingress_check_hash(text + n + 1, err);
+}
+
+/* @out: the text of OPEN, or NULL. */
+static int override_read_open(const struct wire_env_set *req, struct jaco_arena *arena,
+			      const char **out, struct jaco_err *err)
+{
+	*out = NULL;
+	for (size_t i = 0; i < req->open.n; i++) {
+		size_t n = jaco_ingress_measure_prefix(req->open.v[i]);
+
+		if (n < 2 || strcspn(req->open.v[i], "*{}^") < n)
+			return jaco_err_set(err, JACO_VALIDATION_FAILED,
+					    "cannot leave \"%.80s\" open: write a prefix of whole "
+					    "segments, such as /api",
+					    req->open.v[i]);
+		*out = jaco_arena_printf(arena, "%s\n%.*s", *out ? *out : "", (int)n,
+					 req->open.v[i]);
+	}
+	return 0;
+}
+
+/* A password may precede the first apply, so that the site is never open. */
+static int override_check(const struct api_facts *facts, const struct wire_env_set *req,
+			  bool exists, struct jaco_err *err)
+{
+	bool is_login = jaco_str_eq(override_get_name(req), JACO_OVERRIDE_LOGIN);
+
+	if (!is_login && !exists)
+		return jaco_err_set(err, JACO_DEPLOYMENT_NOT_FOUND, "there is no deployment %s",
+				    req->deployment);
+	if (req->set.n == 0)
+		return 0;
+	if (is_login)
+		return override_check_login(req->set.v[0].value, err);
+	return jaco_str_eq(req->set.v[0].value, "on")
+		       ? 0
+		       : jaco_err_set(err, JACO_VALIDATION_FAILED, "maintenance is on, or unset");
+}
+
+/* The records keep what a rollout in progress has noted in them. */
+static int override_put_routes(struct draft *txn, const struct api_facts *facts,
+			       const struct env *env, const struct wire_deployment *deployment,
+			       struct jaco_err *err)
+{
+	const struct jaco_manifest *manifest = deploy_read_manifest(facts, deployment, err);
+
+	if (!manifest)
+		return jaco_err_pass(err);
+	for (size_t i = 0; i < manifest->n_routes; i++) {
+		struct wire_route *own = jaco_records_route(manifest, i, 0, txn->arena), *route;
+		const char *key = jaco_records_route_key(own->domain, own->path, txn->arena);
+		const struct jaco_view_entry *entry = jaco_view_entry(facts->view, key);
+
+		route = entry ? jaco_view_copy(entry, txn->arena) : NULL;
+		if (!route || !jaco_str_eq(route->deployment, deployment->name))
+			continue;
+		route->maintenance = own->maintenance;
+		route->basic_auth = own->basic_auth;
+		route->password = false;
+		route->open = own->open;
+		override_add_login(env, route, txn->arena);
+		override_add_maintenance(env, route);
+		draft_replace(txn, key, entry->revision, &wire_route_desc, route);
+	}
+	return 0;
+}
+
+/* Store @env, which @req has changed, with the routes of its deployment. */
+static int override_store(struct draft *txn, const struct api_facts *facts,
+			  const struct jaco_call *call, const struct env *env,
+			  const struct wire_env_set *req, struct jaco_err *err)
+{
+	const struct wire_deployment *record =
+		jaco_keys_find_deployment(facts->view, env->deployment);
+	const char *key = deploy_key(txn->arena, env->deployment);
+	bool is_login = jaco_str_eq(override_get_name(req), JACO_OVERRIDE_LOGIN);
+	const char *message =
+		jaco_arena_printf(txn->arena, "%s %s", is_login ? "password" : "maintenance",
+				  req->set.n > 0 ? "on" : "off");
+
+	if (record && !record->deleting &&
+	    ((req->set.n > 0 &&
+	      exposure_check_override(facts, record, is_login, req->confirmed, err) < 0) ||
+	     override_put_routes(txn, facts, env, record, err) < 0))
+		return jaco_err_pass(err);
+	draft_compare(txn, key, api_facts_get_version(facts, key));
+	env_put(txn, facts, env);
+	draft_audit_at(
+		txn, facts->now_ms, JACO_AUDIT_APPLY, call->identity,
+		(const char *const[]){"deployment", env->deployment, "message", message, NULL});
+	return 0;
+}
+
+/* One set of files also serves customers, whose sites a password would close. */
+static bool override_may_be_customer(const struct wire_deployment *copy, const struct env *env)
+{
+	return !copy->preview_of && !override_has_login(env) &&
+	       !jaco_name_is_staging(copy->name, copy->original);
+}
+
+/* A token may not change a copy that it does not cover. */
+static int override_pass_on(struct draft *txn, const struct api_facts *facts,
+			    const struct jaco_call *call, const struct env *env,
+			    const struct wire_env_set *req, struct jaco_err *err)
+{
+	struct wire_strs names = override_list_followers(facts, env->deployment);
+	struct env *changed = jaco_arena_alloc_n(txn->arena, names.n + 1, sizeof(*changed));
+	size_t n = 1;
+
+	changed[0] = *env;
+	for (size_t i = 0; i < names.n; i++) {
+		const struct wire_deployment *record =
+			jaco_keys_find_deployment(facts->view, names.v[i]);
+		const struct env *from =
+			JACO_FIND(changed, n, .deployment, jaco_ways_find_original(record));
+		bool is_covered = record->preview_of || scope_covers(call, record->name);
+
+		if (env_read(facts, record->name, &changed[n], err) < 0)
+			return jaco_err_pass(err);
+		if (!from || !override_follows(&changed[n]))
+			continue;
+		if (!is_covered && req->set.n > 0)
+			return jaco_err_set(err, JACO_PERMISSION_DENIED,
+					    "the token of %s does not cover %s, a copy of %s that "
+					    "needs the password too",
+					    call->identity, record->name, from->deployment);
+		if (req->set.n > 0 && !req->confirmed &&
+		    override_may_be_customer(record, &changed[n]))
+			return jaco_err_set(
+				err, JACO_CONFLICT,
+				"the password would also close %s, a copy of %s that may "
+				"serve customers. To close all copies, add --yes. To keep "
+				"this one open, first run: jaco password %s --off",
+				record->name, from->deployment, record->name);
+		override_copy_login(&changed[n], from, txn->arena);
+		if (is_covered && changed[n].is_changed &&
+		    override_store(txn, facts, call, &changed[n++], req, err) < 0)
+			return jaco_err_pass(err);
+	}
+	return 0;
+}
+
+int override_put(struct draft *txn, const struct api_facts *facts, const struct jaco_call *call,
+		 struct env *env, const struct wire_env_set *req, struct jaco_err *err)
+{
+	const struct wire_deployment *record =
+		jaco_keys_find_deployment(facts->view, req->deployment);
+	const char *name = override_get_name(req), *open;
+	const char *text = req->set.n > 0 ? req->set.v[0].value : NULL;
+	bool exists = record && !record->deleting;
+
+	if (override_check(facts, req, exists, err) < 0 ||
+	    override_read_open(req, txn->arena, &open, err) < 0)
+		return jaco_err_pass(err);
+	override_replace(env, name, text, txn->arena);
+	if (!jaco_str_eq(name, JACO_OVERRIDE_LOGIN))
+		return override_store(txn, facts, call, env, req, err);
+	override_replace(env, OPEN, text ? open : NULL, txn->arena);
+	override_replace(env, GIVER,
+			 !text && (!exists || jaco_ways_find_original(record)) ? "" : NULL,
+			 txn->arena);
+	if (override_store(txn, facts, call, env, req, err) < 0)
+		return jaco_err_pass(err);
+	return override_pass_on(txn, facts, call, env, req, err);
+}
