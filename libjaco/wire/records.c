@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * records.c - field by field from the manifest to the store's records. */
+ * records.c - field by field from the manifest to the record of its deployment. */
 #include "libjaco/wire/records.h"
 
 #include <string.h>
@@ -12,31 +12,11 @@
 #include "libjaco/model/manifest/data/protect.h"
 #include "libjaco/model/recipe/recipe.h"
 #include "libjaco/model/recipe/schema.h"
-#include "libjaco/wire/pins.h"
+#include "libjaco/wire/records_inner.h"
 
 #define NANO_PER_MILLI 1000000
 #define FILES_MAX      256
 #define VOLUMES_MAX    64 /* of one service's record */
-
-static struct wire_strs to_strs(const struct jaco_strings *strings, struct jaco_arena *arena)
-{
-	struct wire_strs strs = {.n = strings->n};
-
-	strs.v = jaco_arena_alloc_n(arena, strings->n + 1, sizeof(*strs.v));
-	for (size_t i = 0; i < strings->n; i++)
-		strs.v[i] = strings->items[i];
-	return strs;
-}
-
-static struct wire_dict to_dict(const struct jaco_pairs *pairs, struct jaco_arena *arena)
-{
-	struct wire_dict dict = {.n = pairs->n};
-
-	dict.v = jaco_arena_alloc_n(arena, pairs->n + 1, sizeof(*dict.v));
-	for (size_t i = 0; i < pairs->n; i++)
-		dict.v[i] = (struct wire_pair){pairs->items[i].key, pairs->items[i].value};
-	return dict;
-}
 
 static const char *to_constraint(const struct jaco_constraint *constraint, struct jaco_arena *arena)
 {
@@ -206,16 +186,6 @@ static struct wire_rollout_policy *to_rollout(const struct jaco_service *service
 	return out;
 }
 
-/* Only a written timeout is also the patience, whose default is shorter than any other. */
-int64_t jaco_records_timeout_ms(const struct wire_service *service, bool *out_is_written)
-{
-	const struct wire_rollout_policy *policy = service ? service->rollout : NULL;
-
-	*out_is_written =
-		!policy || !policy->patience_ms || policy->patience_ms == policy->timeout_ms;
-	return policy ? policy->timeout_ms : 60000;
-}
-
 static void set_volumes(struct wire_service *out, const struct jaco_service *service,
 			struct jaco_arena *arena)
 {
@@ -269,20 +239,6 @@ static struct wire_strs to_data(const struct wire_deployment *deployment,
 	return out;
 }
 
-bool jaco_records_has_copies(const struct wire_service *service)
-{
-	return service->placement == JACO_PLACE_GLOBAL ||
-	       service->per_host * service->hosts.n > 1 ||
-	       (service->replicas > 1 && !service->together);
-}
-
-bool jaco_records_fits_one_node(const struct wire_service *service)
-{
-	return !jaco_records_has_copies(service) ||
-	       (!service->stateful && !service->max_per_node && service->host_ports.n == 0 &&
-		service->placement != JACO_PLACE_GLOBAL && service->placement != JACO_PLACE_HOSTS);
-}
-
 /* A dump runs in the container of its database, and a directory's backup next to its user. */
 static struct wire_strs to_needs(const struct jaco_manifest *manifest,
 				 const struct jaco_service *service, struct jaco_arena *arena)
@@ -298,7 +254,7 @@ static struct wire_strs to_needs(const struct jaco_manifest *manifest,
 		needs.items[needs.n++] = service->job->needs[i].service;
 	if (has_idle && backup && service->beside && !backup->is_drill)
 		needs.items[needs.n++] = service->beside;
-	return to_strs(&needs, arena);
+	return records_to_strs(&needs, arena);
 }
 
 /* A drill replaces the data of its database, but needs the other mounts. */
@@ -398,14 +354,14 @@ static void set_service(struct wire_service *out, const struct jaco_schema_surve
 	*out = (struct wire_service){
 		.name = service->name,
 		.image = service->image,
-		.images = to_dict(&service->images, arena),
+		.images = records_to_dict(&service->images, arena),
 		.spec_hash = jaco_arena_strdup(arena, service->spec_hash),
 		.replicas = service->replicas,
 		.per_host = service->per_host,
 		.placement = service->placement,
-		.hosts = to_strs(&service->hosts, arena),
+		.hosts = records_to_strs(&service->hosts, arena),
 		.platform = service->platform,
-		.dns = to_strs(&service->dns, arena),
+		.dns = records_to_strs(&service->dns, arena),
 		.network_mode = to_network_mode(service, arena),
 		.beside = service->beside,
 		.stateful = service->is_stateful,
@@ -495,16 +451,6 @@ static void set_certificates(struct wire_deployment *out, const struct jaco_mani
 	}
 }
 
-const struct wire_cert_use *jaco_records_cert_use(const struct wire_deployment *deployment,
-						  const char *domain)
-{
-	for (size_t i = 0; deployment && !deployment->deleting && i < deployment->certificates.n;
-	     i++)
-		if (jaco_str_eq(deployment->certificates.v[i].domain, domain))
-			return &deployment->certificates.v[i];
-	return NULL;
-}
-
 struct wire_deployment *jaco_records_deployment(const struct jaco_manifest *manifest,
 						struct jaco_arena *arena)
 {
@@ -541,330 +487,4 @@ struct wire_deployment *jaco_records_deployment(const struct jaco_manifest *mani
 	for (size_t i = 0; i < manifest->n_networks; i++)
 		out->networks.v[out->networks.n++] = to_network(&manifest->networks[i], arena);
 	return out;
-}
-
-static uint32_t to_ms(const struct jaco_opt_i64 *value)
-{
-	return value->is_set ? (uint32_t)value->value : 0;
-}
-
-static void set_pages(struct wire_route *out, const struct jaco_pairs *pages,
-		      struct jaco_arena *arena)
-{
-	out->error_pages.v = jaco_arena_alloc_n(arena, pages->n + 1, sizeof(*out->error_pages.v));
-	for (size_t i = 0; i < pages->n; i++)
-		out->error_pages.v[out->error_pages.n++] =
-			(struct wire_error_page){.name = pages->items[i].key,
-						 .text = pages->items[i].value};
-}
-
-/* Image number @at; "" if that service has none, NULL after the last one. */
-static const char *records_image(const struct wire_deployment *deployment, size_t at)
-{
-	for (size_t i = 0; i < deployment->services.n; i++) {
-		const struct wire_service *service = &deployment->services.v[i];
-		size_t n = JACO_MAX(service->images.n, (size_t)1);
-
-		if (at < n && service->images.n > 0)
-			return service->images.v[at].value;
-		if (at < n)
-			return service->image ? service->image : "";
-		at -= n;
-		if (at < service->files.n)
-			return service->files.v[at];
-		at -= service->files.n;
-	}
-	return NULL;
-}
-
-const struct wire_service *jaco_records_service(const struct wire_deployment *deployment,
-						const char *name)
-{
-	return deployment ? JACO_FIND(deployment->services.v, deployment->services.n, .name, name)
-			  : NULL;
-}
-
-const struct wire_service *jaco_records_get_user(const struct wire_deployment *deployment,
-						 const struct wire_piece *piece, size_t i)
-{
-	if (i >= piece->writers.n + piece->readers.n)
-		return NULL;
-	return jaco_records_service(deployment, i < piece->writers.n
-							? piece->writers.v[i]
-							: piece->readers.v[i - piece->writers.n]);
-}
-
-const struct wire_network *jaco_records_network(const struct wire_deployment *deployment,
-						const char *name)
-{
-	return deployment ? JACO_FIND(deployment->networks.v, deployment->networks.n, .name, name)
-			  : NULL;
-}
-
-const struct wire_network *jaco_records_membership(const struct wire_deployment *deployment,
-						   const char *name)
-{
-	const struct wire_network *network = jaco_records_network(deployment, name);
-
-	for (size_t i = 0; !network && deployment && i < deployment->former_networks.n; i++)
-		if (jaco_str_eq(deployment->former_networks.v[i].name, name))
-			network = &deployment->former_networks.v[i];
-	return network && network->shared ? network : NULL;
-}
-
-const char *jaco_records_next_image(const struct wire_deployment *deployment, size_t *at)
-{
-	const char *image;
-
-	while ((image = records_image(deployment, *at))) {
-		bool is_done = !*image || jaco_str_eq(image, JACO_BACKUP_IMAGE);
-
-		for (size_t i = 0; i < *at; i++)
-			is_done |= jaco_str_eq(records_image(deployment, i), image);
-		++*at;
-		if (!is_done)
-			return image;
-	}
-	return NULL;
-}
-
-/* With a user, the route counts as closed wherever basic_auth does.  No password has this hash. */
-static void set_forward_auth(struct wire_route *out, const struct jaco_forward_auth *auth,
-			     struct jaco_arena *arena)
-{
-	struct wire_route_auth record = {.deployment = auth->deployment,
-					 .service = auth->service,
-					 .port = auth->port,
-					 .path = auth->path,
-					 .https = auth->https,
-					 .headers = to_strs(&auth->headers, arena),
-					 .exempt = to_strs(&auth->exempt, arena),
-					 .sign_in = auth->sign_in};
-
-	out->forward_auth = jaco_arena_memdup(arena, &record, sizeof(record));
-	out->basic_auth.v[0] = (struct wire_basic_user){.user = "nobody", .password_hash = "$1$x$"};
-	out->basic_auth.n = 1;
-}
-
-struct wire_route *jaco_records_route(const struct jaco_manifest *manifest, size_t index,
-				      uint64_t revision, struct jaco_arena *arena)
-{
-	const struct jaco_route *route = &manifest->routes[index];
-	struct wire_route *out = jaco_arena_alloc(arena, sizeof(*out));
-
-	*out = (struct wire_route){.deployment = manifest->deployment,
-				   .domain = route->domain,
-				   .path = route->path,
-				   .service = route->service,
-				   .port = route->port,
-				   .tls = route->tls,
-				   .cert = route->tls_cert,
-				   .key = route->tls_key,
-				   .strip_path = route->strip_path,
-				   .redirect_to = route->redirect_to,
-				   .redirect_code = route->redirect_to ? route->redirect_code : 0,
-				   .request_set = to_dict(&route->request_headers.set, arena),
-				   .request_remove = to_strs(&route->request_headers.remove, arena),
-				   .response_set = to_dict(&route->response_headers.set, arena),
-				   .response_remove =
-					   to_strs(&route->response_headers.remove, arena),
-				   .allow = to_strs(&route->allow, arena),
-				   .cors = to_strs(&route->cors, arena),
-				   .connect_ms = to_ms(&route->connect_ms),
-				   .response_ms = to_ms(&route->response_ms),
-				   .idle_ms = to_ms(&route->idle_ms),
-				   .sticky_cookie = route->sticky_cookie,
-				   .sticky_ttl_s = (uint32_t)(route->sticky_ttl_ms / 1000),
-				   .sticky_same_site = route->sticky_same_site,
-				   .sticky_secure = route->sticky_secure,
-				   .identity_headers = to_strs(&route->identity_headers, arena),
-				   .h2c = route->h2c,
-				   .https = route->https,
-				   .passive = route->wake == JACO_TRI_FALSE,
-				   .compress = route->compress,
-				   .rate = route->rate,
-				   .ask_service = route->ask_service,
-				   .ask_port = route->ask_port,
-				   .ask_path = route->ask_path,
-				   .canary_service = route->canary_service,
-				   .canary_port = route->canary_port,
-				   .canary_weight = route->canary_weight,
-				   .maintenance = route->maintenance,
-				   .maintenance_text = route->maintenance_text,
-				   .revision = revision};
-	out->balance = route->balance == JACO_BALANCE_HASH_HEADER
-			       ? jaco_arena_printf(arena, "hash(%s)", route->balance_header)
-			       : jaco_balance_name(route->balance);
-	if (index == 0)
-		set_pages(out, &manifest->error_pages, arena);
-	if (route->hold_ms.is_set)
-		JACO_SET(out, route, hold_ms, (uint32_t)route->hold_ms.value);
-	if (route->max_body_bytes.is_set)
-		JACO_SET(out, route, max_body, (uint64_t)route->max_body_bytes.value);
-	out->basic_auth.v =
-		jaco_arena_alloc_n(arena, route->n_basic_auth + 1, sizeof(*out->basic_auth.v));
-	for (size_t i = 0; i < route->n_basic_auth; i++)
-		out->basic_auth.v[out->basic_auth.n++] = (struct wire_basic_user){
-			.user = route->basic_auth[i].user,
-			.password_hash = route->basic_auth[i].password_hash};
-	if (route->forward_auth.host)
-		set_forward_auth(out, &route->forward_auth, arena);
-	if (route->has_health) {
-		out->health_path = route->health.path;
-		out->health_interval_ms = (uint32_t)route->health.interval_ms;
-		out->health_timeout_ms = (uint32_t)route->health.timeout_ms;
-		out->health_expect = jaco_arena_printf(arena, "%u-%u", route->health.expect_min,
-						       route->health.expect_max);
-	}
-	return out;
-}
-
-struct wire_tcproute *jaco_records_tcproute(const struct jaco_published *published,
-					    const char *deployment, struct jaco_arena *arena)
-{
-	struct wire_tcproute *out = jaco_arena_alloc(arena, sizeof(*out));
-
-	*out = (struct wire_tcproute){.port = published->port.more ? 0 : published->port.published,
-				      .protocol = (int)published->port.proto,
-				      .deployment = deployment,
-				      .service = published->service,
-				      .target_port = published->port.target,
-				      .host_mode = published->port.mode == JACO_PORT_HOST,
-				      .proxy_protocol = published->proxy_protocol,
-				      .ipv4_only = published->port.is_ipv4_only,
-				      .host_ip = published->port.host_ip};
-	if (published->port.more) {
-		out->first = published->port.published;
-		out->last = out->first + published->port.more;
-	}
-	return out;
-}
-
-bool jaco_records_ports(const struct wire_tcproute *route, struct jaco_port *out)
-{
-	uint32_t first = route->port ? route->port : route->first;
-	uint32_t last = route->port ? route->port : route->last;
-
-	if (first == 0 || last < first || last > UINT16_MAX || route->target_port == 0 ||
-	    route->target_port > UINT16_MAX - (last - first))
-		return false;
-	*out = (struct jaco_port){
-		.mode = route->host_mode ? JACO_PORT_HOST : JACO_PORT_CLUSTER,
-		.proto = route->protocol == JACO_PROTOCOL_UDP ? JACO_PROTO_UDP : JACO_PROTO_TCP,
-		.published = (uint16_t)first,
-		.more = (uint16_t)(last - first),
-		.target = (uint16_t)route->target_port,
-		.is_ipv4_only = route->ipv4_only,
-		.host_ip = route->host_ip};
-	return true;
-}
-
-const char *jaco_records_route_key(const char *domain, const char *path, struct jaco_arena *arena)
-{
-	return jaco_arena_printf(arena, "/route/%s%s", domain, path);
-}
-
-const char *jaco_records_tcproute_prefix(const struct jaco_port *port, struct jaco_arena *arena)
-{
-	return jaco_arena_printf(arena, "/tcproute/%s/%s",
-				 jaco_port_text(port->published, port->more, arena),
-				 jaco_proto_name(port->proto));
-}
-
-const char *jaco_records_tcproute_key(const struct jaco_port *port, struct jaco_arena *arena)
-{
-	const char *prefix = jaco_records_tcproute_prefix(port, arena);
-
-	return port->host_ip ? jaco_arena_printf(arena, "%s/%s", prefix, port->host_ip) : prefix;
-}
-
-int jaco_records_manifest(const struct wire_revision *revision, struct jaco_findings *findings,
-			  const struct jaco_manifest **out_manifest, struct jaco_err *err)
-{
-	struct jaco_document jaco = {"jaco.yaml", revision->jaco.data, revision->jaco.n};
-	struct jaco_document compose = {"compose.yaml", revision->compose.data,
-					revision->compose.n};
-	struct jaco_pairs volumes = {.n = revision->volumes.n};
-	int rc;
-
-	volumes.items = jaco_arena_alloc_n(findings->arena, volumes.n + 1, sizeof(*volumes.items));
-	for (size_t i = 0; i < volumes.n; i++)
-		volumes.items[i] = (struct jaco_pair){revision->volumes.v[i].key,
-						      revision->volumes.v[i].value};
-	rc = jaco_manifest_load_volumes(&jaco, &compose, volumes, findings, out_manifest, err);
-	if (rc >= 0)
-		jaco_pins_hash(revision, *out_manifest, findings->arena);
-	return rc;
-}
-
-bool jaco_records_is_crashing(const struct wire_obs_gen *seen)
-{
-	return seen->crashes || (seen->state == JACO_REPLICA_FAILED && seen->failures) ||
-	       (seen->state == JACO_REPLICA_DEGRADED && seen->failures >= 3);
-}
-
-bool jaco_records_is_migration(const struct wire_deployment *deployment, const char *name)
-{
-	for (size_t i = 0; i < deployment->services.n; i++) {
-		const struct wire_service *other = &deployment->services.v[i];
-
-		for (size_t k = 0; k < other->depends_on.n; k++)
-			if (other->depends_on.v[k].condition == JACO_DEPEND_COMPLETED &&
-			    strcmp(other->depends_on.v[k].service, name) == 0)
-				return true;
-	}
-	return false;
-}
-
-uint64_t jaco_records_last_backup(const struct wire_cron *cron)
-{
-	return cron ? JACO_MAX(cron->succeeded, cron->hourly ? cron->hourly->succeeded : 0) : 0;
-}
-
-const char *jaco_records_find_shrink(const struct wire_cron *cron)
-{
-	if (cron && cron->hourly &&
-	    (cron->hourly->shrank || cron->hourly->succeeded > cron->succeeded))
-		return cron->hourly->shrank;
-	for (size_t i = cron ? cron->runs.n : 0; i-- > 0;) {
-		const struct wire_job_run *run = &cron->runs.v[i];
-
-		if (run->state == JACO_RUN_SUCCEEDED)
-			return run->exit_code != JACO_BACKUP_SHRANK ? NULL
-			       : run->message                       ? run->message
-								    : "";
-	}
-	return NULL;
-}
-
-const struct wire_job_run *jaco_records_hourly_run(const struct wire_cron *cron)
-{
-	return cron && cron->hourly ? cron->hourly->run : NULL;
-}
-
-const struct wire_service *jaco_records_find_owner(const struct wire_deployment *deployment,
-						   const struct wire_service *guest)
-{
-	static const char shared[] = "service:";
-	const char *name = guest->network_mode && jaco_str_starts(guest->network_mode, shared)
-				   ? guest->network_mode + strlen(shared)
-				   : guest->beside;
-
-	return name && !guest->job ? jaco_records_service(deployment, name) : NULL;
-}
-
-int jaco_records_check_storage(const struct wire_dict *env, struct jaco_err *err)
-{
-	for (size_t i = 0; i < env->n; i++) {
-		const char *name = env->v[i].key;
-
-		if (!*name || jaco_ascii_is_digit(*name) ||
-		    name[strspn(name, "ABCDEFGHIJKLMNOPQRSTUVWXYZ_0123456789")])
-			return jaco_err_set(err, JACO_VALIDATION_FAILED,
-					    "\"%.60s\" is not a valid variable name", name);
-	}
-	if (!wire_dict_get(env, "RESTIC_REPOSITORY") || !wire_dict_get(env, "RESTIC_PASSWORD"))
-		return jaco_err_set(err, JACO_VALIDATION_FAILED,
-				    "RESTIC_REPOSITORY and RESTIC_PASSWORD are required");
-	return 0;
 }
