@@ -14,283 +14,22 @@
 #include "libjaco/base/path.h"
 #include "libjaco/base/str.h"
 #include "libjaco/model/manifest/client/client.h"
+#include "libjaco/model/manifest/client/ship.h"
 #include "libjaco/model/manifest/compose/compose.h"
 #include "libjaco/model/manifest/data/mounts.h"
 #include "libjaco/model/manifest/yaml/read.h"
 
-#define SHIPPED_BYTES_MAX (128 * 1024)
-#define SHIPPED_TOTAL_MAX (384 * 1024)
-#define SHIPPED_FILES_MAX 100 /* of one directory */
-#define SHIPPED_DEPTH_MAX 8
-
-static bool is_text(const struct jaco_document *document)
-{
-	return jaco_str_is_utf8(document->data, document->n) &&
-	       !memchr(document->data, '\0', document->n);
-}
-
-void jaco_client_set_content(struct jaco_client *client, struct jaco_yaml_node *blob,
-			     const struct jaco_document *document)
-{
-	char *text;
-
-	if (is_text(document)) {
-		text = jaco_arena_strndup(client->arena, document->data, document->n);
-	} else {
-		text = jaco_arena_alloc(client->arena, JACO_BASE64_BYTES(document->n));
-		jaco_base64_encode(text, (const uint8_t *)document->data, document->n);
-		jaco_yaml_set_text(client->arena, blob, JACO_ENCODING_KEY, blob->pos, "base64");
-	}
-	jaco_yaml_set_text(client->arena, blob, "content", blob->pos, text);
-}
-
-/* -- files that travel -------------------------------------------------------------------- */
-
-struct source {
-	const char *path, *target;
-	bool is_read_only; /* as written */
-	bool is_script;    /* for an empty database, whose image runs it and writes nothing there */
-};
-
-/* "/srv/app/nginx.conf:/etc/nginx/nginx.conf:ro,z" */
-static struct source read_short(struct jaco_client *client, const char *text)
-{
-	size_t n = strcspn(text, ":");
-	const char *rest = text[n] ? text + n + 1 : "";
-	size_t m = strcspn(rest, ":");
-	const char *options = rest[m] ? rest + m + 1 : "";
-	struct source out = {.path = jaco_arena_strndup(client->arena, text, n),
-			     .target = jaco_arena_strndup(client->arena, rest, m)};
-
-	while (*options) {
-		size_t length = strcspn(options, ",");
-
-		out.is_read_only |= length == 2 && strncmp(options, "ro", 2) == 0;
-		options += length + (options[length] == ',');
-	}
-	return out;
-}
-
-static bool is_true(const char *text)
-{
-	return text && jaco_str_eq_nocase(text, "true");
-}
-
-static struct source read_long(const struct jaco_yaml_node *item)
-{
-	const char *target = jaco_yaml_text(item, "target");
-
-	return (struct source){.path = jaco_yaml_text(item, "source"),
-			       .target = target ? target : "",
-			       .is_read_only = is_true(jaco_yaml_text(item, "read_only"))};
-}
-
-static struct source read_source(struct jaco_client *client, const struct jaco_yaml_node *item)
-{
-	struct source out =
-		item->kind == JACO_YAML_MAP ? read_long(item) : read_short(client, item->text);
-
-	out.is_script = jaco_path_is_below(out.target, "/docker-entrypoint-initdb.d");
-	return out;
-}
-
-/* What a container would see of one source. */
-struct parcel {
-	size_t n, bytes, n_directories;
-	struct {
-		const char *path, *target;
-		uint32_t mode;
-	} * files;
-};
-
-/* False when it cannot be sent: too much, or not only files and directories. */
-static bool pack(struct jaco_client *client, const char *path, const char *target, unsigned depth,
-		 struct parcel *parcel)
-{
-	const struct jaco_manifest_options *options = client->options;
-	struct jaco_strings names = {0};
-	struct jaco_file_info info;
-	int found = options->look(options->read_ctx, path, &info);
-
-	if (found > 0 && !(info.mode & 0004))
-		return false; /* its owner would not come along */
-	if (found > 0) {
-		parcel->files = jaco_arena_append(client->arena, parcel->files, parcel->n,
-						  sizeof(*parcel->files));
-		parcel->files[parcel->n].path = path;
-		parcel->files[parcel->n].target = target;
-		parcel->files[parcel->n++].mode = info.mode;
-		parcel->bytes += JACO_MIN(info.bytes, (uint64_t)SHIPPED_BYTES_MAX + 1);
-		return parcel->n <= SHIPPED_FILES_MAX && parcel->bytes <= SHIPPED_BYTES_MAX;
-	}
-	if (found < 0 || depth == SHIPPED_DEPTH_MAX || !options->list ||
-	    ++parcel->n_directories > SHIPPED_FILES_MAX ||
-	    options->list(options->read_ctx, path, client->arena, &names) < 0)
-		return false;
-	for (size_t i = 0; i < names.n; i++)
-		if (!pack(client, jaco_client_join(client->arena, path, names.items[i]),
-			  jaco_client_join(client->arena, target, names.items[i]), depth + 1,
-			  parcel))
-			return false;
-	return true;
-}
-
-/* Nobody asked for files without :ro.  They may not make a document too large, so they share their
- * bound with whatever was read for it. */
-static bool collect(struct jaco_client *client, const struct source *source, struct parcel *parcel)
-{
-	size_t n_before = source->is_read_only ? client->n_shipped : client->n_bytes;
-
-	return *source->target && client->options->look &&
-	       pack(client, source->path, source->target, 0, parcel) && parcel->n > 0 &&
-	       n_before + parcel->bytes <= SHIPPED_TOTAL_MAX;
-}
-
-static struct jaco_yaml_node *mount(struct jaco_client *client, struct jaco_pos pos,
-				    const char *type, const char *target)
-{
-	struct jaco_yaml_node *map = jaco_yaml_new(client->arena, JACO_YAML_MAP, pos);
-
-	jaco_yaml_set_text(client->arena, map, "type", map->pos, type);
-	jaco_yaml_set_text(client->arena, map, "target", map->pos, target);
-	return map;
-}
-
-static const char *target_of(struct jaco_client *client, const struct jaco_yaml_node *item)
-{
-	struct source source =
-		item->kind == JACO_YAML_SCALAR ? read_short(client, item->text) : read_long(item);
-
-	/* an anonymous volume has only a target: "/app/cache" or "/app/cache:ro" */
-	return item->kind == JACO_YAML_SCALAR && *source.target != '/' ? source.path
-								       : source.target;
-}
-
-/* Does another mount, below the directory that is sent, hide @path of it? */
-static bool is_hidden(struct jaco_client *client, const struct jaco_yaml_node *volumes,
-		      const char *dir, const char *path)
-{
-	for (size_t i = 0; i < volumes->n; i++) {
-		const char *other = target_of(client, volumes->entries[i].value);
-
-		if (strcmp(other, dir) != 0 && jaco_path_is_below(other, dir) &&
-		    jaco_path_is_below(path, other))
-			return true;
-	}
-	return false;
-}
-
-static bool is_below_tmpfs(const struct jaco_yaml_node *tmpfs, const char *target)
-{
-	size_t n = !tmpfs ? 0 : tmpfs->kind == JACO_YAML_SEQ ? tmpfs->n : 1;
-
-	for (size_t i = 0; i < n; i++) {
-		const struct jaco_yaml_node *item =
-			tmpfs->kind == JACO_YAML_SEQ ? tmpfs->entries[i].value : tmpfs;
-		size_t length = item->kind == JACO_YAML_SCALAR ? strcspn(item->text, ":") : 0;
-
-		if (length > 0 && strncmp(target, item->text, length) == 0 &&
-		    (target[length] == '/' || item->text[length - 1] == '/'))
-			return true;
-	}
-	return false;
-}
-
-/* Can the container write the file that is sent to @target?  Where its root is locked, or another
- * mount lies over the place, runtimed mounts the file to be read. */
-static bool is_writable(struct jaco_client *client, const struct jaco_yaml_node *service,
-			const char *target)
-{
-	const struct jaco_yaml_node *volumes = jaco_yaml_get(service, "volumes");
-
-	if (is_true(jaco_yaml_text(service, "read_only")) ||
-	    is_below_tmpfs(jaco_yaml_get(service, "tmpfs"), target))
-		return false;
-	for (size_t i = 0; i < volumes->n; i++) {
-		const char *other = target_of(client, volumes->entries[i].value);
-
-		if (strcmp(other, target) != 0 && jaco_path_is_below(target, other))
-			return false;
-	}
-	return true;
-}
-
-/* A deployed one that is writable stays so, or the same files would replace its containers. */
-static bool has_writable_tmpfs(const struct jaco_client *client, const char *name,
-			       const char *target)
-{
-	const struct jaco_manifest *deployed = jaco_client_deployed(client);
-	const struct jaco_service *old = deployed ? jaco_manifest_service(deployed, name) : NULL;
-	const struct jaco_mount *before;
-
-	target = jaco_compose_clean_path(client->arena, target);
-	before = old ? JACO_FIND(old->mounts, old->n_mounts, .target, target) : NULL;
-	return before && before->type == JACO_MOUNT_TMPFS && !before->read_only;
-}
-
-/* Put what is sent in the place of its mount, if that is @is_read_only.  A directory hides what the
- * image has there: an empty one is mounted below its files. */
-static bool ship(struct jaco_client *client, const struct jaco_yaml_entry *service, size_t at,
-		 bool is_read_only)
-{
-	struct jaco_yaml_node *volumes = jaco_yaml_get(service->value, "volumes");
-	struct jaco_yaml_node *item = volumes->entries[at].value;
-	struct source source = read_source(client, item);
-	struct parcel parcel = {0};
-	struct jaco_err ignored = JACO_ERR_INIT;
-	struct jaco_document *documents;
-	bool is_file, is_copy = !is_read_only && !source.is_script;
-
-	if (source.is_read_only != is_read_only || !collect(client, &source, &parcel))
-		return false;
-	is_file = parcel.files[0].path == source.path;
-	if (is_copy && (!is_file || !is_writable(client, service->value, source.target)))
-		return false;
-	documents = jaco_arena_alloc_n(client->arena, parcel.n, sizeof(*documents));
-	for (size_t i = 0; i < parcel.n; i++)
-		if (jaco_client_fetch(client, parcel.files[i].path, &documents[i], &ignored) < 0)
-			return false;
-	/* a database, or a file that waits for its first line, except in a preview */
-	if (is_copy && (documents[0].n == 0 ? !client->options->preview : !is_text(&documents[0])))
-		return false;
-	client->n_shipped += parcel.bytes;
-	if (!is_file)
-		*item = *mount(client, item->pos, "tmpfs", source.target);
-	if (!is_file && is_read_only && !has_writable_tmpfs(client, service->key, source.target))
-		jaco_yaml_set_text(client->arena, item, "read_only", item->pos, "true");
-	for (size_t i = 0; i < parcel.n; i++) {
-		struct jaco_yaml_node *file;
-
-		if (!is_file && is_hidden(client, volumes, source.target, parcel.files[i].target))
-			continue;
-		file = mount(client, item->pos, "bind", parcel.files[i].target);
-		jaco_yaml_set_text(client->arena, file, "source", file->pos, parcel.files[i].path);
-		jaco_client_set_content(client, file, &documents[i]);
-		jaco_yaml_set_text(client->arena, file, "x-jaco-mode", file->pos,
-				   jaco_arena_printf(client->arena, "%04o", parcel.files[i].mode));
-		if (is_copy && !client->options->preview)
-			jaco_yaml_set_text(client->arena, file, "x-jaco-kept", file->pos,
-					   jaco_client_relative(client, source.path));
-		if (is_file)
-			*item = *file;
-		else
-			jaco_yaml_append(client->arena, volumes, NULL, item->pos, file);
-	}
-	return true;
-}
-
 /* -- what is said ------------------------------------------------------------------------- */
 
-static const char *remedy_of(struct jaco_client *client, const struct source *source,
+static const char *remedy_of(struct jaco_client *client, const struct jaco_ship_source *source,
 			     bool is_beside)
 {
 	const struct jaco_manifest_options *options = client->options;
 	struct jaco_file_info info;
-	struct parcel parcel = {0};
 	int found = options->look ? options->look(options->read_ctx, source->path, &info) : -1;
 	bool is_file = found < 0 ? jaco_mounts_is_named_like_file(source->path) : found;
 
-	if (is_beside && is_file && !source->is_read_only && collect(client, source, &parcel))
+	if (is_beside && is_file && !source->is_read_only && jaco_ship_fits(client, source))
 		return "if the container only reads the file, add :ro, and apply sends it to the "
 		       "nodes";
 	return is_file ? "copy the file to that node, or use configs:"
@@ -299,7 +38,7 @@ static const char *remedy_of(struct jaco_client *client, const struct source *so
 
 /* On the only node, which is this one, the path is what docker compose would mount; but a file that
  * is not there becomes a directory. */
-static bool is_as_written(const struct jaco_client *client, const struct source *source)
+static bool is_as_written(const struct jaco_client *client, const struct jaco_ship_source *source)
 {
 	const struct jaco_manifest_options *options = client->options;
 	struct jaco_file_info info;
@@ -372,7 +111,7 @@ static enum jaco_mounted mounted_before(const struct jaco_client *client, const 
 
 /* Is what a container may write the node's own file? */
 static bool is_of_node(const struct jaco_client *client, const char *service,
-		       const struct source *source)
+		       const struct jaco_ship_source *source)
 {
 	const struct jaco_manifest_options *options = client->options;
 	enum jaco_mounted before = mounted_before(client, service, source->target);
@@ -394,7 +133,7 @@ static bool is_directory(const struct jaco_client *client, const char *path)
 
 /* A name such as Caddyfile or .env does not show that a missing source is a file. */
 static bool source_is_directory(const struct jaco_client *client, const char *service,
-				const struct source *source)
+				const struct jaco_ship_source *source)
 {
 	return is_directory(client, source->path) &&
 	       !jaco_client_is_missing_file(client, service, source->path, source->target);
@@ -414,11 +153,11 @@ static struct jaco_strings list_written(struct jaco_client *client,
 		for (size_t j = 0; volumes && volumes->kind == JACO_YAML_SEQ && j < volumes->n;
 		     j++) {
 			struct jaco_yaml_node *item = volumes->entries[j].value;
-			struct source source;
+			struct jaco_ship_source source;
 
 			if (!source_of(item))
 				continue;
-			source = read_source(client, item);
+			source = jaco_ship_read_source(client, item);
 			if (!source.is_read_only && !source.is_script &&
 			    source_is_directory(client, services->entries[i].key, &source))
 				jaco_strings_add(client->arena, &out, source.path);
@@ -438,11 +177,12 @@ struct folding {
 
 /* Other mounts need a mount point in the read-only directory. */
 static void add_mount_points(struct jaco_client *client, const struct jaco_yaml_node *volumes,
-			     const struct source *source, struct jaco_strings *holes)
+			     const struct jaco_ship_source *source, struct jaco_strings *holes)
 {
 	for (size_t i = 0; i < volumes->n; i++) {
 		const struct jaco_yaml_node *item = volumes->entries[i].value;
-		const char *other = jaco_compose_clean_path(client->arena, target_of(client, item));
+		const char *other =
+			jaco_compose_clean_path(client->arena, jaco_ship_read_target(client, item));
 		const char *rest = other + strlen(source->target);
 		bool is_file;
 
@@ -459,7 +199,7 @@ static void add_mount_points(struct jaco_client *client, const struct jaco_yaml_
 
 /* What other services write below the directory is not sent, but mounted into it. */
 static void add_written_below(struct folding *folding, struct jaco_yaml_node *volumes,
-			      const struct source *source, struct jaco_pos pos)
+			      const struct jaco_ship_source *source, struct jaco_pos pos)
 {
 	struct jaco_client *client = folding->client;
 
@@ -471,7 +211,7 @@ static void add_written_below(struct folding *folding, struct jaco_yaml_node *vo
 			continue;
 		target = jaco_arena_printf(client->arena, "%s%s", source->target,
 					   path + strlen(source->path));
-		if (is_hidden(client, volumes, source->target, target))
+		if (jaco_ship_is_hidden(client, volumes, source->target, target))
 			continue;
 		bind = jaco_yaml_new_text(
 			client->arena, jaco_arena_printf(client->arena, "%s:%s:ro", path, target),
@@ -492,7 +232,7 @@ static void send_as_image(struct folding *folding, const struct jaco_yaml_entry 
 	struct jaco_client *client = folding->client;
 	struct jaco_yaml_node *volumes = jaco_yaml_get(service->value, "volumes");
 	struct jaco_yaml_node *item = volumes->entries[at].value;
-	struct source source = read_source(client, item);
+	struct jaco_ship_source source = jaco_ship_read_source(client, item);
 	struct jaco_parcel parcel = {.deployment = client->deployment, .path = source.path};
 	bool was_path = mounted_before(client, service->key, source.target) == JACO_MOUNTED_PATH;
 	struct jaco_err err = JACO_ERR_INIT;
@@ -520,7 +260,7 @@ static void send_as_image(struct folding *folding, const struct jaco_yaml_entry 
 	source_of(item)->path = JACO_YAML_PATH_WRITTEN;
 	if (!packed.image)
 		return;
-	*item = *mount(client, item->pos, JACO_SENT_TYPE, source.target);
+	*item = *jaco_ship_make_mount(client, item->pos, JACO_SENT_TYPE, source.target);
 	jaco_yaml_set_text(client->arena, item, "source", item->pos, packed.image);
 }
 
@@ -537,7 +277,7 @@ static bool is_inside_written(const struct folding *folding, const char *path)
 static bool creates_source(const struct jaco_yaml_node *item)
 {
 	return item->kind == JACO_YAML_SCALAR ||
-	       is_true(jaco_yaml_text(jaco_yaml_get(item, "bind"), "create_host_path"));
+	       jaco_ship_is_true(jaco_yaml_text(jaco_yaml_get(item, "bind"), "create_host_path"));
 }
 
 static void tell_unsent(struct folding *folding, struct jaco_pos pos, const char *service,
@@ -562,11 +302,11 @@ static void tell_unsent(struct folding *folding, struct jaco_pos pos, const char
 static void fold_reader(struct folding *folding, const struct jaco_yaml_entry *service, size_t at)
 {
 	struct jaco_yaml_node *item = jaco_yaml_get(service->value, "volumes")->entries[at].value;
-	struct source source = read_source(folding->client, item);
+	struct jaco_ship_source source = jaco_ship_read_source(folding->client, item);
 
 	if (source_of(item)->path == JACO_YAML_PATH_BESIDE && source.is_read_only &&
 	    !jaco_path_is_below_any(source.path, folding->written.items, folding->written.n) &&
-	    !ship(folding->client, service, at, true))
+	    !jaco_ship_mount(folding->client, service, at, true))
 		send_as_image(folding, service, at);
 }
 
@@ -575,7 +315,7 @@ static void fold_source(struct folding *folding, const struct jaco_yaml_entry *s
 {
 	struct jaco_client *client = folding->client;
 	struct jaco_yaml_node *item = jaco_yaml_get(service->value, "volumes")->entries[at].value;
-	struct source source = read_source(client, item);
+	struct jaco_ship_source source = jaco_ship_read_source(client, item);
 	struct jaco_client_source *noted;
 	const char *node;
 
@@ -605,7 +345,7 @@ static void fold_source(struct folding *folding, const struct jaco_yaml_entry *s
 /* The image would start with its own settings, and without the access rules in that file.  Under
  * docker compose, such a container does not start. */
 static void fold_tell_absent(struct folding *folding, struct jaco_pos pos, const char *service,
-			     const struct source *source)
+			     const struct jaco_ship_source *source)
 {
 	struct jaco_client *client = folding->client;
 
@@ -632,12 +372,12 @@ static void fold_drop_absent(struct folding *folding, const struct jaco_yaml_ent
 
 	for (size_t i = volumes && volumes->kind == JACO_YAML_SEQ ? volumes->n : 0; i-- > 0;) {
 		struct jaco_yaml_node *item = volumes->entries[i].value;
-		struct source source;
+		struct jaco_ship_source source;
 
 		if (!source_of(item) || source_of(item)->path != JACO_YAML_PATH_BESIDE ||
 		    !creates_source(item))
 			continue;
-		source = read_source(client, item);
+		source = jaco_ship_read_source(client, item);
 		if (jaco_client_is_lost_copy(client, service->key, source.path, source.target))
 			jaco_findings_error(
 				client->findings, JACO_VALIDATION_FAILED, item->pos,
@@ -657,7 +397,7 @@ static void fold_drop_absent(struct folding *folding, const struct jaco_yaml_ent
 }
 
 /* Has the caller a file that could replace the one on the node? */
-static bool has_own_content(const struct folding *folding, const struct source *source)
+static bool has_own_content(const struct folding *folding, const struct jaco_ship_source *source)
 {
 	const struct jaco_manifest_options *options = folding->client->options;
 	struct jaco_file_info info;
@@ -670,7 +410,7 @@ static bool has_own_content(const struct folding *folding, const struct source *
 
 /* Can it be sent without hiding a file that a node has? */
 static bool may_send(const struct folding *folding, const char *service,
-		     const struct source *source)
+		     const struct jaco_ship_source *source)
 {
 	return has_own_content(folding, source) &&
 	       jaco_client_find_holders(folding->client, service, source->path, source->target) !=
@@ -682,7 +422,7 @@ static bool fold_keep_file(struct folding *folding, const char *service,
 			   struct jaco_yaml_node *item)
 {
 	struct jaco_client *client = folding->client;
-	struct source source = read_source(client, item);
+	struct jaco_ship_source source = jaco_ship_read_source(client, item);
 
 	if (may_stay(client, service) || jaco_client_is_placed(client, source.path))
 		return true;
@@ -702,7 +442,7 @@ static void fold_read_only(struct folding *folding, const struct jaco_yaml_entry
 			   size_t at)
 {
 	struct jaco_yaml_node *item = jaco_yaml_get(service->value, "volumes")->entries[at].value;
-	struct source source = read_source(folding->client, item);
+	struct jaco_ship_source source = jaco_ship_read_source(folding->client, item);
 
 	if (!may_send(folding, service->key, &source))
 		return;
@@ -718,7 +458,7 @@ static void fold_writer(struct folding *folding, const struct jaco_yaml_entry *s
 {
 	struct jaco_client *client = folding->client;
 	struct jaco_yaml_node *item = jaco_yaml_get(service->value, "volumes")->entries[at].value;
-	struct source source = read_source(client, item);
+	struct jaco_ship_source source = jaco_ship_read_source(client, item);
 	struct jaco_pos pos = item->pos;
 
 	if (source_of(item)->path != JACO_YAML_PATH_BESIDE || source.is_read_only)
@@ -730,7 +470,7 @@ static void fold_writer(struct folding *folding, const struct jaco_yaml_entry *s
 	} else if (is_of_node(client, service->key, &source) &&
 		   fold_keep_file(folding, service->key, item)) {
 		return;
-	} else if (!ship(client, service, at, false)) {
+	} else if (!jaco_ship_mount(client, service, at, false)) {
 		if (source.is_script)
 			send_as_image(folding, service, at);
 		else
@@ -744,7 +484,7 @@ static void fold_rest(struct folding *folding, const struct jaco_yaml_entry *ser
 	struct jaco_client *client = folding->client;
 	struct jaco_yaml_node *item = jaco_yaml_get(service->value, "volumes")->entries[at].value;
 	bool is_beside = source_of(item)->path == JACO_YAML_PATH_BESIDE;
-	struct source source = read_source(client, item);
+	struct jaco_ship_source source = jaco_ship_read_source(client, item);
 	const char *obstacle = jaco_vars_get(&folding->obstacles, source.path);
 
 	if (is_as_written(client, &source) || jaco_client_is_placed(client, source.path) ||
@@ -809,8 +549,8 @@ static void fold_drop_overridden(struct jaco_client *client, const struct jaco_y
 		struct jaco_yaml_node *winner = jaco_strmap_find(&last, target);
 
 		if (!*target || !source_of(item) ||
-		    (source_of(winner) &&
-		     jaco_str_eq(read_source(client, winner).path, read_source(client, item).path)))
+		    (source_of(winner) && jaco_str_eq(jaco_ship_read_source(client, winner).path,
+						      jaco_ship_read_source(client, item).path)))
 			volumes->entries[n++] = volumes->entries[i];
 		else
 			jaco_findings_warn(
