@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * When a new container without a health check counts as healthy at once. */
-#include "daemons/runtimed/reconcile/reconcile.c"
+#include "daemons/runtimed/reconcile/checkup.c"
 
 #include "tests/lib/test.h"
 
@@ -19,12 +19,12 @@ JT_CASE(only_a_container_that_outlasted_the_monitor_time_vouches_for_others)
 
 	TAILQ_INIT(&rt.slots);
 	TAILQ_INSERT_TAIL(&rt.slots, &first, entry);
-	JT_FALSE(is_vouched_for(&second, 104999));
-	JT_TRUE(is_vouched_for(&second, 105000));
+	JT_FALSE(checkup_is_vouched_for(&second, 104999));
+	JT_TRUE(checkup_is_vouched_for(&second, 105000));
 
 	web.rollout.monitor_ms = 0;
-	JT_FALSE(is_vouched_for(&second, 100000 + HEALTH_SETTLE_MS - 1));
-	JT_TRUE(is_vouched_for(&second, 100000 + HEALTH_SETTLE_MS));
+	JT_FALSE(checkup_is_vouched_for(&second, 100000 + HEALTH_SETTLE_MS - 1));
+	JT_TRUE(checkup_is_vouched_for(&second, 100000 + HEALTH_SETTLE_MS));
 }
 
 JT_MAIN(JT_RUN(only_a_container_that_outlasted_the_monitor_time_vouches_for_others))
