@@ -95,7 +95,8 @@ def test_copies_and_previews_follow_the_password_until_they_get_their_own(gen): 
 
 @pytest.mark.parametrize("image, keys, cure", [
     ("redis:8", {}, {"command": ["redis-server", "--requirepass", "long-enough"]}),
-    ("postgres:17", {"environment": {"POSTGRES_HOST_AUTH_METHOD": "trust"}}, {"environment": {"POSTGRES_PASSWORD": "x"}}),
+    ("postgres:17", {"environment": {"POSTGRES_HOST_AUTH_METHOD": "trust"}},
+     {"environment": {"POSTGRES_PASSWORD": "x"}}),
     ("mariadb:11", {"environment": {"MYSQL_ALLOW_EMPTY_PASSWORD": "yes"}}, {"ports": ["10.0.0.1:5000:5000"]}),
     ("mongo:8", {}, {"environment": {"MONGO_INITDB_ROOT_USERNAME": "root", "MONGO_INITDB_ROOT_PASSWORD": "x"}})])
 def test_database_without_a_password_gets_no_public_port(gen, image, keys, cure):  # noqa: F811

@@ -27,7 +27,7 @@ controls {{ }};
 zone "." {{ type primary; file "{dir}/root"; }};
 {zones}
 """
-MANUAL = os.path.join(os.path.dirname(os.path.abspath(__file__)), "../../man/jaco-domains.7")
+MANUAL = os.path.join(os.path.dirname(os.path.abspath(__file__)), "../../man/jaco-internals.7")
 POLICY = "grant jaco name %s. TXT;" % NAME
 KNOT = """
 server:

@@ -191,7 +191,8 @@ def test_own_token_restores_a_single_database_and_takes_that_back(host, tmp_path
     sql(ODD, "insert into s values (2)")
     _, undo = re.findall("`jaco (.*?)`", host.condition("writes_lost", image)["remedy"])
     said = run(undo + " --yes")
-    assert sql(ODD, "select count(*) from t", "select n from s") == ["0", "1"] and not host.condition("writes_lost", image)
+    assert sql(ODD, "select count(*) from t", "select n from s") == ["0", "1"]
+    assert not host.condition("writes_lost", image)
     assert len(lab_backup.backups(host, image + "/db")) == 1
     sql("bob", "delete from t where t = 'later'")
     host.jaco("backup", "run", image + "/db")      # it may report that the data has shrunk

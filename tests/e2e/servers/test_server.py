@@ -25,6 +25,7 @@ services: [{name: web, replicas: 3}]
 routes:
   - {domain: hello.localhost, service: web, port: 8080, tls: off, allow: ["%s/64"]}
   - {domain: closed.localhost, service: web, port: 8080, tls: off, allow: ["fd00::/8", 0.0.0.0/0]}
+  - {domain: open.localhost, service: web, port: 8080, tls: off}  # or the published port would bypass allow
 """ % NET
 
 FAR = """services:

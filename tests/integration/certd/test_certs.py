@@ -114,7 +114,7 @@ def test_name_that_does_not_resolve_to_the_cluster_is_not_ordered(lab):
 
 
 @lab_of(n=1)
-def test_program_on_port_80_is_named_and_its_end_starts_the_order(lab):
+def test_program_on_port_80_is_named_and_taking_the_port_starts_the_order(lab):
     node = lab.nodes[0]
     node.kill("proxyd")
     with lab.entering, lab.net:
@@ -127,6 +127,7 @@ def test_program_on_port_80_is_named_and_its_end_starts_the_order(lab):
     assert "A record" not in jaco(node, "status").stdout
     other.shutdown()
     other.server_close()
+    assert jaco(node, "node", "take-ports", "n1").returncode == 0
     lab.wait_served(SHOP, timeout=10)   # the self-check repeats after 15 seconds
 
 
