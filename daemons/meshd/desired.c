@@ -132,10 +132,12 @@ static size_t desired_add_substitutes(struct meshd *meshd, const struct mesh_mem
 	size_t n = 0;
 
 	for (size_t i = 0; i < n_members; i++) {
-		struct jaco_cidr block = jaco_meshaddr_substitutes(members[i].raft_id);
+		struct jaco_cidr block;
 
-		if (plan_mesh_addr(meshd->pool, members[i].raft_id, members, n_members) &&
-		    !jaco_nets_conflict(local_nets, block, meshd->pool))
+		if (!plan_mesh_addr(meshd->pool, members[i].raft_id, members, n_members))
+			continue;
+		block = jaco_meshaddr_substitutes(members[i].raft_id);
+		if (!jaco_nets_conflict(local_nets, block, meshd->pool))
 			out[n++] = (struct mesh_subnet){desired_next_hop(meshd, members[i].host),
 							jaco_netmatch_of_cidr(block)};
 	}

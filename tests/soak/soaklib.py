@@ -89,7 +89,7 @@ def end_wireguard(interface):
 
 def findings(text):
     """What a sanitizer or an assertion of ours said in a log, or ""."""
-    marks = [text.find(m) for m in ("ERROR: ", "runtime error", "assertion") if m in text]
+    marks = [text.find(m) for m in ("==ERROR: ", "runtime error", "assertion") if m in text]
     return text[max(0, min(marks) - 200):][:8000] if marks else ""
 
 
