@@ -282,10 +282,15 @@ def test_a_project_of_podman_is_imported(engine, tmp_path):
                  log=(tmp_path / "log").read_text)
         made = say(*jaco, "cluster", "init", "--no-systemd-enable")
         assert made.returncode == 0, made.stderr
-        run("docker-compose", "-H", "unix://" + engine.socket, "-p", "old", "-f", str(tmp_path / "compose.yaml"),
-            "up", "-d")
+        up = ("docker-compose", "-H", "unix://" + engine.socket, "-p", "old", "-f", str(tmp_path / "compose.yaml"),
+              "up", "-d")
+        run(*up)
         run("docker", "-H", "unix://" + engine.socket, "exec", "old_db_1", "sh", "-c", "echo kept > /data/note")
         assert "jaco import old" in say(*jaco, "import").stdout
+        # Debian enables podman-restart.service, and its Podman cannot change the policy of a container.
+        assert "with restart: on-failure" in say(*jaco, "import", "old", "--yes", "--wait").stderr
+        (tmp_path / "compose.yaml").write_text(PROJECT.replace("always", "on-failure"))
+        run(*up)
         done = say(*jaco, "import", "old", "--yes", "--wait")
         assert done.returncode == 0, done.stdout + done.stderr
         assert "run: podman rm old_db_1" in done.stdout
