@@ -98,7 +98,7 @@ def test_mariadb(host):
     assert query("app", "second", "create table shop.t select 7; select * from shop.t") == "7"
 
     variables |= {"MARIADB_USER": "app", "MARIADB_PASSWORD": "first"}
-    host.apply(write(host, "mariadb", variables))
+    host.do("apply", write(host, "mariadb", variables), "--wait", "--yes")
     lab.wait_for("the old password", lambda: query("root", "first", "alter user app identified by 'first'; select 7"))
     follow({"MARIADB_PASSWORD": "second"}, "first")
     assert query("app", "second") == "7" and not query("app", "first")

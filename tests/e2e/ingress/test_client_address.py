@@ -97,9 +97,10 @@ def test_a_container_with_ipv6_sees_ipv6_clients(host):
 
 
 def test_ipv4_only_program_serves_ipv6_clients(host):
-    """From the gateway of its network."""
+    """A connection comes from the client's substitute, and a datagram from the gateway of the network."""
     gateway = host.replicas("mail/seen")[0]["address"].rsplit(".", 1)[0] + ".1"
-    assert {seen_by(host, 18098, "[%s]" % HERE6) for _ in range(20)} == {gateway}
+    (substitute,) = {seen_by(host, 18098, "[%s]" % HERE6) for _ in range(20)}
+    assert substitute.startswith("240.1.")
     send_hello(host, socket.AF_INET6, HERE6)
     assert "datagram from %s hello" % gateway in host.do("logs", "mail/names")
 
