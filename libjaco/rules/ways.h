@@ -5,7 +5,7 @@
  * 1. Each route is a way.  The route "*" also serves the bare address of every server.
  * 2. allow, a login and rate on a path hold on every route to the same service and port.  Each
  *    kind spreads by itself, with the subpaths that lift it.
- * 3. A rule for a whole domain stays with it, also where a path only repeats it.
+ * 3. A rule for a whole domain stays with it, also where a path repeats it beside other settings.
  * 4. A route keeps its own rule of a kind, unless the spreading path replaces that very rule on
  *    its own domain.
  * 5. The password of jaco password guards what has no other login, apart from its open paths.

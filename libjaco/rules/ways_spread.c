@@ -135,6 +135,31 @@ static bool spread_differs(const struct wire_route *route, const struct wire_rou
 	return !is_same;
 }
 
+/* The settings of @route, without its path and what depends on its history. */
+static bool spread_pack_settings(struct wire_route route, struct jaco_buf *out)
+{
+	route.has = 0;
+	route.path = "/";
+	route.revision = route.kept = 0;
+	route.pending = false;
+	route.error_pages.n = route.former.n = 0;
+	return jaco_pack(out, &wire_route_desc, &route, &JACO_ERR_INIT) >= 0;
+}
+
+/* A route must repeat the rule of its domain to change another setting.  One that changes nothing
+ * was written for its rule. */
+static bool spread_is_for_rule(const struct wire_route *route, const struct wire_route *root,
+			       enum jaco_way_rule rule)
+{
+	jaco_auto(jaco_buf) struct jaco_buf own = JACO_BUF_INIT, other = JACO_BUF_INIT;
+
+	if (spread_differs(route, root, rule))
+		return true;
+	return spread_has_rule(route, rule) && spread_pack_settings(*route, &own) &&
+	       spread_pack_settings(*root, &other) && own.n == other.n &&
+	       memcmp(own.data, other.data, own.n) == 0;
+}
+
 /* Rules 2 and 3.  With strip_path, a route is the whole service under another name. */
 static bool spread_is_source(const struct spread *spread, const struct source *source)
 {
@@ -143,7 +168,7 @@ static bool spread_is_source(const struct spread *spread, const struct source *s
 	for (const struct wire_route *up = source->route; up && up != source->root;
 	     up = spread_find_parent(spread, up))
 		if (!up->strip_path && spread_has_same_target(up, source->route) &&
-		    spread_differs(up, source->root, source->rule))
+		    spread_is_for_rule(up, source->root, source->rule))
 			return true;
 	return false;
 }

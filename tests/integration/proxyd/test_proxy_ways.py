@@ -79,6 +79,14 @@ def test_rule_of_a_whole_domain_and_of_another_port_stays(site, lab):  # noqa: F
     assert site.statuses("private.test/", "public.test/", "public.test/admin") == [403, 200, 200]
 
 
+def test_path_keeps_spreading_when_its_domain_gets_the_same_rule(site):
+    site.route("public.test")
+    for path in "/", "/admin":
+        site.route("private.test", path, allow=[OFFICE + "/32"])
+    site.route("private.test", "/upload", allow=[OFFICE + "/32"], max_body=1000000)
+    assert site.statuses("public.test/", "public.test/admin", "public.test/upload") == [200, 403, 200]
+
+
 def test_rule_holds_below_a_prefix_that_is_stripped(site):
     site.route("a.test")
     site.route("a.test", "/admin", allow=[OFFICE + "/32"])
