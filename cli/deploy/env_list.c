@@ -339,6 +339,9 @@ int env_export(struct cli *cli, struct jaco_err *err)
 
 	if (path && !*path)
 		return jaco_err_set(err, JACO_VALIDATION_FAILED, "--into needs a file");
+	if (path && (jaco_str_ends(path, ".yaml") || jaco_str_ends(path, ".yml")))
+		return jaco_err_set(err, JACO_VALIDATION_FAILED,
+				    "%s is no env file. Name one, such as --into .env", path);
 	if (env_read(cli, &all, err) < 0)
 		return jaco_err_pass(err);
 	if (pushed_checkout(cli)) { /* its hook needs the file as it was stored */

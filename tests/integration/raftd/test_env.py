@@ -115,6 +115,7 @@ def test_export_into_a_file_keeps_what_the_cluster_does_not_know(hire):
     assert ann.run("env", "export", "shpo", "--into", "web.env").returncode and read(ann, "web.env") == "OWN=1\n"
     (home / "bad").write_text('A=1\nB="open\n')
     ann.fails("validation_failed", 65, "line 2", "env", "export", "shop", "--into", "bad")
+    ann.fails("validation_failed", 65, "no env file", "env", "export", "shop", "--into", "compose.yaml")
     assert read(reader) == "KEY=mine\n" and read(ann, "bad") == 'A=1\nB="open\n'
 
 
