@@ -149,7 +149,7 @@ def test_changes_to_a_text_file_outlive_its_container_and_its_node(cluster):
     assert read() == "ann\nbob\n"
 
     users.write_text("ann\ncy\n")
-    assert "jaco cp login/app:/config/users.yml" in project.jaco("apply", status=65).stderr
+    assert "jaco cp login/app:/config/users.yml users.yml.changed" in project.jaco("apply", status=65).stderr
     project.apply("--no-adopt")
     assert read() == "ann\ncy\n"
     project.jaco("rollback", "login", "--wait")

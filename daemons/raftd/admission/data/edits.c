@@ -7,6 +7,7 @@
 #include "daemons/raftd/admission/guard.h"
 #include "daemons/raftd/admission/masked.h"
 #include "daemons/raftd/request/deployment.h"
+#include "libjaco/base/path.h"
 #include "libjaco/base/str.h"
 #include "libjaco/model/manifest/data/edits.h"
 #include "libjaco/rules/gate.h"
@@ -149,13 +150,15 @@ static int edits_check_leaving(struct apply *apply, const struct jaco_service *s
 	if (next ? edits_has_content(next, stored.content.data, stored.content.n)
 		 : !jaco_manifest_service(apply->manifest, service->name))
 		return 0;
-	jaco_err_set(err, JACO_CONFLICT,
-		     "%s has changed %.200s, and %s continue without those changes; only this "
-		     "release, revision %" PRIu64 ", has them. To get its version first, run: "
-		     "jaco cp %s/%s:%.200s .",
-		     service->name, file->target,
-		     guard_warns(apply, GUARD_EDITED) ? "will" : "would", apply->old.revision,
-		     apply->manifest->deployment, service->name, file->target);
+	jaco_err_set(
+		err, JACO_CONFLICT,
+		"%s has changed %.200s, and %s continue without those changes; only this "
+		"release, revision %" PRIu64 ", has them. To keep them, merge its version into "
+		"yours, and apply with --no-adopt. To get it, run: jaco cp %s/%s:%.200s "
+		"%.200s.changed",
+		service->name, file->target, guard_warns(apply, GUARD_EDITED) ? "will" : "would",
+		apply->old.revision, apply->manifest->deployment, service->name, file->target,
+		jaco_path_name(file->target));
 	return guard_judge(apply, GUARD_EDITED, err);
 }
 
