@@ -183,17 +183,25 @@ static bool override_is_related(struct cli *cli, const struct jaco_view *view,
 }
 
 /* A copy may have its own password.  A confined token sees no hash, so the user's name decides. */
+static bool override_has_password(struct cli *cli, const struct jaco_way *way, const char *hash)
+{
+	const struct wire_route *login = way->rules[JACO_WAY_LOGIN];
+	const struct wire_basic_user *user = login ? login->basic_auth.v : NULL;
+
+	return hash && user &&
+	       (jaco_str_eq(user->password_hash, hash) ||
+		(login->password && *user->password_hash != '$' &&
+		 jaco_str_eq(user->user, cli_arg(cli, 1))));
+}
+
 static const char *override_describe_login(struct cli *cli, const struct jaco_way *way,
 					   const char *hash)
 {
 	const struct wire_route *login = way->rules[JACO_WAY_LOGIN];
-	const char *stored = login ? login->basic_auth.v[0].password_hash : NULL;
 
 	if (!login)
 		return "requires no password";
-	if (hash && (jaco_str_eq(stored, hash) ||
-		     (login->password && *stored != '$' &&
-		      jaco_str_eq(login->basic_auth.v[0].user, cli_arg(cli, 1)))))
+	if (override_has_password(cli, way, hash))
 		return "requires this password";
 	return login->password ? "keeps its own password" : "keeps the login of jaco.yaml";
 }
@@ -209,7 +217,7 @@ static void override_print_logins(struct cli *cli, const struct jaco_view *view,
 			continue;
 		out_say(cli, "%s %s", override_name(cli, way),
 			override_describe_login(cli, way, hash));
-		if (hash && way->route->password &&
+		if (override_has_password(cli, way, hash) &&
 		    jaco_keys_find_deployment(view, way->deployment)->original &&
 		    !jaco_str_eq(way->deployment, cli_arg(cli, 0)))
 			copy = way->deployment;

@@ -8,7 +8,7 @@ import pytest
 
 from generated_deployment import server
 from test_release_order import gen  # noqa: F401 - the fixture
-from test_variables import HASH, logins, set_password
+from test_variables import HASH, logins, route, set_password
 
 ROUTES = """routes:
   - {domain: "${DOMAIN:-web.localhost}", service: web, port: 80}
@@ -64,6 +64,13 @@ def test_password_is_refused_while_a_public_port_leads_past_it(gen):  # noqa: F8
     gen.apply(services, ROUTES + merge_advice(said))
     set_password(gen, "gen")
     assert logins(gen) == ["ops"]
+
+
+def test_new_password_keeps_the_open_paths(gen):  # noqa: F811
+    gen.apply({"web": server()}, ROUTES)
+    for paths, expected in (["/api"], ["/api"]), ([], ["/api"]), (["none"], []):
+        set_password(gen, "gen", open=paths)
+        assert route(gen, "web.localhost").get("open", []) == expected
 
 
 def test_port_that_is_published_after_the_password_stays_closed(gen):  # noqa: F811

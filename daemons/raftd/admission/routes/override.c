@@ -169,19 +169,22 @@ static int override_check_login(const char *text, struct jaco_err *err)
 	return jaco_ingress_check_hash(text + n + 1, err);
 }
 
-/* @out: the text of OPEN, or NULL. */
-static int override_read_open(const struct wire_env_set *req, struct jaco_arena *arena,
-			      const char **out, struct jaco_err *err)
+/* @out: the text of OPEN, or NULL.  A new password must not lock out the clients of an API. */
+static int override_read_open(const struct env *env, const struct wire_env_set *req,
+			      struct jaco_arena *arena, const char **out, struct jaco_err *err)
 {
-	*out = NULL;
+	*out = req->open.n == 0 ? override_find(env, OPEN) : NULL;
+	if (req->open.n == 1 && jaco_str_eq(req->open.v[0], "none"))
+		return 0;
 	for (size_t i = 0; i < req->open.n; i++) {
 		size_t n = jaco_ingress_measure_prefix(req->open.v[i]);
 
-		if (n < 2 || strcspn(req->open.v[i], "*{}^") < n)
-			return jaco_err_set(err, JACO_VALIDATION_FAILED,
-					    "cannot leave \"%.80s\" open: write a prefix of whole "
-					    "segments, such as /api",
-					    req->open.v[i]);
+		if (n < 2 || strcspn(req->open.v[i], "*{}^,") < n)
+			return jaco_err_set(
+				err, JACO_VALIDATION_FAILED,
+				"cannot leave \"%.80s\" open: write a prefix of whole "
+				"segments, such as /api, and repeat --except for another",
+				req->open.v[i]);
 		*out = jaco_arena_printf(arena, "%s\n%.*s", *out ? *out : "", (int)n,
 					 req->open.v[i]);
 	}
@@ -319,7 +322,7 @@ int override_put(struct draft *txn, const struct api_facts *facts, const struct 
 	bool exists = record && !record->deleting;
 
 	if (override_check(facts, req, exists, err) < 0 ||
-	    override_read_open(req, txn->arena, &open, err) < 0)
+	    override_read_open(env, req, txn->arena, &open, err) < 0)
 		return jaco_err_pass(err);
 	override_replace(env, name, text, txn->arena);
 	if (!jaco_str_eq(name, JACO_OVERRIDE_LOGIN))
