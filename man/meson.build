@@ -2,8 +2,10 @@
 pages = files('jaco.7', 'jaco-tutorial.7',
     'jaco-deploy.7', 'jaco-domains.7', 'jaco-data.7', 'jaco-servers.7', 'jaco-troubleshooting.7', 'jaco-news.7',
     'jaco.1', 'jaco.yaml.5', 'jaco-compose.5', 'jacod.yaml.5', 'jaco-internals.7',
-    'jaco-certd.8', 'jaco-dnsd.8', 'jaco-fwd-nft.8', 'jaco-hookd.8', 'jaco-ipamd.8', 'jaco-meshd.8', 'jaco-proxyd.8',
-    'jaco-raftd.8', 'jaco-runtimed.8', 'jaco-schedd.8', 'jaco-copy.8', 'jaco-files.8', 'jaco-watchdog.8')
+    'jaco-copy.8', 'jaco-files.8', 'jaco-watchdog.8')
+foreach name : daemon_names
+    pages += files('jaco-' + name + '.8')
+endforeach
 install_man(pages)
 
 wire_body = custom_target('jaco-wire.7.body', output: 'jaco-wire.7.body',

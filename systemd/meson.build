@@ -3,7 +3,7 @@ unit_dir = get_option('prefix') / 'lib' / 'systemd' / 'system'
 unit_conf = {'bindir': get_option('prefix') / get_option('bindir'),
              'libexecdir': get_option('prefix') / libexecdir}
 
-foreach name : ['certd', 'dashboard', 'dnsd', 'fwd-nft', 'hookd', 'ipamd', 'meshd', 'proxyd', 'raftd', 'runtimed', 'schedd']
+foreach name : daemon_names + ['dashboard']
     configure_file(input: 'jaco-' + name + '.service.in', output: 'jaco-' + name + '.service',
         configuration: unit_conf, install: true, install_dir: unit_dir)
 endforeach

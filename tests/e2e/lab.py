@@ -1,11 +1,12 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Hosts on one kernel: a network namespace, an engine and eight daemons each.
+"""Hosts on one kernel: a network namespace, an engine and the daemons each.
 Names carry the pid of the test; a sweep removes what belongs to dead ones."""
 import contextlib
 import glob
 import http.client
 import json
 import os
+import re
 import shutil
 import signal
 import subprocess
@@ -26,6 +27,8 @@ BUILD = os.path.join(TOP, os.environ.get("JACO_BUILD", "build")) if not os.path.
 JACO = os.path.join(BUILD, "cli", "jaco")
 LIBRARIES = os.path.join(TOP, "tests", "tools", "libraries")
 EXAMPLES = os.path.join(TOP, "contrib", "examples")
+with open(os.path.join(TOP, "libjaco", "wire", "daemons.def")) as table:
+    DAEMONS = re.findall(r'^DAEMON\("([^"]+)"', table.read(), re.M)
 WAIT_S = 120
 DATA, STATE = "data", "j/lib"       # disks of a Host: the engine's and JACO's own
 COMMAND_S = 320

@@ -3,14 +3,13 @@
 import contextlib
 import time
 
-from lab import NOT_YET, conditions, wait_for
+from lab import DAEMONS, NOT_YET, conditions, wait_for
 from life_company import each
 from life_judge import follow, must_hold, suggestion, watch
 from life_server import ENGINE, STATE, Server
 from life_step import ALONE, SERVERS, Violation, is_running, step
 from life_steps_app import deploy, reports
 
-DAEMONS = ["raftd", "schedd", "ipamd", "meshd", "fwd-nft", "dnsd", "proxyd", "certd", "runtimed", "hookd", "raftd"]
 DAY = 86400
 
 
@@ -47,7 +46,7 @@ def web_container(act):
 def kill_daemon(act):
     server = act.server()
     act.hit(server)
-    server.run("systemctl kill -s KILL --kill-whom=main jaco-%s; true" % act.pick(DAEMONS))
+    server.run("systemctl kill -s KILL --kill-whom=main jaco-%s; true" % act.pick(DAEMONS + ["raftd"]))
 
 
 @fault()

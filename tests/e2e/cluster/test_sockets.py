@@ -6,9 +6,8 @@ import subprocess
 
 import pytest
 
-from lab import JACO, TOP, WAIT_S, one_node, wait_for, write_manifest
+from lab import DAEMONS, JACO, TOP, WAIT_S, one_node, wait_for, write_manifest
 
-DAEMONS = ["raftd", "schedd", "ipamd", "meshd", "fwd-nft", "dnsd", "proxyd", "certd", "runtimed", "hookd"]
 RUDE = {
     "not msgpack": b"GET / HTTP/1.1\r\n\r\n",
     "not rpc": b"\x81\xa1a\x01",

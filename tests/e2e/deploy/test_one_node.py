@@ -10,7 +10,7 @@ import subprocess
 
 import pytest
 
-from lab import EXAMPLES, WAIT_S, one_node, talk, wait_for, write_manifest
+from lab import DAEMONS, EXAMPLES, WAIT_S, one_node, talk, wait_for, write_manifest
 from lab_load import THREADS, Load
 
 
@@ -158,8 +158,6 @@ def test_the_refusal_offers_a_port_that_works_and_requests_come_from_a_listed_pr
 
 
 # --- daemons come and go ---
-
-DAEMONS = ["raftd", "schedd", "ipamd", "meshd", "fwd-nft", "dnsd", "proxyd", "certd", "runtimed", "hookd"]
 
 
 @pytest.mark.parametrize("daemon", DAEMONS)

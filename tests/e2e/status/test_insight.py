@@ -8,7 +8,7 @@ import termios
 
 import pytest
 
-from lab import BUILD, JACO, Host, begin, sh, wait_for, write_manifest
+from lab import BUILD, DAEMONS, JACO, Host, begin, sh, wait_for, write_manifest
 from lab_load import Load
 from lab_terminal import Terminal
 
@@ -109,8 +109,7 @@ def metrics(host):
 def test_metrics_cover_all_daemons_and_are_documented(host, fine):
     wait_for("the route", lambda: host.http("fine.localhost")[0] == 200)
     text = metrics(host)
-    assert re.findall(r'^jaco_raftd_daemon_up\{daemon="([\w-]+)"\} 1$', text, re.M) == [
-        "raftd", "schedd", "ipamd", "meshd", "fwd-nft", "dnsd", "proxyd", "certd", "runtimed", "hookd"]
+    assert re.findall(r'^jaco_raftd_daemon_up\{daemon="([\w-]+)"\} 1$', text, re.M) == DAEMONS
     with open(os.path.join(BUILD, "man", "jaco-metrics.7")) as f:
         page = f.read()
     every = "resident_memory_bytes|cpu_seconds_total|open_fds|calls_total|call_errors_total"
