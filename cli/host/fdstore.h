@@ -15,10 +15,11 @@
 #include "libjaco/base/err.h"
 #include "libjaco/io/loop.h"
 #include "libjaco/io/notify.h"
+#include "libjaco/wire/daemons.h"
 
 #define FDSTORE_MAX        512 /* in all: half of the usual limit of descriptors */
 #define FDSTORE_OWNER_MAX  384 /* of one child, so that the others have room */
-#define FDSTORE_OWNERS_MAX 11
+#define FDSTORE_OWNERS_MAX (JACO_DAEMONS + 1) /* and the dashboard */
 #define FDSTORE_NAME_BYTES JACO_NOTIFY_NAME_BYTES
 
 #define FDSTORE_NAMES_BYTES (FDSTORE_MAX * (FDSTORE_NAME_BYTES + 1))
