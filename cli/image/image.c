@@ -128,7 +128,7 @@ int image_list(struct cli *cli, struct jaco_err *err)
 	struct places places = {.cli = cli};
 	bool is_short = cli->format == CLI_TABLE && !jaco_str_eq(cli_opt(cli, "output"), "wide");
 
-	if (cli_stream(cli, &wire_runtimed_image_list, &all, image_list_on_row, &places, err) < 0 ||
+	if (cli_stream(cli, &wire_imaged_image_list, &all, image_list_on_row, &places, err) < 0 ||
 	    cli_view(cli, &view, prefixes, err) < 0)
 		return jaco_err_pass(err);
 	JACO_VIEW_FOREACH_RECORD(&view, "/replica/", wire_replica, replica)
@@ -217,7 +217,7 @@ static void image_prune_print_left(struct cli *cli)
 
 	if (cli->is_quiet || cli->format != CLI_TABLE)
 		return;
-	(void)cli_stream(cli, &wire_runtimed_image_list, &(struct wire_image_query){.image = NULL},
+	(void)cli_stream(cli, &wire_imaged_image_list, &(struct wire_image_query){.image = NULL},
 			 image_prune_on_left, &foreign, NULL);
 	if (foreign.n_kept && cli_opt(cli, "all"))
 		out_say(cli, "these cannot be pulled again, or a container still uses them");
@@ -237,8 +237,8 @@ int image_prune(struct cli *cli, struct jaco_err *err)
 	struct pruned pruned = {.cli = cli};
 
 	if (cli_stream(cli,
-		       cli_opt(cli, "all") ? &wire_runtimed_image_prune_all
-					   : &wire_runtimed_image_prune,
+		       cli_opt(cli, "all") ? &wire_imaged_image_prune_all
+					   : &wire_imaged_image_prune,
 		       NULL, image_prune_on_row, &pruned, err) < 0)
 		return -(int)err->code;
 	if (pruned.n == 0 && pruned.n_failed == 0)

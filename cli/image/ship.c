@@ -139,7 +139,7 @@ static struct lookup ship_lookup(struct cli *cli, const struct wire_image_query 
 {
 	struct lookup lookup = {.newest = 0};
 
-	(void)cli_stream(cli, &wire_runtimed_image_list, query, ship_on_lookup_row, &lookup, NULL);
+	(void)cli_stream(cli, &wire_imaged_image_list, query, ship_on_lookup_row, &lookup, NULL);
 	return lookup;
 }
 
@@ -156,8 +156,8 @@ bool ship_has_recorded(struct cli *cli, const struct wire_pin *pin)
 	for (size_t i = 0; !lookup.exists && i < JACO_ARRAY_SIZE(names) && names[i]; i++) {
 		struct wire_image_query query = {.image = names[i], .expect = true};
 
-		(void)cli_stream(cli, &wire_runtimed_image_list, &query, ship_on_lookup_row,
-				 &lookup, NULL);
+		(void)cli_stream(cli, &wire_imaged_image_list, &query, ship_on_lookup_row, &lookup,
+				 NULL);
 	}
 	return lookup.exists;
 }
@@ -206,8 +206,8 @@ static void ship_send_chunk(struct ship *ship, const void *data, size_t n, bool 
 
 	ship->n_in_flight++;
 	ship->bytes += n;
-	(void)jaco_client_call(&ship->cli->client, &wire_runtimed_image_send, &chunk, 0,
-			       ship_on_sent, ship);
+	(void)jaco_client_call(&ship->cli->client, &wire_imaged_image_send, &chunk, 0, ship_on_sent,
+			       ship);
 	ship_print_progress(ship);
 }
 
@@ -431,7 +431,7 @@ static int ship_send_once(struct cli *cli, const struct ship_image *image, struc
 		ship.platform = ship_find_platform(cli).foreign;
 	jaco_err_clear(err);
 	jaco_random_hex(ship.session, SESSION_BYTES);
-	(void)jaco_client_stream(&cli->client, &wire_runtimed_image_put, &req, ship_on_put_event,
+	(void)jaco_client_stream(&cli->client, &wire_imaged_image_put, &req, ship_on_put_event,
 				 ship_on_put_end, &ship);
 	while (!ship.is_done || (err->code == JACO_OK && ship.n_in_flight))
 		if (ship.is_relayed && !ship.is_done && ship.n_in_flight < CHUNKS_MAX)

@@ -190,7 +190,7 @@ static bool leftover_may_be_renamed(struct cli *cli, const struct jaco_manifest 
 					    jaco_arena_printf(&cli->arena, "%s%c%s", other->project,
 							      *gap, service->name));
 	}
-	return cli_stream(cli, &wire_runtimed_image_list, &(struct wire_image_query){.image = NULL},
+	return cli_stream(cli, &wire_imaged_image_list, &(struct wire_image_query){.image = NULL},
 			  leftover_on_image, &images, NULL) < 0 ||
 	       images.is_found;
 }

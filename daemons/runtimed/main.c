@@ -2,7 +2,7 @@
  *
  * jaco-runtimed - how a desired replica becomes a running container, and when it is healthy.
  *
- *   asks     raftd: replicas, revisions (watch); ipamd: addresses; the engine, over its socket
+ *   asks     raftd: replicas, revisions (watch); ipamd: addresses; imaged: images; the engine
  *   answers  raftd (logs, volumes), cli on /run/jaco/runtimed/runtimed.sock
  *   sends    log lines of containers to otlp_endpoint
  *   touches  containers and networks that carry this cluster's labels, nothing else of the engine
@@ -12,7 +12,7 @@
  *            the free space of the disks, and the sizes of log files
  *   starts   jaco-files, to read the schema of an SQLite database
  *   keeps    verdicts and restart counts in its cache: an adopted container stays in service
- *            which images are flushed, and files of removed containers, in its state directory
+ *            the files of removed containers, in its state directory
  *   decides  in decide/, and create/ says it to the engine      start reading at decide/plan.h
  */
 #include "daemons/runtimed/fence/watchdog.h"

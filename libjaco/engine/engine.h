@@ -50,6 +50,13 @@ const char *engine_socket(const struct engine *engine);
 /* Use @socket_path for all later calls. */
 void engine_set_socket(struct engine *engine, const char *socket_path);
 
+/* The socket to try first, for the values of engine_socket and engine in jacod.yaml. */
+const char *engine_choose_socket(const char *path, const char *kind);
+
+/* Switch between Docker and Podman.  False if those values do not allow it, or the other one is
+ * not installed. */
+bool engine_try_other_socket(struct engine *engine, const char *path, const char *kind);
+
 /* The engine's errors and the output of its health checks pass @filter before they are cut. */
 void engine_set_filter(struct engine *engine, struct engine_filter filter);
 

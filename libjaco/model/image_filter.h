@@ -3,7 +3,7 @@
  * image_filter.h - filters a `docker save` stream: drops the layers that the receiver already has,
  * and clears the export timestamps.  Data that cannot be parsed passes through unchanged.
  *
- * The receiver supplies the dropped layers (daemons/runtimed/image/loader.h). */
+ * The receiver supplies the dropped layers (daemons/imaged/store/loader.h). */
 #pragma once
 
 #include <stdbool.h>

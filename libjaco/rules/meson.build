@@ -4,7 +4,7 @@ libjaco_rules = static_library('jaco-rules',
           'standby.c', 'takeover.c', 'targets.c'),
     files('former.c', 'kept_files.c', 'left.c', 'older_data.c', 'oneoff.c', 'provenance.c', 'variables.c'),
     files('data.c', 'data_legacy.c', 'deadline.c', 'depends.c', 'group.c', 'rollback.c', 'way_back.c'),
-    files('schedules.c', 'ways.c', 'ways_check.c', 'ways_spread.c'),
+    files('keepers.c', 'schedules.c', 'ways.c', 'ways_check.c', 'ways_spread.c'),
     c_pch: '../..' / precompiled,
     dependencies: dep_jaco)
 dep_rules = declare_dependency(link_with: libjaco_rules, dependencies: dep_jaco)

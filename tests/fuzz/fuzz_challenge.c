@@ -4,7 +4,7 @@
 #include <stdint.h>
 #include <string.h>
 
-#include "daemons/runtimed/image/challenge.h"
+#include "daemons/imaged/registry/challenge.h"
 #include "libjaco/base/assert.h"
 #include "libjaco/base/mem.h"
 

@@ -3,7 +3,7 @@
  * fuzz_index.c - any bytes as the image index that a registry returns. */
 #include <stdint.h>
 
-#include "daemons/runtimed/image/index.h"
+#include "daemons/imaged/registry/index.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * fuzz_ledger.c - any bytes as the saved ledger of flushed images.  Saving it loses no image. */
-#include "daemons/runtimed/image/ledger.h"
+#include "daemons/imaged/store/ledger.h"
 #include "libjaco/base/assert.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);

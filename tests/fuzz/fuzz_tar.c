@@ -4,8 +4,8 @@
 #include <string.h>
 
 #include "cli/stream/tar.h"
-#include "daemons/runtimed/image/inventory.h"
-#include "daemons/runtimed/image/splice.h"
+#include "daemons/imaged/archive/inventory.h"
+#include "daemons/imaged/archive/splice.h"
 #include "daemons/runtimed/outside/sieve.h"
 #include "daemons/runtimed/outside/written.h"
 #include "libjaco/base/assert.h"

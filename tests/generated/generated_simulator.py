@@ -84,6 +84,9 @@ class Simulated:
     def power(self, node, is_on):
         self.ask("on" if is_on else "off", node)
 
+    def imaged(self, node, is_running):
+        self.ask("start-imaged" if is_running else "kill-imaged", node)
+
     def network(self, node, is_up):
         self.ask("connect" if is_up else "cut", node)
 

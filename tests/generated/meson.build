@@ -10,4 +10,4 @@ simulator = executable('simulator', build_version,
           '../../daemons/proxyd/control/backends.c'),
     link_with: simulator_command,
     link_args: '-Wl,--allow-multiple-definition',
-    dependencies: [dep_cli, dep_raftd, dep_schedd, dep_runtimed, dep_memspace])
+    dependencies: [dep_cli, dep_raftd, dep_schedd, dep_imaged, dep_runtimed, dep_memspace])

@@ -83,3 +83,16 @@ def test_sidecar_follows_each_new_container_and_run_of_its_owner(gen):
         assert list_starts() == ["web", "side"]
     gen.cluster.settle(1000, None)
     assert list_starts() == ["web", "side"]
+
+
+def test_pull_begins_again_when_imaged_is_killed_during_it(gen):
+    gen.save({"web": server(image="registry.test/web:1")})
+    gen.run("apply", "--no-wait")
+    for is_running in False, True, False:       # the second kill comes during the pull, which takes a second or two
+        for node in "n1", "n2", "n3":
+            gen.cluster.imaged(node, is_running)
+        gen.cluster.settle(1 if is_running else 5, None)
+    row, = gen.replicas()
+    assert (row["state"], row["waits_for"]) == ("pending", "jaco-imaged") and not gen.events("start")
+    gen.cluster.imaged(row["node"], True)
+    assert watch(gen, "web", 10)[-1]["state"] == "running"

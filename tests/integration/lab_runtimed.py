@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""jaco-runtimed and an engine of its own: raftd is the fake one, ipamd is real, firewall and DNS are records that
-the test writes."""
+"""jaco-runtimed and an engine of its own: raftd is the fake one, ipamd and imaged are real, firewall and DNS are
+records that the test writes."""
 import os
 import socket
 import subprocess
@@ -83,10 +83,16 @@ class Lab:
         self.applied(ALL_APPLIED)
         config = CONFIG % engine.socket
         self.ipamd = Daemon("ipamd", root, config, netns=engine.name).start()
+        self.imaged = Daemon("imaged", root, config, netns=engine.name).start()
         self.runtimed = Daemon("runtimed", root, config, netns=engine.name).start()
 
     def serve(self):
-        self.raftd = FakeRaftd(self.root + "/run", "n1", self.store, roles=("ipamd", "runtimed"))
+        self.raftd = FakeRaftd(self.root + "/run", "n1", self.store, roles=("ipamd", "imaged", "runtimed"))
+
+    def restart_imaged(self, socket_path, **more):
+        self.imaged.stop()
+        self.imaged = Daemon("imaged", self.root, CONFIG % socket_path, netns=self.engine.name, **more).start()
+        self.imaged.wait_status("ready")
 
     def applied(self, firewall, dns=None):
         self.store.put("/obs/node/n1/firewall", {"generation": firewall, "ready": True})
@@ -171,6 +177,7 @@ class Lab:
 
     def close(self):
         self.runtimed.kill()
+        self.imaged.kill()
         self.ipamd.kill()
         self.raftd.close()
         for other in self.others:

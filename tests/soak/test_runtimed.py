@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """jaco-runtimed between an engine that is late, wrong or silent and a store that says anything, under rude callers and
-a clock that jumps; ipamd beside it is real.  It does not end, and runs what it should once all are in their senses."""
+a clock that jumps; ipamd and imaged are real.  It does not end, and runs what it should once all are in their senses."""
 import os
 import signal
 import subprocess
@@ -87,8 +87,8 @@ class Node:
         wait_for("network", lambda: subprocess.run(
             ["nsenter", "--net=/proc/%d/ns/net" % self.network.pid, "ip", "addr", "show", "cable"], check=False,
             capture_output=True).returncode == 0)
-        self.ipamd, self.runtimed = [Watched(name, tmp_path, "--root", self.root, inside=self.network.pid)
-                                     for name in ("ipamd", "runtimed")]
+        self.ipamd, self.imaged, self.runtimed = [Watched(name, tmp_path, "--root", self.root, inside=self.network.pid)
+                                                  for name in ("ipamd", "imaged", "runtimed")]
 
     def start_engine(self, trouble):
         self.engines += 1
@@ -101,15 +101,17 @@ class Node:
         self.engine.wait()
 
     def start_raftd(self, trouble=True):
-        self.raftd = RudeRaftd(self.root + "/run", self.world, ["ipamd", "runtimed"])
+        self.raftd = RudeRaftd(self.root + "/run", self.world, ["ipamd", "imaged", "runtimed"])
         self.raftd.trouble = trouble
 
     def check(self):
         self.runtimed.check()
+        self.imaged.check()
         self.ipamd.check()
 
     def close(self):
         self.runtimed.kill()
+        self.imaged.kill()
         self.ipamd.kill()
         self.raftd.close()
         self.end_engine()
@@ -123,10 +125,11 @@ class Callers:
 
     def act(self, choose):
         pause(choose, 0.3)
-        rpc = Rpc(self.node.root + "/run/runtimed/runtimed.sock", choose.choice([0.2, 2]))
+        daemon = choose.choice(["imaged", "runtimed", "runtimed"])
+        rpc = Rpc("%s/run/%s/%s.sock" % (self.node.root, daemon, daemon), choose.choice([0.2, 2]))
         try:
             for _ in range(choose.randrange(1, 9)):
-                method, params = self.node.messages.question(choose, "runtimed")
+                method, params = self.node.messages.question(choose, daemon)
                 if choose.random() < 0.1:
                     rpc.send(msgpack.packb([0, 1, method, [params]])[:choose.randrange(1, 9)])
                 elif choose.random() < 0.6:
@@ -234,6 +237,7 @@ def test_runtimed_survives_a_misbehaving_engine(node):
     node.start_raftd(trouble=False)
     wait_for("container", lambda: is_running(node))
     node.runtimed.stop()
+    node.imaged.stop()
     node.ipamd.stop()
 
 
@@ -271,4 +275,5 @@ def test_sessions_are_released_when_interrupted_in_any_state(node):
     wait_for("end of all connections", lambda: node.check() or node.runtimed.descriptors() < 60)
     wait_for("container", lambda: is_running(node))
     node.runtimed.stop()
+    node.imaged.stop()
     node.ipamd.stop()

@@ -9,8 +9,9 @@ import source
 
 USERS = {
     "libssl": "proxyd raftd",
-    "libcrypto": "certd proxyd raftd runtimed",
-    "libcurl": "certd hookd runtimed",
+    "libcrypto": "certd imaged proxyd raftd runtimed",
+    "libcurl": "certd hookd imaged runtimed",
+    "libzstd": "imaged proxyd",
     "libldns": "certd",
     "libsystemd": "",
 }

@@ -49,7 +49,7 @@ def check_spec(verdict, name, unit, where):
 
 # Who calls whom on its own socket: a directory of mode 0750 that belongs to the daemon's group.
 ASKS = {"raftd": [name for name in source.DAEMONS if name != "raftd"],
-        "runtimed": ["ipamd", "fwd-nft", "dnsd"]}
+        "runtimed": ["ipamd", "imaged", "fwd-nft", "dnsd"]}
 
 
 def check_form(verdict, name, unit, where):

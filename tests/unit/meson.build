@@ -2,6 +2,7 @@
 subdir('base')
 subdir('model')
 subdir('io')
+subdir('imaged')
 subdir('ipamd')
 subdir('runtimed')
 subdir('dnsd')

@@ -173,7 +173,7 @@ static bool looks_has_image(const struct apply *apply, const char *image,
 
 static bool looks_lists_image(const struct apply *apply, const char *image)
 {
-	return looks_has_image(apply, image, &wire_runtimed_image_list,
+	return looks_has_image(apply, image, &wire_imaged_image_list,
 			       &(struct wire_image_query){.image = image, .expect = true});
 }
 
@@ -187,5 +187,5 @@ bool looks_find_image(const struct apply *apply, const struct jaco_service *serv
 	bool has_id = pin && pin->id && looks_lists_image(apply, pin->id);
 
 	return looks_lists_image(apply, pull.image) || has_id || !pull.node ||
-	       looks_has_image(apply, pull.image, &wire_runtimed_image_pull, &pull);
+	       looks_has_image(apply, pull.image, &wire_imaged_image_pull, &pull);
 }

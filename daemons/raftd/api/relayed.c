@@ -283,7 +283,7 @@ static relayed_audit_fn *relayed_find_audit(const struct jaco_method *method)
 	} audits[] = {{&wire_proxyd_ports_take, relayed_audit_ports},
 		      {&wire_runtimed_backup_open, relayed_audit_backup},
 		      {&wire_runtimed_exec_open, relayed_audit_exec},
-		      {&wire_runtimed_image_put, relayed_audit_image},
+		      {&wire_imaged_image_put, relayed_audit_image},
 		      {&wire_runtimed_node_resume, relayed_audit_resume},
 		      {&wire_runtimed_volume_former, relayed_audit_former},
 		      {&wire_runtimed_volume_open, relayed_audit_volume},

@@ -92,7 +92,7 @@ static void inquiry_list_next(struct inquiry_lane *lane)
 	jaco_timer_arm(&lane->deadline, inquiry->list_ms);
 	if (task >= inquiry->n_tags) {
 		lane->look = &inquiry->looks->v[inquiry->looks->n_answered++];
-		if (lane->look->method == &wire_runtimed_image_pull)
+		if (lane->look->method == &wire_imaged_image_pull)
 			jaco_timer_disarm(&lane->deadline);
 		lane->rpc = jaco_client_stream(&inquiry->client, lane->look->method,
 					       lane->look->req, inquiry_on_seen, inquiry_on_reply,
@@ -100,7 +100,7 @@ static void inquiry_list_next(struct inquiry_lane *lane)
 		return;
 	}
 	lane->tag = &inquiry->tags->v[task];
-	lane->rpc = jaco_client_stream(&inquiry->client, &wire_runtimed_image_list,
+	lane->rpc = jaco_client_stream(&inquiry->client, &wire_imaged_image_list,
 				       &(struct wire_image_query){.image = lane->tag->image},
 				       inquiry_on_row, inquiry_on_reply, lane);
 }
@@ -112,7 +112,7 @@ static void inquiry_pull(struct inquiry_lane *lane)
 		.node = tag->puller, .image = tag->image, .platform = tag->platform};
 
 	lane->is_pulling = true;
-	lane->rpc = jaco_client_stream(&lane->inquiry->client, &wire_runtimed_image_pull, &req,
+	lane->rpc = jaco_client_stream(&lane->inquiry->client, &wire_imaged_image_pull, &req,
 				       inquiry_on_row, inquiry_on_reply, lane);
 }
 

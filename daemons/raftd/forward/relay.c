@@ -39,6 +39,7 @@ static const struct {
 #include "libjaco/wire/def/fwd.def"
 #include "libjaco/wire/def/dnsd.def"
 #include "libjaco/wire/def/proxyd.def"
+#include "libjaco/wire/def/imaged.def"
 #include "libjaco/wire/def/runtimed.def"
 #include "libjaco/wire/def/hookd.def"
 #include "libjaco/wire/pass_end.h"

@@ -92,11 +92,11 @@ static const struct {
 	       {"load.history", "hookd", SPREAD_ROWS, 0},
 	       {"load.paths", "proxyd", SPREAD_ROWS, 0},
 	       {"ports.take", "proxyd", SPREAD_ONE, 0},
-	       {"image.list", "runtimed", SPREAD_ROWS, 0},
-	       {"image.pull", "runtimed", SPREAD_ONE, 0},
-	       {"image.prune", "runtimed", SPREAD_ROWS, 0},
-	       {"image.prune_all", "runtimed", SPREAD_ROWS, 0},
-	       {"image.get", "runtimed", SPREAD_ONE, SPREAD_BULK_WINDOW}};
+	       {"image.list", "imaged", SPREAD_ROWS, 0},
+	       {"image.pull", "imaged", SPREAD_ONE, 0},
+	       {"image.prune", "imaged", SPREAD_ROWS, 0},
+	       {"image.prune_all", "imaged", SPREAD_ROWS, 0},
+	       {"image.get", "imaged", SPREAD_ONE, SPREAD_BULK_WINDOW}};
 
 static size_t find_spread(const char *method)
 {

@@ -79,7 +79,7 @@ static void feed_images_on_due(struct jaco_timer *timer, void *ctx)
 	const struct feed_holder *holder = &feed->image->holders[feed->image->n_failed];
 
 	feed->rpc = jaco_client_stream(
-		&feed->client, &wire_runtimed_image_get,
+		&feed->client, &wire_imaged_image_get,
 		&(struct wire_image_get){.node = holder->node, .image = holder->id},
 		feed_images_on_piece, feed_images_on_end, feed);
 }
@@ -203,9 +203,9 @@ static void feed_images_ask(void *ctx, const void *reply, const struct jaco_err 
 	else if (!query.image)
 		feed_images_next(feed);
 	else
-		feed->rpc = jaco_client_stream(&feed->slot->rt->daemon->raftd,
-					       &wire_runtimed_image_list, &query,
-					       feed_images_on_holder, feed_images_ask, feed);
+		feed->rpc =
+			jaco_client_stream(&feed->slot->rt->daemon->raftd, &wire_imaged_image_list,
+					   &query, feed_images_on_holder, feed_images_ask, feed);
 }
 
 static const char *feed_images_find_next(struct feed *feed)

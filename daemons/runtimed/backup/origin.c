@@ -3,8 +3,7 @@
 
 #include <string.h>
 
-#include "daemons/runtimed/image/credential.h"
-#include "daemons/runtimed/image/tag.h"
+#include "daemons/runtimed/image/image.h"
 #include "daemons/runtimed/slot/state.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
@@ -12,7 +11,6 @@
 
 #define FRESH_MS   (12 * 3600 * 1000LL)
 #define KEPT_MS    (7 * 24 * 3600 * 1000LL) /* of an answer that nobody needs */
-#define SECRETS_MS 10000
 
 struct origin {
 	struct origin *next;
@@ -20,7 +18,6 @@ struct origin {
 	char name[JACO_IMAGE_MAX + 1], content[JACO_IMAGE_MAX + 1];
 	enum origin_verdict verdict;
 	int64_t asked_ms; /* monotonic */
-	struct tag_query *query;
 	struct jaco_pending *rpc;
 };
 
@@ -53,46 +50,36 @@ static bool origin_is_refusal(const struct jaco_err *err)
 	return err->code == JACO_IMAGE_NOT_FOUND || err->code == JACO_PERMISSION_DENIED;
 }
 
-static void origin_on_digest(void *ctx, const char *digest, const char *id,
-			     const struct jaco_err *err)
+static void origin_on_digest(void *ctx, const void *reply, const struct jaco_err *err)
 {
 	struct origin *origin = ctx;
 
-	origin->query = NULL;
+	origin->rpc = NULL;
 	if (!err || origin_is_refusal(err))
 		origin->verdict = err ? ORIGIN_UNSAFE : ORIGIN_SAFE;
 }
 
 /* A login at Docker Hub is often there only for its higher pull limit. */
-static void origin_on_secrets(void *ctx, const void *reply, const struct jaco_err *err)
+static void origin_query_digest(struct origin *origin)
 {
+	struct wire_image_resolve req = {.image = origin->content};
 	char repository[JACO_REGKEY_BYTES] = "";
+
+	(void)jaco_imageref_repository(origin->name, repository);
+	req.no_login = !jaco_str_starts(repository, "docker.io/library/");
+	origin->rpc = image_resolve(origin->rt, &req, origin_on_digest, origin);
+}
+
+static void origin_on_tag(void *ctx, const void *reply, const struct jaco_err *err)
+{
+	const struct wire_image_resolved *resolved = reply;
 	struct origin *origin = ctx;
 
 	origin->rpc = NULL;
-	(void)jaco_imageref_repository(origin->name, repository);
-	if (!err && credential_choose(reply, origin->name) &&
-	    !jaco_str_starts(repository, "docker.io/library/"))
-		origin->verdict = ORIGIN_UNSAFE;
-	else
-		origin->query = tag_resolve(origin->rt, origin->content, origin_on_digest, origin);
-}
-
-static void origin_look_for_login(struct origin *origin)
-{
-	origin->rpc = jaco_client_call(&origin->rt->daemon->raftd, &wire_raftd_registry_secrets,
-				       NULL, SECRETS_MS, origin_on_secrets, origin);
-}
-
-static void origin_on_tag(void *ctx, const char *digest, const char *id, const struct jaco_err *err)
-{
-	struct origin *origin = ctx;
-
-	origin->query = NULL;
-	if (!err && jaco_str_ends(origin->content, digest))
+	if (!err && resolved->digest && jaco_str_ends(origin->content, resolved->digest))
 		origin->verdict = ORIGIN_SAFE;
 	else if (!err || origin_is_refusal(err))
-		origin_look_for_login(origin);
+		origin_query_digest(origin);
 }
 
 static void origin_remove(struct origin **link)
@@ -100,7 +87,6 @@ static void origin_remove(struct origin **link)
 	struct origin *origin = *link;
 
 	*link = origin->next;
-	tag_cancel(origin->query);
 	jaco_client_cancel(origin->rpc);
 	jaco_free(origin);
 }
@@ -132,14 +118,16 @@ enum origin_verdict origin_check(struct runtimed *rt, const char *name, const ch
 	if (origin_is_in_cluster(rt->view, name))
 		return ORIGIN_UNSAFE;
 	origin = origin_get(rt, name, content);
-	if (!origin->query && !origin->rpc && runtimed_now(rt) - origin->asked_ms >= FRESH_MS) {
+	if (!origin->rpc && image_is_imaged_up(rt) &&
+	    runtimed_now(rt) - origin->asked_ms >= FRESH_MS) {
 		origin->asked_ms = runtimed_now(rt);
 		if (strchr(name, '@')) /* no tag is known to keep it */
-			origin_look_for_login(origin);
+			origin_query_digest(origin);
 		else
-			origin->query = tag_resolve(rt, name, origin_on_tag, origin);
+			origin->rpc = image_resolve(rt, &(struct wire_image_resolve){.image = name},
+						    origin_on_tag, origin);
 	}
-	return origin->query || origin->rpc ? ORIGIN_PENDING : origin->verdict;
+	return origin->rpc ? ORIGIN_PENDING : origin->verdict;
 }
 
 void origin_fini(struct runtimed *rt)

@@ -437,6 +437,10 @@ static void plan_image(const struct replica *r, const struct plan_facts *f, int6
 	enum jaco_replica_state state = r->state == JACO_REPLICA_PULLING ? JACO_REPLICA_PULLING
 									 : JACO_REPLICA_PENDING;
 
+	if (f->lacks_imaged && (f->image != PLAN_IMAGE_PRESENT || wants_pull)) {
+		plan_wait(d, JACO_REPLICA_PENDING, 0, "jaco-imaged");
+		return;
+	}
 	if (f->image == PLAN_IMAGE_UNKNOWN) {
 		plan_set(d, PLAN_LOOK, f->pull_error ? JACO_REPLICA_PENDING : state);
 		if (f->pull_error) /* the last error probably still applies */

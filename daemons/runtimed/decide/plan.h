@@ -67,6 +67,7 @@ struct plan_facts {
 	enum plan_image image;
 	const char *image_foreign; /* present, and built for another kind of machine */
 	enum jaco_pull_policy pull_policy;
+	bool lacks_imaged;       /* nothing can be looked up or pulled */
 	bool is_room_made;       /* others are removed for it, and it is pulled again */
 	bool is_pulled;          /* since this generation was placed */
 	const char *pull_error;

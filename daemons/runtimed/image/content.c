@@ -3,13 +3,12 @@
 
 #include <string.h>
 
-#include "daemons/runtimed/image/pin.h"
-#include "daemons/runtimed/image/pull.h"
+#include "daemons/runtimed/image/image.h"
 #include "daemons/runtimed/slot/budget.h"
 #include "daemons/runtimed/slot/memory.h"
 #include "daemons/runtimed/slot/stopped.h"
-#include "libjaco/base/skew.h"
 #include "libjaco/base/str.h"
+#include "libjaco/engine/pin.h"
 #include "libjaco/wire/pins.h"
 
 #define PIN_MS 10000 /* for raftd's answer, and until a later pass tries again */
@@ -30,7 +29,7 @@ static const struct wire_pin *content_find_pin(const struct slot *slot)
 /* A user who builds an image on each node has released all of these builds. */
 static bool content_is_own_build(const struct wire_pin *pin, const struct image *named)
 {
-	struct wire_pin own = pin_describe(named->rt, named->name, &named->info);
+	struct wire_pin own = image_describe(named, named->name);
 
 	return pin->given && named->presence == PLAN_IMAGE_PRESENT &&
 	       !named->info.is_from_registry && own.given && own.time <= pin->time;
@@ -43,8 +42,8 @@ static struct image *content_find_pinned(struct runtimed *rt, const struct jaco_
 
 	if (!pin || named->presence == PLAN_IMAGE_UNKNOWN)
 		return named;
-	if (named->presence == PLAN_IMAGE_PRESENT && pin_matches(pin, &named->info) &&
-	    !named->is_pulling)
+	if (named->presence == PLAN_IMAGE_PRESENT && engine_pin_matches(pin, &named->info) &&
+	    !named->is_pulling && !named->is_moving)
 		return named;
 	exact = content_get_image(rt, service, pin->content);
 	image_set_id(exact, pin->id);
@@ -123,10 +122,9 @@ static void content_on_pinned(void *ctx, const void *reply, const struct jaco_er
 		JACO_LOG_FAILURE(JACO_LOG_INFO, "cannot record an image yet", err);
 }
 
-static void content_send_pin(struct slot *slot, const struct image *named,
-			     const struct engine_image *info)
+static void content_send_pin(struct slot *slot, const struct image *named, const struct image *own)
 {
-	struct wire_pin pin = pin_describe(slot->rt, named->name, info);
+	struct wire_pin pin = image_describe(own, named->name);
 	struct wire_deploy_pin req = {.deployment = slot->deployment,
 				      .revision = slot->revision,
 				      .time = (uint64_t)slot->spec->time_ms,
@@ -138,7 +136,7 @@ static void content_send_pin(struct slot *slot, const struct image *named,
 	pin.service = slot->service_name;
 	pin.platform = slot->service->platform;
 	pin.time = JACO_MAX(pin.time, (uint64_t)JACO_MAX(slot->c.started_ms, 0));
-	if (!jaco_str_eq(named->info.id, info->id)) {
+	if (!jaco_str_eq(named->info.id, own->info.id)) {
 		pin.node = NULL;
 		pin.given = !strchr(pin.content, '@');
 	}
@@ -168,12 +166,12 @@ static void content_identify(struct slot *slot, const struct image *named, const
 	const char *content = slot->c.image_id;
 
 	if (own->presence == PLAN_IMAGE_PRESENT && own->info.id[0]) {
-		content = pin && pin_matches(pin, &own->info)
+		content = pin && engine_pin_matches(pin, &own->info)
 				  ? pin->content
-				  : pin_describe(slot->rt, named->name, &own->info).content;
+				  : image_describe(own, named->name).content;
 		if (jaco_pins_applies(slot->service) &&
 		    !jaco_pins_find_own(&slot->spec->pins, slot->service_name))
-			content_send_pin(slot, named, &own->info);
+			content_send_pin(slot, named, own);
 	} else if (slot->made_of[0]) {
 		return;
 	}
@@ -182,24 +180,10 @@ static void content_identify(struct slot *slot, const struct image *named, const
 
 /* --- applies --- */
 
-/* Applies are ordered by their wall times.  One made while the clock was ahead must not count as
- * later than the new apply @asked, or no tag would be checked until that time. */
-static void content_forget_later_applies(struct runtimed *rt, uint64_t asked)
-{
-	struct image *image;
-
-	TAILQ_FOREACH(image, &rt->images, entry) {
-		if (jaco_skew_is_future((int64_t)image->asked, (int64_t)asked))
-			image->asked = 0;
-		if (jaco_skew_is_future((int64_t)image->follow.asked, (int64_t)asked))
-			image->follow.asked = 0;
-	}
-}
-
 void content_set_apply(struct slot *slot, uint64_t asked)
 {
 	if (slot->asked && slot->asked != asked)
-		content_forget_later_applies(slot->rt, asked);
+		image_forget_later_applies(slot->rt, asked);
 	slot->asked = asked;
 	if (slot->answered == MEMORY_UNKNOWN)
 		slot->answered = asked;
@@ -233,6 +217,76 @@ static bool content_may_fall_behind(const struct jaco_service *service)
 	       !service->follow_ms;
 }
 
+static void content_on_compared(void *ctx, const void *reply, const struct jaco_err *err)
+{
+	const struct wire_image_resolved *resolved = reply;
+	struct image *image = ctx;
+
+	image->tag.query = NULL;
+	image->tag.is_update = err || resolved->update;
+	(void)jaco_str_copy(image->tag.digest, sizeof(image->tag.digest), image->tag.compared);
+	image_poke(image);
+}
+
+/* A tag gets a new index whenever any of its platforms is rebuilt.  Docker Hub counts the download
+ * of a manifest as a pull, so each digest is compared once. */
+static bool content_compare_tag(struct image *image, const char *digest)
+{
+	struct image_tag *tag = &image->tag;
+	struct wire_image_resolve req = {
+		.image = image->name,
+		.now = tag->baseline,
+		.next = digest,
+		.platforms = image->platform[0] ? image->platform
+						: engine_info(image->rt->engine)->platform};
+
+	if (!tag->baseline[0] || jaco_str_eq(digest, tag->baseline) ||
+	    jaco_str_eq(digest, tag->compared))
+		return false;
+	(void)jaco_str_copy(tag->compared, sizeof(tag->compared), digest);
+	tag->query = image_resolve(image->rt, &req, content_on_compared, image);
+	return true;
+}
+
+static void content_on_tag(void *ctx, const void *reply, const struct jaco_err *err)
+{
+	const struct wire_image_resolved *resolved = reply;
+	const char *digest = err || !resolved->digest ? "" : resolved->digest;
+	struct image *image = ctx;
+
+	image->tag.query = NULL;
+	(void)jaco_str_copy(image->tag.id, sizeof(image->tag.id),
+			    err || !resolved->id ? "" : resolved->id);
+	if (*digest && content_compare_tag(image, digest))
+		return;
+	(void)jaco_str_copy(image->tag.digest, sizeof(image->tag.digest), digest);
+	image_poke(image);
+}
+
+/* @content: the id or the repository@digest that runs. */
+static void content_query_tag(struct image *image, const char *content)
+{
+	const char *baseline = strchr(content, '@') ? strchr(content, '@') + 1 : "";
+	struct image_tag *tag = &image->tag;
+
+	if (!jaco_str_eq(baseline, tag->baseline))
+		tag->compared[0] = '\0';
+	(void)jaco_str_copy(tag->baseline, sizeof(tag->baseline), baseline);
+	tag->digest[0] = '\0';
+	tag->query = image_resolve(image->rt, &(struct wire_image_resolve){.image = image->name},
+				   content_on_tag, image);
+}
+
+/* Has that query found another image than @content for this node's platform? */
+static bool content_differs_from_tag(const struct image_tag *tag, const char *content)
+{
+	bool is_compared =
+		jaco_str_eq(tag->digest, tag->compared) && jaco_str_ends(content, tag->baseline);
+
+	return tag->digest[0] && !jaco_str_ends(content, tag->digest) &&
+	       (!is_compared || tag->is_update);
+}
+
 /* Query the registry once per apply for all local replicas.  True when it has answered. */
 static bool content_check_tag(const struct slot *slot, struct image *named, const struct image *own)
 {
@@ -240,7 +294,7 @@ static bool content_check_tag(const struct slot *slot, struct image *named, cons
 		return true;
 	if (named->asked < slot->asked && !image_is_busy(named)) {
 		named->asked = slot->asked;
-		image_check_tag(named, slot->made_of);
+		content_query_tag(named, slot->made_of);
 	}
 	return !image_is_busy(named) || named->is_pulling;
 }
@@ -282,8 +336,8 @@ static bool content_has_tag_moved(const struct slot *slot)
 		content_get_image(slot->rt, slot->service, slot->service->image);
 
 	return content_may_fall_behind(slot->service) && named->asked >= slot->asked &&
-	       slot->made_of[0] && image_has_tag_moved(named, slot->made_of) &&
-	       !jaco_str_eq(slot->c.image_id, named->tag_id);
+	       slot->made_of[0] && content_differs_from_tag(&named->tag, slot->made_of) &&
+	       !jaco_str_eq(slot->c.image_id, named->tag.id);
 }
 
 void content_fill(const struct slot *slot, struct wire_obs_gen *gen)

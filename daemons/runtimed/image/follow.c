@@ -3,8 +3,6 @@
 
 #include <string.h>
 
-#include "daemons/runtimed/image/pull.h"
-#include "daemons/runtimed/image/tag.h"
 #include "daemons/runtimed/slot/slot.h"
 #include "daemons/runtimed/slot/stopped.h"
 #include "libjaco/base/fault.h"
@@ -166,15 +164,16 @@ static struct slot *follow_find_outdated(struct image *image)
 	return NULL;
 }
 
-static void on_follow_compared(void *ctx, bool is_update)
+static void on_follow_compared(void *ctx, const void *reply, const struct jaco_err *err)
 {
+	const struct wire_image_resolved *resolved = reply;
 	struct image *image = ctx;
 	struct image_follow *follow = &image->follow;
 	struct slot *slot = follow_find_outdated(image);
 
 	follow->query = NULL;
 	if (slot && follow->comparison == follow_comparison(slot, follow)) {
-		if (is_update)
+		if (err || resolved->update)
 			follow_report(slot, image, follow->digest);
 		else
 			slot->follow_skipped = follow->comparison;
@@ -188,22 +187,27 @@ static void follow_compare(const struct slot *slot, struct image *image)
 {
 	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
 	struct image_follow *follow = &image->follow;
+	struct wire_image_resolve req = {.image = image->name,
+					 .now = follow->baseline,
+					 .next = follow->digest,
+					 .platforms = follow_platforms(slot, &arena)};
 
 	follow->comparison = follow_comparison(slot, follow);
-	follow->query = tag_compare(image->rt, image->name, follow->baseline, follow->digest,
-				    follow_platforms(slot, &arena), on_follow_compared, image);
+	follow->query = image_resolve(image->rt, &req, on_follow_compared, image);
 }
 
-static void on_follow_tag(void *ctx, const char *digest, const char *id, const struct jaco_err *err)
+static void on_follow_tag(void *ctx, const void *reply, const struct jaco_err *err)
 {
+	const struct wire_image_resolved *resolved = reply;
 	struct image *image = ctx;
 	struct image_follow *follow = &image->follow;
 	const struct slot *slot = NULL;
 
 	follow->query = NULL;
-	if (!err) {
-		(void)jaco_str_copy(follow->digest, sizeof(follow->digest), digest);
-		(void)jaco_str_copy(follow->id, sizeof(follow->id), id);
+	if (!err && resolved->digest) {
+		(void)jaco_str_copy(follow->digest, sizeof(follow->digest), resolved->digest);
+		(void)jaco_str_copy(follow->id, sizeof(follow->id),
+				    resolved->id ? resolved->id : "");
 		slot = follow_find_outdated(image);
 	}
 	if (!slot)
@@ -211,7 +215,7 @@ static void on_follow_tag(void *ctx, const char *digest, const char *id, const s
 	else if (follow->baseline[0])
 		follow_compare(slot, image);
 	else
-		follow_report(slot, image, digest);
+		follow_report(slot, image, follow->digest);
 	runtimed_poke(image->rt);
 }
 
@@ -223,6 +227,8 @@ int64_t follow_check(struct slot *slot, int64_t now_ms)
 	if (!follow_is_responsible(slot))
 		return INT64_MAX;
 	image = follow_image(slot);
+	if (!image_is_imaged_up(slot->rt)) /* its return wakes all slots */
+		return INT64_MAX;
 	pause_ms = CHAOS_NUMBER(follow_ms, slot->service->follow_ms);
 	if (image->follow.query || image->follow.rpc)
 		return INT64_MAX;
@@ -233,7 +239,8 @@ int64_t follow_check(struct slot *slot, int64_t now_ms)
 	if (now_ms < image->follow.due_ms)
 		return image->follow.due_ms;
 	image->follow.due_ms = now_ms + pause_ms;
-	image->follow.query = tag_resolve(slot->rt, image->name, on_follow_tag, image);
+	image->follow.query = image_resolve(
+		slot->rt, &(struct wire_image_resolve){.image = image->name}, on_follow_tag, image);
 	return INT64_MAX;
 }
 

@@ -3,7 +3,7 @@
 
 #include "daemons/runtimed/image/content.h"
 #include "daemons/runtimed/image/disk.h"
-#include "daemons/runtimed/image/pull.h"
+#include "daemons/runtimed/image/image.h"
 #include "daemons/runtimed/image/sent.h"
 #include "daemons/runtimed/slot/state.h"
 #include "libjaco/base/str.h"

@@ -1,19 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "daemons/runtimed/image/sent.h"
 
-#include <string.h>
-
 #include "daemons/runtimed/image/disk.h"
-#include "daemons/runtimed/image/pull.h"
-#include "daemons/runtimed/slot/slot.h"
+#include "daemons/runtimed/image/image.h"
 #include "daemons/runtimed/slot/state.h"
 #include "libjaco/base/str.h"
-#include "libjaco/base/strmap.h"
-#include "libjaco/daemon/keys.h"
 #include "libjaco/model/imageref.h"
-#include "libjaco/rules/liveness.h"
-
-#define COPIES 3
+#include "libjaco/rules/keepers.h"
 
 bool sent_obtain(struct runtimed *rt, const char *name, bool may_start, struct sent_wait *out)
 {
@@ -32,73 +25,14 @@ bool sent_obtain(struct runtimed *rt, const char *name, bool may_start, struct s
 	return false;
 }
 
-static uint64_t sent_rank(const char *deployment, const char *host)
-{
-	uint64_t seed[2] = {0};
-
-	seed[0] = jaco_siphash(seed, deployment, strlen(deployment));
-	return jaco_siphash(seed, host, strlen(host));
-}
-
-/* The same nodes keep all revisions of a deployment, so they need only the changed layers. */
-static bool sent_is_keeper(const struct runtimed *rt, const char *deployment)
-{
-	uint64_t own = sent_rank(deployment, rt->daemon->host);
-	size_t n_before = 0;
-
-	JACO_VIEW_FOREACH_RECORD(rt->view, "/node/", wire_node, node) {
-		const char *host = node->host;
-
-		n_before += sent_rank(deployment, host) < own &&
-			    !jaco_liveness_is_lost(rt->view, host);
-	}
-	return n_before < COPIES;
-}
-
-/* The deployment of the image @name, if it has a replica here and is no preview; else NULL. */
-static const char *sent_find_owner(const struct runtimed *rt, const char *name)
-{
-	const struct slot *slot;
-
-	if (!jaco_str_starts(name, JACO_BUILT))
-		return NULL;
-	name += strlen(JACO_BUILT);
-	TAILQ_FOREACH(slot, &rt->slots, entry) {
-		const struct wire_deployment *record =
-			jaco_str_starts(name, slot->deployment) &&
-					name[strlen(slot->deployment)] == '/'
-				? jaco_keys_find_deployment(rt->view, slot->deployment)
-				: NULL;
-
-		if (record && !record->preview_of)
-			return record->name;
-	}
-	return NULL;
-}
-
-/* It is one of the keepers, so the image travels no more often. */
-const char *sent_choose_second(const struct runtimed *rt, const char *name)
-{
-	const char *deployment = sent_find_owner(rt, name), *best = NULL;
-
-	if (!deployment)
-		return NULL;
-	JACO_VIEW_FOREACH_RECORD(rt->view, "/node/", wire_node, node) {
-		if (!jaco_str_eq(node->host, rt->daemon->host) &&
-		    !jaco_liveness_is_lost(rt->view, node->host) &&
-		    (!best || sent_rank(deployment, node->host) < sent_rank(deployment, best)))
-			best = node->host;
-	}
-	return best;
-}
-
 static void sent_keep(struct runtimed *rt, const char *deployment, const char *name,
 		      int64_t *wake_ms)
 {
 	struct sent_wait wait;
 
 	rt->may_have_sent_files = true;
-	if (sent_is_keeper(rt, deployment) && !sent_obtain(rt, name, true, &wait) && wait.retry_ms)
+	if (jaco_keepers_has(rt->view, deployment, rt->daemon->host) &&
+	    !sent_obtain(rt, name, true, &wait) && wait.retry_ms)
 		*wake_ms = JACO_MIN(*wake_ms, wait.retry_ms);
 }
 

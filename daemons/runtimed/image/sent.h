@@ -21,10 +21,6 @@ struct sent_wait {
  * Call this in every pass until then. */
 bool sent_obtain(struct runtimed *rt, const char *name, bool may_start, struct sent_wait *out);
 
-/* The node that should copy the new image @name before a release uses it, since replicas of its
- * deployment would be unable to leave this node without it.  Borrowed from the view; or NULL. */
-const char *sent_choose_second(const struct runtimed *rt, const char *name);
-
 /* Make three reachable nodes have the files and the built images of each deployment, wherever its
  * replicas run.  Returns when to call again, monotonic.  @has_changed: a deployment may have, since
  * the last call. */

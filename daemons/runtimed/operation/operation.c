@@ -510,8 +510,8 @@ static struct wire_obs_operation operation_describe(struct operation *operation)
 		.keeps = fill->keeps,
 		.waits_for = operation_text(fill->waits_for),
 		.result = operation_text(fill->result),
-		.lacks_room = has_failed &&
-			      (fill->lacks_room || disk_is_no_space_error(&operation->error)),
+		.lacks_room = has_failed && (fill->lacks_room ||
+					     engine_room_is_no_space_error(&operation->error)),
 		.error = has_failed ? operation_text(operation->error.text) : NULL};
 }
 

@@ -267,8 +267,8 @@ bool kept_has_room(const struct runtimed *rt, uint64_t written, uint64_t bytes)
 	for (size_t i = 0; i < rt->kept->n; i++)
 		all += rt->kept->v[i].record.bytes;
 	return bytes <= (uint64_t)CHAOS_NUMBER(kept_files_bytes, (long)left) &&
-	       (bytes <= SMALL_BYTES ||
-		(all <= JACO_MAX(total / DISK_PART, left) && !disk_is_full(left, total, false)));
+	       (bytes <= SMALL_BYTES || (all <= JACO_MAX(total / DISK_PART, left) &&
+					 !engine_room_is_full(left, total, false)));
 }
 
 static void kept_on_recorded(void *ctx, const struct jaco_err *err)

@@ -14,7 +14,7 @@ static bool agenda_is_for_awake(const struct jaco_view_entry *entry)
 		&wire_obs_volumes_desc,  &wire_obs_pressure_desc, &wire_obs_state_desc,
 		&wire_obs_certs_desc,    &wire_obs_hooks_desc,    &wire_obs_addresses_desc,
 		&wire_obs_standbys_desc, &wire_obs_archives_desc, &wire_obs_places_desc,
-		&wire_cron_desc};
+		&wire_obs_images_desc,   &wire_cron_desc};
 
 	for (size_t i = 0; i < JACO_ARRAY_SIZE(descs); i++)
 		if (entry->desc == descs[i])

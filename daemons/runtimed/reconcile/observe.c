@@ -10,12 +10,10 @@
 #include "daemons/runtimed/fence/watchdog.h"
 #include "daemons/runtimed/helper/copier.h"
 #include "daemons/runtimed/image/disk.h"
-#include "daemons/runtimed/image/durable.h"
 #include "daemons/runtimed/image/image.h"
 #include "daemons/runtimed/outside/retained.h"
 #include "daemons/runtimed/prepare/net.h"
 #include "daemons/runtimed/reconcile/publish.h"
-#include "daemons/runtimed/reconcile/sockets.h"
 #include "daemons/runtimed/slot/run.h"
 #include "daemons/runtimed/slot/shortage.h"
 #include "daemons/runtimed/slot/stopped.h"
@@ -69,7 +67,9 @@ static void connect_again(struct observation *o, const struct jaco_err *why)
 		JACO_LOG_FAILURE(JACO_LOG_WARNING, "engine unavailable, trying again", why,
 				 KV_STR(path, engine_socket(rt->engine)));
 	}
-	sockets_try_other(rt);
+	if (!rt->was_engine_up)
+		(void)engine_try_other_socket(rt->engine, rt->daemon->config.engine_socket,
+					      rt->daemon->config.engine);
 	backoff_fail(&o->reconnect, now, RECONNECT_MAX_MS);
 	/* The first try after a loss is quick: an engine that restarts is back within a second. */
 	jaco_timer_arm(&o->reconnect_timer, was_up ? 200 : o->reconnect.next_ms - now);
@@ -185,7 +185,6 @@ static void on_networks(void *ctx, const struct jaco_err *err)
 		o->reconnect = BACKOFF_INIT;
 		publish_engine(rt);
 		stopped_on_engine(rt, NULL);
-		durable_on_engine_up(rt);
 		volumes_refresh(rt); /* and then with each listing to come */
 		runtimed_poke(rt);
 	}

@@ -264,7 +264,7 @@ void publish_engine(struct runtimed *rt)
 	retained_fill(rt, &record, &arena);
 	kept_fill(rt, &record, &arena);
 	old_proxy_fill(rt, &record, &arena);
-	record.image_came = (uint64_t)rt->last_upload_ms;
+	record.image_came = image_get_upload_time(rt);
 	record.since = rt->is_engine_up ? 0 : (uint64_t)rt->engine_lost_wall_ms;
 	if (record.message && !record.message[0])
 		record.message = NULL;

@@ -17,9 +17,7 @@
 #include "daemons/runtimed/image/content.h"
 #include "daemons/runtimed/image/disk.h"
 #include "daemons/runtimed/image/follow.h"
-#include "daemons/runtimed/image/prune.h"
-#include "daemons/runtimed/image/pull.h"
-#include "daemons/runtimed/image/update.h"
+#include "daemons/runtimed/image/image.h"
 #include "daemons/runtimed/loss/loss.h"
 #include "daemons/runtimed/oneoff/once.h"
 #include "daemons/runtimed/operation/move_send.h"
@@ -397,10 +395,11 @@ void reconcile(struct runtimed *rt)
 
 	if (!rt->view->is_loaded || !rt->cluster_id[0])
 		return;
+	image_check_uploads(rt);
 	if (rt->is_engine_dirty) {
 		publish_engine(rt);
 		if (disk_full(rt))
-			prune_make_room(rt);
+			image_make_room(rt);
 	}
 	rt->is_engine_dirty = false;
 	if (rt->needs_relisting)
@@ -409,7 +408,6 @@ void reconcile(struct runtimed *rt)
 	changes = agenda_begin(rt, now);
 	read_wanted(rt, &changes);
 	survey_follow(rt, &changes);
-	image_check_uploads(rt);
 	wake = oom_check(rt, now);
 	reconcile_slots(rt, now);
 	due = volumes_sweep(rt, now);
@@ -420,7 +418,6 @@ void reconcile(struct runtimed *rt)
 	wake = JACO_MIN(wake, due);
 	due = retained_sweep(rt);
 	wake = JACO_MIN(wake, due);
-	update_sweep(rt);
 	seed_sweep(rt, false);
 	unpack_sweep(rt);
 	files_sweep(rt);

@@ -8,7 +8,6 @@
 #include "daemons/runtimed/backup/unsaved.h"
 #include "daemons/runtimed/change/change.h"
 #include "daemons/runtimed/change/database.h"
-#include "daemons/runtimed/image/update.h"
 #include "daemons/runtimed/outside/retained.h"
 #include "daemons/runtimed/reconcile/runtimed.h"
 
@@ -17,12 +16,7 @@
 #include "daemons/runtimed/fence/stale.h"
 #include "daemons/runtimed/helper/copier.h"
 #include "daemons/runtimed/image/disk.h"
-#include "daemons/runtimed/image/durable.h"
-#include "daemons/runtimed/image/export.h"
-#include "daemons/runtimed/image/layers.h"
-#include "daemons/runtimed/image/prune.h"
-#include "daemons/runtimed/image/pull.h"
-#include "daemons/runtimed/image/put.h"
+#include "daemons/runtimed/image/image.h"
 #include "daemons/runtimed/operation/move_send.h"
 #include "daemons/runtimed/operation/operation.h"
 #include "daemons/runtimed/outside/kept.h"
@@ -31,7 +25,6 @@
 #include "daemons/runtimed/prepare/old_proxy.h"
 #include "daemons/runtimed/reconcile/observe.h"
 #include "daemons/runtimed/reconcile/reconcile.h"
-#include "daemons/runtimed/reconcile/sockets.h"
 #include "daemons/runtimed/session/exec.h"
 #include "daemons/runtimed/slot/memory.h"
 #include "daemons/runtimed/slot/run.h"
@@ -49,6 +42,7 @@
 #include "daemons/runtimed/volume/volume_users.h"
 #include "daemons/runtimed/volume/volumes.h"
 #include "libjaco/base/str.h"
+#include "libjaco/daemon/keys.h"
 #include "libjaco/io/http.h"
 #include "libjaco/io/life.h"
 
@@ -103,9 +97,6 @@ static void end_sessions(struct runtimed *rt, const struct jaco_err *why)
 	sizes_end(rt, why);
 	disk_usage_end(rt, why);
 	survey_close(rt, why);
-	image_export_stop_all(rt, why);
-	update_stop_all(rt, why);
-	image_put_stop_all(rt, why);
 }
 
 /* What another cluster had here is not ours any more: forgotten, and not touched. */
@@ -130,7 +121,7 @@ static void forget_cluster(struct runtimed *rt)
 void runtimed_on_view(struct jaco_view *view, void *ctx)
 {
 	struct runtimed *rt = ctx;
-	const struct wire_cluster_meta *meta = jaco_view_get(view, "/cluster/meta");
+	const struct wire_cluster_meta *meta = jaco_keys_find_cluster_meta(view, "");
 
 	if (meta && !jaco_str_eq(meta->id, rt->cluster_id)) {
 		forget_cluster(rt);
@@ -155,7 +146,6 @@ int runtimed_open(struct runtimed *rt, struct jaco_daemon *daemon, struct jaco_e
 	TAILQ_INIT(&rt->nets);
 	TAILQ_INIT(&rt->feeds);
 	TAILQ_INIT(&rt->questions);
-	TAILQ_INIT(&rt->images);
 	TAILQ_INIT(&rt->specs);
 	TAILQ_INIT(&rt->streams);
 	TAILQ_INIT(&rt->sessions);
@@ -169,14 +159,12 @@ int runtimed_open(struct runtimed *rt, struct jaco_daemon *daemon, struct jaco_e
 	TAILQ_INIT(&rt->unpacks);
 	TAILQ_INIT(&rt->seeds);
 	TAILQ_INIT(&rt->move_sends);
-	TAILQ_INIT(&rt->exports);
-	TAILQ_INIT(&rt->updates);
-	TAILQ_INIT(&rt->uploads);
 	volumes_open(rt);
 	jaco_timer_init(rt->loop, &rt->pass, on_pass, rt);
 	jaco_timer_init(rt->loop, &rt->wake, on_pass, rt);
 	jaco_timer_init(rt->loop, &rt->later, on_pass, rt);
-	rt->engine = engine_new(rt->loop, sockets_path(&daemon->config));
+	rt->engine = engine_new(rt->loop, engine_choose_socket(daemon->config.engine_socket,
+							       daemon->config.engine));
 	quote_open(rt);
 	rt->http = jaco_http_new(rt->loop);
 	jaco_daemon_peer_path(daemon, "ipamd", path);
@@ -187,8 +175,7 @@ int runtimed_open(struct runtimed *rt, struct jaco_daemon *daemon, struct jaco_e
 	stale_open(rt);
 	resume_open(rt);
 	standby_open(rt);
-	prune_open(rt);
-	durable_open(rt);
+	image_open(rt);
 	jaco_str_copy(rt->engine_error, sizeof(rt->engine_error),
 		      "JACO is still connecting to it. Try again in a few seconds");
 	jaco_daemon_set_status(daemon, "waiting", "waiting for the cluster's state");
@@ -203,10 +190,8 @@ void runtimed_cleanup(struct runtimed *rt)
 		return;
 	(void)runtimed_shutdown_error(rt, &why);
 	memory_close(rt);
-	prune_close(rt);
 	origin_fini(rt);
 	unsaved_fini(rt);
-	durable_close(rt);
 	end_sessions(rt, &why);
 	standby_close(rt);
 	resume_close(rt);
@@ -223,8 +208,7 @@ void runtimed_cleanup(struct runtimed *rt)
 	kept_close(rt);
 	retained_close(rt);
 	net_fini(rt);
-	image_fini(rt);
-	layers_fini(rt);
+	image_close(rt);
 	gate_close(rt);
 	old_proxy_close(rt);
 	jaco_life_settle(rt->loop); /* before what they use goes */
@@ -293,7 +277,7 @@ void runtimed_metrics(void *self, struct jaco_buf *out)
 	jaco_metrics_value(out, "jaco_runtimed_restarts_total", "counter",
 			   "Containers restarted after they had exited.", (double)rt->n_restarts);
 	jaco_metrics_value(out, "jaco_runtimed_pulls_total", "counter",
-			   "Image pulls, including failed ones.", (double)rt->n_pulls);
+			   "Image pulls, including failed ones.", (double)image_count_pulls(rt));
 	jaco_metrics_value(out, "jaco_runtimed_visits_total", "counter",
 			   "Times that a replica was compared with its desired state.",
 			   (double)rt->n_visits);

@@ -8,7 +8,6 @@
 #include "daemons/runtimed/image/content.h"
 #include "daemons/runtimed/image/disk.h"
 #include "daemons/runtimed/image/image.h"
-#include "daemons/runtimed/image/prune.h"
 #include "daemons/runtimed/operation/operation.h"
 #include "daemons/runtimed/prepare/files.h"
 #include "daemons/runtimed/prepare/gate.h"
@@ -66,7 +65,8 @@ static void situation_add_image(struct slot *slot, int64_t now, struct plan_fact
 		f->pull_fault = JACO_FAULTS_IMAGE_RECORDED;
 	f->disk_full =
 		disk_full(slot->rt) && image->lacks_room ? image->error : disk_full(slot->rt);
-	f->is_room_made = image->lacks_room && prune_is_running(slot->rt);
+	f->is_room_made = image->lacks_room && image_is_making_room(slot->rt);
+	f->lacks_imaged = !image_is_imaged_up(slot->rt);
 	f->pull_progress = image->progress[0] ? image->progress : NULL;
 	slot->r.pull = image->backoff;
 	if (!slot->fetched_wall_ms && f->image == PLAN_IMAGE_PRESENT &&

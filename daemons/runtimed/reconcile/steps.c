@@ -9,7 +9,7 @@
 #include "daemons/runtimed/fence/watchdog.h"
 #include "daemons/runtimed/image/content.h"
 #include "daemons/runtimed/image/disk.h"
-#include "daemons/runtimed/image/pull.h"
+#include "daemons/runtimed/image/image.h"
 #include "daemons/runtimed/oneoff/once.h"
 #include "daemons/runtimed/outside/carry.h"
 #include "daemons/runtimed/outside/keep.h"

@@ -18,7 +18,6 @@ struct slot;
 
 TAILQ_HEAD(slot_list, slot);
 TAILQ_HEAD(net_list, net);
-TAILQ_HEAD(image_list, image);
 TAILQ_HEAD(transfer_list, transfer);
 TAILQ_HEAD(volume_users_list, volume_users);
 
@@ -104,22 +103,13 @@ struct runtimed {
 	struct grant *grant;                   /* NULL before the first pass */
 	char backup_repository[JACO_PATH_MAX]; /* last known; a path means a local directory */
 
-	struct image_list images;
-	struct jaco_strmap images_by_name;
+	struct images *images;
 	struct disk *disk;
 	struct shortage shortage;
 	struct space space;
-	struct prune *prune;
 	struct origin *origins;
 	struct unsaved *unsaved;
-	struct durable *durable;
 	bool may_have_sent_files; /* some deployment, image/sent.h */
-	struct layers_refusals *refusals;
-	int64_t last_upload_ms;    /* wall: last image upload to this node */
-	uint64_t upload_times_sum; /* of those and of liveness times, to detect changes */
-	TAILQ_HEAD(, image_export) exports;
-	TAILQ_HEAD(, update) updates;
-	TAILQ_HEAD(, image_upload) uploads;
 
 	struct volumes *volumes;
 	struct survey *survey;
@@ -156,7 +146,7 @@ struct runtimed {
 	struct archives *archives; /* NULL: no database here has had point_in_time */
 	struct watchdog watchdog;
 
-	uint64_t n_starts, n_restarts, n_pulls, n_logs_sent, n_logs_dropped, n_visits;
+	uint64_t n_starts, n_restarts, n_logs_sent, n_logs_dropped, n_visits;
 };
 
 /* Monotonic milliseconds. */

@@ -7,7 +7,8 @@ import signal
 
 import pytest
 
-from lab import at_end_of_test, wait_for, write_manifest
+from image_archives import Image, pack
+from lab import Rpc, at_end_of_test, wait_for, write_manifest
 from lab_cluster import Cluster
 from lab_engine import EngineError
 
@@ -151,6 +152,24 @@ def test_replica_outlasts_a_hung_runtimed_and_an_apply_meanwhile(writer):
         home.kill("runtimed")
     wait_for("the watchdog to be replaced", lambda: list(watchdogs(home).values()) == ["running"] and
              watchdogs(home) != first)
+
+
+def test_fence_holds_while_imaged_is_stopped_during_an_upload(writer):
+    """runtimed keeps renewing the permit, and stops the replica itself when the node is cut off."""
+    home = writer.await_home()
+    image, before = Image([pack({"file": os.urandom(200000)})]), len(lives(writer.log))
+    with contextlib.closing(Rpc(home.socket_of("raftd"))) as rpc:
+        rpc.request("image.put", session="s", image=image.name("other"), id=image.id)
+        assert rpc.recv()[0] == 2
+        rpc.call("image.send", session="s", data=image.archive()[:100000])
+        imaged = home.pause("imaged")
+        at_end_of_test.append(lambda: os.kill(imaged, signal.SIGCONT))
+        writer.await_writes(FENCE_S + 2)
+        assert len(lives(writer.log)) == before
+        kills = home.log("runtimed").count("killed by the watchdog")
+        writer.cluster.wire.cut(home.name)
+        writer.await_successor()
+        assert home.log("runtimed").count("killed by the watchdog") == kills
 
 
 def test_replica_ends_before_its_successor_starts_when_jaco_is_stopped(writer):

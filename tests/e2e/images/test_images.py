@@ -128,7 +128,7 @@ def test_image_transfer_resumes_from_another_node_when_the_source_fails(cluster,
     wait_for("the replica", lambda: cluster.n3.running("two/web", 1))
     cluster.wire.mend()
     cluster.wait_state(name, "ready", cluster.n3)
-    taken = re.findall(r"copied from another member.*shop/large.* host=(\w+) bytes=(\d+)", cluster.n3.log("runtimed"))
+    taken = re.findall(r"copied from another member.*shop/large.* host=(\w+) bytes=(\d+)", cluster.n3.log("imaged"))
     on_wire = came(cluster, "n3") - before
     print("%d bytes of an image that broke off once, %d on the wire" % (int(taken[0][1]), on_wire))
     assert taken[0][0] != name and int(taken[0][1]) < 62 << 20 and on_wire < 78 << 20
@@ -158,7 +158,7 @@ def test_image_of_one_node_runs_on_all_and_existing_layers_are_not_sent_again(cl
     cluster.n1.apply(path)
     wait_for("the changed image everywhere", lambda: running(cluster, "thin") == {h.name: newer for h in cluster})
     for host in (cluster.n1, cluster.n3):
-        taken = re.findall(r"copied from another member.* bytes=(\d+)", host.log("runtimed"))
+        taken = re.findall(r"copied from another member.* bytes=(\d+)", host.log("imaged"))
         assert [int(size) < 1 << 20 for size in taken[-3:]] == [False, True, True], taken
     before = [cluster.container("thin-web-%d" % index) for index in range(3)]
     cluster.n1.apply(path)
@@ -182,7 +182,7 @@ def test_services_with_the_same_layers_fetch_them_once(cluster, tmp_path):
                 for name in ("web", "worker", "beat")}
     cluster.n1.apply(write_manifest(cluster.n1, "twins", json.dumps({"services": services}), APP % "twins"))
     taken = re.findall(r"copied from another member.* bytes=(\d+)", "\n".join(
-        line for line in cluster.n3.log("runtimed").splitlines() if "twins/" in line))
+        line for line in cluster.n3.log("imaged").splitlines() if "twins/" in line))
     assert sum(int(size) > 1 << 20 for size in taken) == 1, taken
     assert set(docker(cluster.n3, "images", "--format", "{{.Repository}}", "twins/*").split()) == {
         "twins/" + name for name in services}
@@ -210,8 +210,9 @@ def test_image_pinned_by_id_is_sent_once_to_a_different_image_store(cluster):
             cluster.n1.apply(path)
             there = running(cluster, "known")
             assert list(there) == ["n3"] and there["n3"] != image
+            cluster.n3.kill("imaged")
             cluster.n3.kill("runtimed")
-        given = [line for host in cluster for line in host.log("runtimed").split("\n")
+        given = [line for host in cluster for line in host.log("imaged").split("\n")
                  if "image sent" in line and image in line]
         assert len(given) == 1, given
         cluster.n1.delete("known")

@@ -57,7 +57,7 @@ def docker(host, *argv):
 
 
 def received_bytes(host, event, image):
-    return int(re.findall(r"%s.* image=%s .*bytes=(\d+)" % (event, re.escape(image)), host.log("runtimed"))[-1])
+    return int(re.findall(r"%s.* image=%s .*bytes=(\d+)" % (event, re.escape(image)), host.log("imaged"))[-1])
 
 
 def assert_complete(host, image):

@@ -19,10 +19,10 @@ from lab_disk import Disk
 from lab_stores import CLASSIC, CONTAINERD, PodmanHost
 
 BUSYBOX = pathlib.Path("/bin/busybox").read_bytes()
-LEDGER = "/var/lib/jaco/runtimed/images-flushed"
-SLOW_FLUSH = """cd /run/systemd/system && mkdir jaco-runtimed.service.d &&
-printf '[Service]\nEnvironment=JACO_FAULT=sleep600000:engine_flush\n' >jaco-runtimed.service.d/slow.conf &&
-systemctl daemon-reload && systemctl restart jaco-runtimed"""
+LEDGER = "/var/lib/jaco/imaged/images-flushed"
+SLOW_FLUSH = """cd /run/systemd/system && mkdir jaco-imaged.service.d &&
+printf '[Service]\nEnvironment=JACO_FAULT=sleep600000:engine_flush\n' >jaco-imaged.service.d/slow.conf &&
+systemctl daemon-reload && systemctl restart jaco-imaged"""
 SLEEPER = {"command": ["/busybox", "sleep", "3600"], "stop_signal": "SIGKILL", "restart": "always"}
 
 # --- packaged servers ---
@@ -51,7 +51,7 @@ def servers():
         package = lab_machine.package(laptop.dir + "/dist", "1.0+1")
         laptop.must("server", "add", "--package", package, *(server.target for server in both))
         yield both
-        print(both[1].run("journalctl -u jaco-runtimed"))
+        print(both[1].run("journalctl -u jaco-imaged"))
 
 
 def cut_power(server):
@@ -102,7 +102,7 @@ def test_a_flushed_spare_image_is_intact_and_an_unflushed_one_is_fetched_again(s
     cut_power(n2)
     wait_for("its replacement", lambda: unflushed in n2.run("cat " + LEDGER))
     assert [read_page(n2, image) for image in (flushed, unflushed)] == ["first", "second"]
-    damaged = n2.run("journalctl -u jaco-runtimed | grep 'image is damaged'")
+    damaged = n2.run("journalctl -u jaco-imaged | grep 'image is damaged'")
     assert unflushed in damaged and flushed not in damaged
 
 
@@ -137,9 +137,9 @@ def host(request):
     with contextlib.closing(kind("n3", engine=CONTAINERD if request.param == "containerd" else CLASSIC)) as made:
         made.start()
         made.init()
-        wait_for("runtimed in the cluster", lambda: list(pathlib.Path(made.root).rglob("images-flushed")))
+        wait_for("imaged in the cluster", lambda: list(pathlib.Path(made.root).rglob("images-flushed")))
         yield made
-        print(made.log("runtimed"))
+        print(made.log("imaged"))
 
 
 def docker(host, *words, data=None):

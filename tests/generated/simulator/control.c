@@ -454,6 +454,8 @@ static void control_open_link(const struct sim_node *node)
 	SIM_MUST(jaco_node_name_write(link, node->name, &err));
 	(void)jaco_str_format(path, sizeof(path), "%s/runtimed.sock", link);
 	SIM_MUST(jaco_server_listen(&raftd_daemon.server, path, 0660, "jaco", ROLE_RUNTIMED, &err));
+	(void)jaco_str_format(path, sizeof(path), "%s/imaged.sock", link);
+	SIM_MUST(jaco_server_listen(&raftd_daemon.server, path, 0660, "jaco", ROLE_IMAGED, &err));
 }
 
 static void control_open_raftd(void)

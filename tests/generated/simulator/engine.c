@@ -466,9 +466,12 @@ struct engine_call *engine_events(struct engine *engine, const char *cluster_id,
 				  engine_done_fn *done, void *ctx)
 {
 	struct engine_call *call = request_plain(engine, 0, NULL, "", done, ctx);
+	struct sim_node *node = ((struct request *)call)->node;
 
-	((struct request *)call)->node->on_event = on_event;
-	((struct request *)call)->node->event_ctx = ctx;
+	if (engine == node->rt.engine) { /* imaged asks for no events */
+		node->on_event = on_event;
+		node->event_ctx = ctx;
+	}
 	return call;
 }
 

@@ -174,10 +174,10 @@ static void image_model_on_tag(struct request *request)
 			  json_object_get(request->node->images, id) ? id : "", NULL);
 }
 
-struct tag_query *tag_resolve(struct runtimed *rt, const char *image, tag_fn *done, void *ctx)
+struct tag_query *tag_resolve(struct imaged *im, const char *image, tag_fn *done, void *ctx)
 {
 	struct engine_call *call =
-		request_begin(rt->engine, READ_MS, image_model_on_tag, json_string(image), ctx);
+		request_begin(im->engine, READ_MS, image_model_on_tag, json_string(image), ctx);
 
 	((struct request *)call)->done.tag = done;
 	return (struct tag_query *)call;
@@ -189,12 +189,12 @@ static void image_model_on_compared(struct request *request)
 	request->done.compared(request->call.ctx, true);
 }
 
-struct tag_query *tag_compare(struct runtimed *rt, const char *image, const char *now,
+struct tag_query *tag_compare(struct imaged *im, const char *image, const char *now,
 			      const char *next, const char *platforms, tag_compare_fn *done,
 			      void *ctx)
 {
 	struct engine_call *call =
-		request_begin(rt->engine, READ_MS, image_model_on_compared, NULL, ctx);
+		request_begin(im->engine, READ_MS, image_model_on_compared, NULL, ctx);
 
 	((struct request *)call)->done.compared = done;
 	return (struct tag_query *)call;
@@ -214,13 +214,13 @@ static void image_model_on_fetch(struct request *request)
 	request->done.fetch(request->call.ctx, NULL, &err);
 }
 
-struct image_fetch *image_fetch(struct runtimed *rt, const struct image_fetch_spec *spec,
+struct image_fetch *image_fetch(struct imaged *im, const struct image_fetch_spec *spec,
 				void (*on_progress)(void *ctx, const char *node, uint64_t done,
 						    uint64_t total),
 				image_fetch_fn *done, void *ctx)
 {
 	struct engine_call *call =
-		request_begin(rt->engine, READ_MS, image_model_on_fetch, NULL, ctx);
+		request_begin(im->engine, READ_MS, image_model_on_fetch, NULL, ctx);
 
 	((struct request *)call)->done.fetch = done;
 	return (struct image_fetch *)call;

@@ -175,6 +175,10 @@ static bool sim_change_running(const char *verb, struct sim_node *node)
 		network_set_cut(node, jaco_str_eq(verb, "cut"));
 	else if (jaco_str_eq(verb, "fill") || jaco_str_eq(verb, "free"))
 		disk_set_full(node, jaco_str_eq(verb, "fill"));
+	else if (jaco_str_eq(verb, "kill-imaged"))
+		node_kill_imaged(node);
+	else if (jaco_str_eq(verb, "start-imaged"))
+		node_start_imaged(node);
 	else if (jaco_str_eq(verb, "prune"))
 		json_object_clear(node->images);
 	else if (jaco_str_eq(verb, "low"))

@@ -1,18 +1,20 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * node.c - runs the runtimed of a node, and replaces what it needs from its host and from the
+ * node.c - runs runtimed and imaged on a node, and replaces what they need from its host and the
  * daemons for addresses, firewall and DNS.  These always work, and at once. */
 #include <ftw.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
 
+#include "daemons/imaged/imaged.h"
+#include "daemons/imaged/store/durable.h"
+#include "daemons/imaged/store/room.h"
 #include "daemons/runtimed/fence/watchdog.h"
-#include "daemons/runtimed/reconcile/pause.h"
 #include "daemons/runtimed/image/disk.h"
-#include "daemons/runtimed/image/durable.h"
 #include "daemons/runtimed/prepare/net.h"
 #include "daemons/runtimed/reconcile/agenda.h"
+#include "daemons/runtimed/reconcile/pause.h"
 #include "daemons/runtimed/reconcile/runtimed.h"
 #include "daemons/runtimed/slot/cgroup.h"
 #include "daemons/runtimed/slot/oom.h"
@@ -36,6 +38,13 @@ static const struct jaco_daemon_spec runtimed_spec = {.name = "runtimed",
 						      .sift = agenda_sift,
 						      .trim = agenda_trim,
 						      .debounce_ms = 20};
+
+static const struct jaco_daemon_spec imaged_spec = {.name = "imaged",
+						    .role = ROLE_IMAGED,
+						    .methods = imaged_methods,
+						    .topics = imaged_topics,
+						    .trim = imaged_trim,
+						    .debounce_ms = 100};
 
 struct sim_node *node_find(const char *name)
 {
@@ -120,8 +129,17 @@ void disk_check(struct runtimed *rt)
 {
 }
 
-void durable_on_engine_up(struct runtimed *rt)
+void durable_on_engine_up(struct imaged *im)
 {
+}
+
+void room_on_engine_up(struct imaged *im)
+{
+}
+
+const char *room_find_full(struct imaged *im)
+{
+	return disk_full(&JACO_CONTAINER_OF(im, struct sim_node, im)->rt);
 }
 
 void shortage_check(struct runtimed *rt)
@@ -198,6 +216,30 @@ void node_install(struct sim_node *node)
 	control_join(node->name);
 }
 
+void node_start_imaged(struct sim_node *node)
+{
+	if (node->im.daemon)
+		return;
+	node->imaged = JACO_DAEMON_INIT(imaged_spec);
+	sim_begin_daemon(&node->imaged, node->root, node->hostname);
+	imaged_open(&node->im, &node->imaged);
+	SIM_MUST(jaco_daemon_subscribe(&node->imaged, imaged_on_view, &node->im, &err));
+	SIM_MUST(jaco_daemon_serve(&node->imaged, &node->im, &err));
+}
+
+/* Its callers lose their connections before it can answer them. */
+void node_kill_imaged(struct sim_node *node)
+{
+	if (!node->im.daemon)
+		return;
+	(void)jaco_daemon_mute(&node->imaged);
+	jaco_server_close(&node->imaged.server);
+	node->imaged.has_server = false;
+	imaged_cleanup(&node->im);
+	jaco_daemon_cleanup(&node->imaged);
+	node->im = IMAGED_INIT;
+}
+
 void node_power_on(struct sim_node *node)
 {
 	static const struct jaco_service_row ipamd_rows[] = {{&wire_ipamd_lease, node_on_lease},
@@ -216,6 +258,7 @@ void node_power_on(struct sim_node *node)
 	jaco_server_add(&node->ipamd, ipamd_rows, node);
 	jaco_daemon_peer_path(daemon, "ipamd", path);
 	SIM_MUST(jaco_server_listen(&node->ipamd, path, 0660, "jaco", ROLE_RUNTIMED, &err));
+	node_start_imaged(node);
 	SIM_MUST(runtimed_open(&node->rt, daemon, &err));
 	SIM_MUST(jaco_daemon_subscribe(daemon, runtimed_on_view, &node->rt, &err));
 	SIM_MUST(jaco_daemon_serve(daemon, &node->rt, &err));
@@ -234,6 +277,7 @@ void node_power_off(struct sim_node *node)
 	(void)jaco_daemon_mute(&node->daemon);
 	program_cut_power(node);
 	runtimed_cleanup(&node->rt);
+	node_kill_imaged(node);
 	jaco_server_close(&node->ipamd);
 	jaco_daemon_cleanup(&node->daemon);
 }

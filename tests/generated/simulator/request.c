@@ -27,7 +27,8 @@ struct engine_call *request_begin(struct engine *engine, int64_t ms, request_fn 
 				    .node = sim_nodes,
 				    .answer = answer,
 				    .subject = take_subject};
-	while (!request->node->is_on || request->node->rt.engine != engine)
+	while (!request->node->is_on ||
+	       (request->node->rt.engine != engine && request->node->im.engine != engine))
 		request->node++;
 	jaco_life_begin(&request->call.life, engine->loop, request_free);
 	jaco_life_timer(&request->call.life, &request->timer, request_on_due, request);
@@ -71,5 +72,5 @@ void engine_cancel(struct engine_call *call)
 
 struct engine_call *engine_call_new(struct engine *engine, engine_finish_fn *finish, void *ctx)
 {
-	sim_die("runtimed sends a request that the engine's model lacks; see the backtrace");
+	sim_die("a daemon sends a request that the engine's model lacks; see the backtrace");
 }

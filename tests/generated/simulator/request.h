@@ -3,8 +3,8 @@
  * request.h - a request to the modelled engine, which answers after a random delay. */
 #pragma once
 
-#include "daemons/runtimed/image/fetch.h"
-#include "daemons/runtimed/image/tag.h"
+#include "daemons/imaged/registry/tag.h"
+#include "daemons/imaged/transfer/fetch.h"
 #include "libjaco/engine/attach.h"
 #include "libjaco/engine/call.h"
 #include "tests/generated/simulator/simulator.h"

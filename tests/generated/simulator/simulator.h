@@ -2,14 +2,15 @@
  *
  * simulator.h - a cluster in one process, under a virtual clock.
  *
- * The jaco command, raftd's API and state machine, schedd and runtimed are the product's own code,
- * and talk over their sockets.  These files define the functions at their edges once more, and the
- * linker prefers them: time, consensus, the engine, copies of data and the network. */
+ * The jaco command, raftd's API and state machine, schedd, imaged and runtimed are the product's
+ * own code, and talk over their sockets.  These files define the functions at their edges again,
+ * and the linker prefers them: time, consensus, the engine, copies of data and the network. */
 #pragma once
 
 #include <jansson.h>
 #include <limits.h>
 
+#include "daemons/imaged/state.h"
 #include "daemons/runtimed/slot/state.h"
 #include "libjaco/daemon/daemon.h"
 
@@ -29,6 +30,8 @@ struct sim_node {
 	bool is_stalled; /* copies to it make no progress, and report no fault */
 	struct jaco_daemon daemon;
 	struct runtimed rt;
+	struct jaco_daemon imaged;
+	struct imaged im; /* zeroed while it is stopped */
 	struct jaco_server ipamd;
 	json_t *disk;       /* by a volume's name or a path: marks, until, deployment, created */
 	json_t *unmounted;  /* what disk_unmount() has replaced; or NULL */
@@ -82,6 +85,9 @@ const char *node_find_asker(const struct wire_secrets_query *query);
 void node_install(struct sim_node *node); /* with an empty disk */
 void node_power_on(struct sim_node *node);
 void node_power_off(struct sim_node *node);
+/* Start or kill only that daemon.  Harmless to repeat. */
+void node_start_imaged(struct sim_node *node);
+void node_kill_imaged(struct sim_node *node);
 
 /* --- network.c --- */
 

@@ -337,7 +337,7 @@ def test_change_of_a_daemon_selects_its_files_only():
 
 
 def test_change_of_a_subject_selects_its_long_files_too():
-    folders = {os.path.dirname(file) for file in changed_tests("daemons/runtimed/image/pull.c")}
+    folders = {os.path.dirname(file) for file in changed_tests("daemons/imaged/transfer/pull.c")}
     assert folders == {"tests/e2e/images", "tests/generated", "tests/integration/runtimed", "tests/soak"}
 
 

@@ -485,22 +485,23 @@ def test_tokens_are_shown_once_and_registry_secrets_reach_only_runtimed(node):
     fails("validation_failed", "password is missing", rpc.call, "registry.login", registry="docker.io", user="u")
     rpc.call("registry.login", registry="docker.io", user="u", command="new-password")
     assert hookd.call("registry.due") == {"registry": "docker.io", "command": "new-password"}
-    assert len(node.rpc("runtimed").call("registry.secrets")["items"]) == 1
+    assert len(node.rpc("imaged").call("registry.secrets")["items"]) == 1
     hookd.call("registry.renewed", registry="docker.io", command="another", password="x")
     hookd.call("registry.renewed", registry="docker.io", command="new-password", password="hunter2-new")
     assert hookd.call("registry.due") == {}
-    assert node.rpc("runtimed").call("registry.secrets")["items"][0]["password"] == "hunter2-new"
+    assert node.rpc("imaged").call("registry.secrets")["items"][0]["password"] == "hunter2-new"
     rpc.call("registry.login", registry="docker.io", user="u", command="new-password")
     hookd.call("registry.renewed", registry="docker.io", command="new-password", problem="no; network")
     [alarm] = rpc.call("cluster.status")["alarms"]
     assert alarm.startswith("the login at docker.io is not renewed: new-password on ")
     assert alarm.endswith(": no, network")
-    assert node.rpc("runtimed").call("registry.secrets")["items"][0]["password"] == "hunter2-new"
+    assert node.rpc("imaged").call("registry.secrets")["items"][0]["password"] == "hunter2-new"
     fails("permission_denied", "", node.rpc("proxyd").call, "registry.due")
     rpc.call("registry.logout", registry="docker.io")
-    secret = node.rpc("runtimed").call("registry.secrets")["items"][0]
+    secret = node.rpc("imaged").call("registry.secrets")["items"][0]
     assert secret["password"] == "hunter2-hunter2"
-    fails("permission_denied", "", node.rpc("proxyd").call, "registry.secrets")
+    for daemon in "proxyd", "runtimed":
+        fails("permission_denied", "", node.rpc(daemon).call, "registry.secrets")
     node.stop()
     for base, _, files in os.walk(node.root):
         for name in files:

@@ -46,6 +46,8 @@ REQUESTS = {
     "exec_send": dict(AT, replica="mine-web-0", number=0),
     "env_set": {"deployment": "mine", "set": {"KEY": "x"}},
     "image_get": {"node": "n1", "image": "x"},
+    "image_need": {"image": "x"},
+    "image_resolve": {"image": "x"},
     "image_pull": {"node": "n1", "image": "x"},
     "image_put": {"session": "s", "image": "jaco.local/mine/web:" + TAG, "id": DIGEST},
     "lease_ref": {"replica": "mine-web-0", "generation": 1},
@@ -147,6 +149,8 @@ NAMES = {
     "image_query.image": IMAGES,
     "image_get.image": nothing(*IMAGES.own, DIGEST),
     "image_pull.image": nothing(*IMAGES.own, DIGEST),
+    **dict.fromkeys(["image_need.image", "image_resolve.image"], nothing(*IMAGES.own, DIGEST)),
+    **dict.fromkeys(["image_need.id", "image_need.local", "image_resolve.now", "image_resolve.next"], nothing(DIGEST)),
     "image_get.have": nothing([DIGEST]),
     "network_ref.name": nothing("shared"),
     "service_network.name": nothing("default"),
@@ -329,9 +333,9 @@ def test_filter_is_the_scope_of_the_token(lab, row):
 def test_runtimed_learns_whose_layers_an_upload_may_use(lab):
     """tests/e2e/images shows what it does with that."""
     put = dict(REQUESTS["image_put"], layers=[DIGEST], deployments=["theirs"], verify=False)
-    assert lab.relay(lab.confined, "runtimed", "image.put", put) == dict(put, deployments=SCOPE, verify=True)
+    assert lab.relay(lab.confined, "imaged", "image.put", put) == dict(put, deployments=SCOPE, verify=True)
     for rpc in lab.unprivileged, lab.admin:
-        assert not lab.relay(rpc, "runtimed", "image.put", put).get("deployments")
+        assert not lab.relay(rpc, "imaged", "image.put", put).get("deployments")
     fails("unknown_method", "this way", lab.confined.call, "daemon.call", **carrying("image.list", {
         "image": put["image"]}))
     for rpc in lab.confined, lab.confined_reader, lab.reader:

@@ -232,6 +232,6 @@ def test_a_saved_view_that_is_older_takes_nothing_out_of_service(lab):
     lab.runtimed.start()
     lab.runtimed.wait(lambda: "engine ready" in lab.runtimed.log().rsplit("started", 1)[-1], 30, "adopted")
     lab.runtimed.wait_status("'replicas': '1'", 30)
-    lab.raftd = FakeRaftd(lab.root + "/run", "n1", lab.store, roles=("ipamd", "runtimed"))
+    lab.raftd = FakeRaftd(lab.root + "/run", "n1", lab.store, roles=("ipamd", "imaged", "runtimed"))
     lab.wait_told(rid)
     lab.stayed_in_service()

@@ -146,8 +146,8 @@ class Node(Lab):
     a namespace behind a veth pair that is called as the mesh is."""
 
     def serve(self):
-        self.raftd = FakeRaftd(self.root + "/run", "n1", self.store, roles=("ipamd", "runtimed", "fwd", "fwd-nft",
-                                                                              "dnsd"))
+        self.raftd = FakeRaftd(self.root + "/run", "n1", self.store, roles=("ipamd", "imaged", "runtimed", "fwd",
+                                                                              "fwd-nft", "dnsd"))
 
     def applied(self, firewall, dns=None):
         """Told by the daemons themselves."""

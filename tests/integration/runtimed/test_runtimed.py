@@ -489,7 +489,7 @@ def test_adopted_volume_can_be_removed_once_an_operation_has_replaced_it(lab):
 
 def test_first_metrics_have_a_container_and_its_image_is_not_spare(lab):
     def is_spare():
-        with contextlib.closing(Rpc(lab.root + "/run/runtimed/runtimed.sock")) as rpc:
+        with contextlib.closing(Rpc(lab.root + "/run/imaged/imaged.sock")) as rpc:
             return any(row.get("spare") for row in rpc.stream("image.list") if "jaco/test:1" in row.get("names", ()))
 
     lab.wait(is_spare, "an unused image")

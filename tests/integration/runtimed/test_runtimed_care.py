@@ -10,7 +10,6 @@ import tarfile
 import pytest
 
 from engine_relay import Relay
-from fake_raftd import FakeRaftd
 from lab_daemon import Daemon
 from lab_runtimed import CLUSTER, CONFIG, WEB, Lab, engine, sh  # noqa: F401 - the fixture
 
@@ -387,101 +386,6 @@ def test_existing_volume_is_reported_at_startup(lab):
     lab.api.call("DELETE", "/volumes/jaco_shop_old")
 
 
-def test_image_data_after_the_end_is_rejected(lab):
-    rpc, teller = lab.runtimed.rpc(), lab.runtimed.rpc()
-    wait_engine(lab)
-    rpc.send("image.put", session="s", image="shop/none:1", id="sha256:" + 64 * "0")
-    assert rpc.receive()[2][0]["event"] == {"node": "n1"}       # send it
-    teller.send("image.send", session="s", end=True)
-    teller.send("image.send", session="s", data=b"more")
-    assert [teller.receive()[2] is None for _ in range(2)] == [True, False]
-    assert lab.runtimed.call("status")["state"]
-
-
-def test_rejected_partial_image_does_not_disable_layer_reuse_for_others(lab):
-    """As when it was built anew while it was on its way."""
-    rpc = lab.runtimed.rpc()
-    wait_engine(lab)
-    here = lab.api.call("GET", "/images/jaco/test:1/json")["RootFS"]["Layers"]
-
-    def offer(*layers):
-        """Those that need not be sent; then comes something that is no image."""
-        rpc.send("image.put", session="s", image="shop/none:1", id="sha256:" + 64 * "0", layers=layers)
-        row = rpc.receive()[2][0]["event"]
-        sender = lab.runtimed.rpc()
-        sender.send("image.send", session="s", data=b"no archive", end=True)
-        assert rpc.receive()[2]["message"]
-        return row.get("layers", [])
-    assert offer(*here) == here
-    assert offer(*here) == []
-    assert offer(*here, "sha256:" + 64 * "1") == here
-
-
-def test_prune_removes_only_unused_images_that_jaco_added(lab):
-    rpc = lab.runtimed.rpc()
-    wait_engine(lab)
-    own = lab.api.call("GET", "/images/jaco/test:1/json")["Id"]
-
-    def ask(method, **params):
-        rpc.send(method, **params)
-        rows = []
-        while (message := rpc.receive())[0] == 2:
-            rows.append(message[2][0]["event"])
-        assert message[2] is None, message
-        return rows
-
-    def pruned():
-        return [name for row in ask("image.prune") for name in row["names"]]
-    for name in ("jaco.local/a:1", "jaco.local/b:1"):
-        assert ask("image.put", session="s", image=name, id=own) == [{"node": "n1", "id": own}]
-    assert pruned() == []       # who sent them is about to apply what names them
-    lab.apply("services: {a: {image: \"jaco.local/a:1\"}, b: {image: \"jaco.local/b:1\"}}\n")
-    rid = lab.want("a", image="jaco.local/a:1")
-    lab.wait_healthy(rid)
-    assert pruned() == []
-    # somebody builds another under one of the names
-    made = lab.api.call("POST", "/containers/create", {"Image": "jaco/test:1"})["Id"]
-    lab.api.call("POST", "/commit?container=%s&repo=jaco.local/b&tag=1&changes=ENV%%20A=1" % made, {})
-    lab.api.call("DELETE", "/containers/" + made)
-    lab.unwant("a")
-    lab.wait(lambda: not lab.seen(rid), "removed")
-    assert pruned() == []       # the revision names both
-    lab.store.delete("/revision/shop/1")
-    gone = []
-    lab.runtimed.wait(lambda: gone.extend(pruned()) or gone, why="one goes")
-    assert gone == ["jaco.local/a:1"] and pruned() == []
-    lab.api.call("DELETE", "/images/jaco.local/b:1")
-
-
-def test_full_disk_on_another_node_prunes_no_local_image(lab):
-    """Its engine needs room to give an image away.  This one has room, and old revisions keep their images."""
-    rpc = lab.runtimed.rpc()
-    wait_engine(lab)
-    own = lab.api.call("GET", "/images/jaco/test:1/json")["Id"]
-    answer = lab.raftd.answer
-
-    def answer_as_n2(send, mid, method, req):
-        if method == "image.list":
-            send([2, method, [{"id": mid, "event": {"node": "n2", "id": "sha256:" + 64 * "2", "created": 1}}]])
-            send([1, mid, None, None])
-        elif method == "image.get":
-            send([1, mid, {"code": "docker_error", "message": "write /tmp/x: no space left on device"}, None])
-        else:
-            answer(send, mid, method, req)
-    lab.raftd.answer = answer_as_n2
-    lab.apply("services: {old: {image: 'jaco.local/old:1'}}\n")
-    rpc.send("image.put", session="s", image="jaco.local/old:1", id=own)
-    while rpc.receive()[0] == 2:
-        pass
-    assert rpc.call("image.prune") is None      # the revision names it
-    lab.store.put("/node/n2", {"host": "n2", "raft_id": 2, "intent": "active"})
-    lab.apply("services: {web: {image: 'shop/web:1', pull_policy: never}}\n", 2)
-    rid = lab.want("web", image="shop/web:1", revision=2)
-    told = lab.wait_told(rid, lambda g: "no space left" in g.get("message", ""), "does not start")
-    assert "n2" in told["message"] and "no room for image" not in told["message"], told
-    assert lab.api.call("DELETE", "/images/jaco.local/old:1")
-
-
 def test_exec_into_a_stopping_replica_is_refused(lab):
     lab.apply("services: {app: {image: jaco/test:1, network_mode: none, stop_grace_period: 30s, entrypoint: [sh, -c], "
               "command: [\"trap : TERM; while :; do sleep 1; done\"]}}\n")
@@ -584,18 +488,6 @@ def test_docker_stop_lasts_for_data_with_unless_stopped(lab):
     await_return(db, before)
 
 
-def test_source_of_an_image_reports_that_its_engine_is_still_at_work(lab, tmp_path):
-    relay = put_between(lab, tmp_path, env={"JACO_FAULT": "set100:keepalive_ms"})
-    relay.hold("/images/get")
-    rpc = lab.runtimed.rpc()
-    rpc.send("image.get", node="n1", image="jaco/test:1")
-    assert [rpc.receive()[2][0]["event"].get("data", b"") for _ in range(3)] == [b""] * 3
-    relay.release()
-    lab.wait(lambda: rpc.receive()[2][0]["event"].get("data"), "the archive")
-    rpc.close()
-    relay.close()
-
-
 def test_long_log_line_arrives_intact(lab):
     lab.apply("services: {app: {image: jaco/test:1, network_mode: none, entrypoint: [sh, -c], command: "
               "[\"head -c 40000 /dev/zero | tr '\\\\0' x; echo; echo end; exec sleep 1000\"]}}\n")
@@ -648,38 +540,6 @@ def test_full_disk_is_reported_and_nothing_is_pulled(lab):
     lab.wait_healthy(lab.want("web"))       # what is here already runs
     rid = lab.want("more", image="jaco/absent:1")
     lab.wait(lambda: "disk is full" in lab.seen(rid).get("message", ""), "the pull waits")
-
-
-class LoggedIn(FakeRaftd):
-    secrets = []
-
-    def answer(self, send, mid, method, req):
-        if method == "registry.secrets":
-            send([1, mid, None, {"items": self.secrets}])
-        else:
-            super().answer(send, mid, method, req)
-
-
-class Registry(Lab):
-    def serve(self):
-        self.raftd = LoggedIn(self.root + "/run", "n1", self.store, roles=("ipamd", "runtimed"))
-
-
-def test_new_login_ends_the_backoff_after_a_failed_pull(engine, tmp_path):  # noqa: F811
-    lab = Registry(engine, tmp_path)
-    image = "127.0.0.1:1/private:1"     # nobody listens there
-    try:
-        lab.apply(WEB.replace("jaco/test:1", image))
-        rid = lab.want("web", image=image)
-
-        def failures():
-            return lab.runtimed.log().count("pull failed")
-        lab.wait(lambda: failures() >= 4, "the wait has become long", 60)
-        lab.raftd.secrets = [{"registry": "127.0.0.1:1", "user": "me", "password": "secret"}]
-        lab.wait(lambda: "credential: 127.0.0.1:1)" in lab.seen(rid).get("message", ""), "tried with it")
-        assert "credential changed, pulling again" in lab.runtimed.log()
-    finally:
-        lab.close()
 
 
 # The host's HAProxy, which answers only who names a client first and logs who does not.

@@ -92,8 +92,9 @@ def following(lab, socket, methods):
     try:
         lab.api.call("POST", "/images/jaco%2Ftest:1/tag?repo=127.0.0.1:5001/app&tag=1")
         lab.runtimed.stop()
+        lab.restart_imaged(socket, env={"http_proxy": "http://127.0.0.1:9"})
         lab.runtimed = Daemon("runtimed", lab.root, CONFIG % socket, netns=lab.engine.name,
-                              env={"JACO_FAULT": "set200:follow_ms", "http_proxy": "http://127.0.0.1:9"}).start()
+                              env={"JACO_FAULT": "set200:follow_ms"}).start()
         lab.apply("services: {app: {image: '%s'}}\n" % image, jaco="services: [{name: app, follow_tag: 1m}]\n",
                   jobs=["app"])
         yield lab.want("app", image=image)

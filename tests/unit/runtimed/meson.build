@@ -1,7 +1,7 @@
-foreach t : ['agenda', 'answer', 'backoff', 'blob', 'challenge', 'pressure', 'create', 'credential', 'demux', 'disk', 'ending', 'engine_json', 'health', 'holders', 'log_record', 'owners', 'plan', 'cgroup', 'replica', 'resolv', 'resume', 'shortage',
-             'compare', 'data', 'inventory', 'ledger', 'listing', 'loader', 'scrub', 'walk', 'checkup', 'runtimed', 'writer',
-             'index', 'permit', 'pg_decide', 'platform', 'port_history', 'procfs', 'spec', 'splice', 'tar', 'verify', 'last_output', 'world',
-             'written', 'activity', 'mask']
+foreach t : ['activity', 'agenda', 'answer', 'backoff', 'cgroup', 'checkup', 'compare', 'create', 'data', 'demux',
+             'disk', 'ending', 'engine_json', 'health', 'last_output', 'listing', 'log_record', 'mask',
+             'owners', 'permit', 'pg_decide', 'plan', 'port_history', 'pressure', 'procfs', 'replica',
+             'resolv', 'runtimed', 'shortage', 'spec', 'tar', 'walk', 'world', 'writer', 'written']
     test('runtimed ' + t, executable('test_runtimed_' + t, 'test_' + t + '.c',
          dependencies: [dep_runtimed, dep_cmocka]), depends: helper_programs, timeout: 120, suite: 'unit')
 endforeach
