@@ -2,13 +2,13 @@
 #include "daemons/runtimed/operation/fill_local.h"
 
 #include "daemons/runtimed/operation/directories.h"
+#include "daemons/runtimed/volume/volume_import.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
 #include "libjaco/io/life.h"
 #include "libjaco/rules/operation.h"
 
-#define CLAIM_MS 30000 /* for the command to begin sending its archive */
-#define RETRY_MS 5000  /* of an exchange whose outcome is unknown */
+#define RETRY_MS 5000 /* of an exchange whose outcome is unknown */
 
 struct fill_local {
 	struct jaco_life life;
@@ -18,9 +18,8 @@ struct fill_local {
 	void (*then)(struct fill_local *local);
 	struct engine_call *call;
 	size_t n_found; /* kept volumes */
-	struct jaco_timer retry, unclaimed;
-	void (*on_end)(void *ctx); /* of the claim */
-	void *ctx;
+	struct jaco_timer retry;
+	struct volume_import import;
 };
 
 static void fill_local_fail(struct fill *fill, const char *text)
@@ -82,11 +81,6 @@ static void fill_local_run_task(struct jaco_timer *timer, void *ctx)
 		local->then(local);
 }
 
-static void fill_local_on_unclaimed(struct jaco_timer *timer, void *ctx)
-{
-	fill_local_fail(ctx, "the command has sent no archive");
-}
-
 static void fill_local_begin(struct fill *fill, const char *task,
 			     void (*then)(struct fill_local *local))
 {
@@ -96,7 +90,6 @@ static void fill_local_begin(struct fill *fill, const char *task,
 	fill->state = local;
 	jaco_life_begin(&local->life, fill->rt->loop, jaco_life_free);
 	jaco_life_timer(&local->life, &local->retry, fill_local_run_task, local);
-	jaco_life_timer(&local->life, &local->unclaimed, fill_local_on_unclaimed, fill);
 	jaco_timer_arm(&local->retry, 0);
 }
 
@@ -106,8 +99,7 @@ static void fill_local_end(struct fill *fill)
 
 	if (!local)
 		return;
-	if (local->on_end)
-		local->on_end(local->ctx);
+	volume_import_cancel(&local->import);
 	copier_end(local->copier);
 	engine_cancel(local->call);
 	jaco_life_end(&local->life);
@@ -125,12 +117,25 @@ static void fill_local_discard(struct fill *fill)
 
 /* --- an archive --- */
 
+static void fill_local_on_archive(struct fill *fill, const struct jaco_err *err)
+{
+	struct fill_local *local = fill->state;
+
+	local->task = "flush"; /* the engine flushes only its own disk */
+	local->then = fill_local_succeed;
+	if (err)
+		fill->done(fill, err);
+	else
+		jaco_timer_arm(&local->retry, 0);
+}
+
+/* The result tells the command that the import is ready for its archive. */
 static void fill_local_await_claim(struct fill_local *local)
 {
 	struct fill *fill = local->fill;
 
 	(void)jaco_str_copy(fill->result, sizeof(fill->result), fill->record->volumes.v[0].to);
-	jaco_timer_arm(&local->unclaimed, CLAIM_MS);
+	volume_import_expect(&local->import, fill, fill_local_on_archive);
 }
 
 /* The command cannot read its standard input twice. */
@@ -140,38 +145,6 @@ static void fill_local_receive(struct fill *fill)
 		fill_local_fail(fill, "jaco-runtimed was restarted");
 	else
 		fill_local_begin(fill, "prepare", fill_local_await_claim);
-}
-
-int fill_local_claim(struct fill *fill, const struct wire_volume_open *req, const char *identity,
-		     void (*on_end)(void *ctx), void *ctx, struct jaco_err *err)
-{
-	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
-	const struct wire_operation *record = fill ? fill->record : NULL;
-	struct fill_local *local =
-		record && record->source == JACO_SOURCE_ARCHIVE ? fill->state : NULL;
-
-	if (!local || !local->unclaimed.is_armed || !req->into ||
-	    !jaco_str_eq(identity, record->author) ||
-	    !jaco_str_eq(req->volume, jaco_operation_name_volume(record, record->part, &arena)))
-		return jaco_err_set(err, JACO_CONFLICT, "no import of %s waits for this archive",
-				    identity);
-	jaco_timer_disarm(&local->unclaimed);
-	local->on_end = on_end;
-	local->ctx = ctx;
-	return 0;
-}
-
-void fill_local_finish(struct fill *fill, const struct jaco_err *err)
-{
-	struct fill_local *local = fill->state;
-
-	local->on_end = NULL;
-	local->task = "flush"; /* the engine flushes only its own disk */
-	local->then = fill_local_succeed;
-	if (err)
-		fill->done(fill, err);
-	else
-		jaco_timer_arm(&local->retry, 0);
 }
 
 const struct fill_source fill_local_archive_source = {.fill = fill_local_receive,

@@ -415,7 +415,7 @@ static void operation_end(struct operations *all, struct operation *operation)
 	all->is_dirty = true;
 }
 
-struct fill *operation_find_fill(const struct runtimed *rt, uint64_t id)
+static struct fill *operation_find_fill(const struct runtimed *rt, uint64_t id)
 {
 	struct operation *operation;
 

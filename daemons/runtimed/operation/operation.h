@@ -24,8 +24,5 @@ bool operation_is_used_by(const struct wire_operation *record, const struct slot
 /* True while a container on this node may still write to the old data of @record. */
 bool operation_has_writers(const struct runtimed *rt, const struct wire_operation *record);
 
-/* The work of this node on the operation @id; NULL if it has none. */
-struct fill *operation_find_fill(const struct runtimed *rt, uint64_t id);
-
 /* Stop all work; the volumes stay. */
 void operation_fini(struct runtimed *rt);

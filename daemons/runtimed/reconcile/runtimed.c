@@ -25,7 +25,7 @@
 #include "daemons/runtimed/prepare/old_proxy.h"
 #include "daemons/runtimed/reconcile/observe.h"
 #include "daemons/runtimed/reconcile/reconcile.h"
-#include "daemons/runtimed/session/exec.h"
+#include "daemons/runtimed/session/session.h"
 #include "daemons/runtimed/slot/memory.h"
 #include "daemons/runtimed/slot/run.h"
 #include "daemons/runtimed/standby/pg_cleanup.h"
@@ -92,7 +92,7 @@ static void end_sessions(struct runtimed *rt, const struct jaco_err *why)
 	move_send_stop_all(rt, why);
 	logs_stop_all(rt, why);
 	log_export_stop(rt);
-	exec_stop_all(rt, why);
+	session_stop_all(rt, why);
 	volume_users_fini(rt, why);
 	sizes_end(rt, why);
 	disk_usage_end(rt, why);

@@ -124,7 +124,8 @@ struct runtimed {
 	struct disk_usage *disk_usage; /* NULL: nobody waits for node.disk */
 	TAILQ_HEAD(, log_stream) streams;
 	struct log_export *log_export; /* NULL: log lines are not sent */
-	TAILQ_HEAD(, exec_session) sessions;
+	TAILQ_HEAD(, session) sessions;
+	LIST_HEAD(, volume_import) imports;
 	struct transfer_list transfers;
 	struct transfer_list filled; /* completed transfers, whose volumes must be kept */
 	struct volume_users_list volume_users;
