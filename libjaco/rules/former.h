@@ -2,7 +2,7 @@
  *
  * former.h - finds the former copy: the data that a takeover has left on the old node.  Pure.
  *
- * That node compares it with the data in use (runtimed/loss/loss.h). */
+ * That node compares it with the data in use (runtimed/loss/loss.c). */
 #pragma once
 
 #include "libjaco/base/arena.h"

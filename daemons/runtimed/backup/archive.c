@@ -72,7 +72,7 @@ struct archives {
 
 static void archive_changed(struct archive *archive)
 {
-	archive->rt->archives->is_dirty = true;
+	archive->rt->parts.archive->is_dirty = true;
 	runtimed_poke(archive->rt);
 }
 
@@ -366,7 +366,7 @@ static void archive_step(struct archive *archive)
 	bool is_late = now - archive->success_ms >= LATE_MS;
 	struct jaco_err err = JACO_ERR_INIT;
 
-	archive->rt->archives->is_dirty |= is_late != archive->is_late;
+	archive->rt->parts.archive->is_dirty |= is_late != archive->is_late;
 	archive->is_late = is_late;
 	archive_follow_operations(archive);
 	archive_follow_standby(archive);
@@ -410,8 +410,8 @@ static void archive_end(struct archive *archive, bool is_stop_continued)
 {
 	archive_stop(archive);
 	archive_release_stop(archive, is_stop_continued);
-	TAILQ_REMOVE(&archive->rt->archives->list, archive, entry);
-	archive->rt->archives->is_dirty = true;
+	TAILQ_REMOVE(&archive->rt->parts.archive->list, archive, entry);
+	archive->rt->parts.archive->is_dirty = true;
 	jaco_life_end(&archive->life);
 }
 
@@ -423,18 +423,18 @@ static bool archive_is_running(const struct slot *slot)
 
 static struct archives *archive_get_all(struct runtimed *rt)
 {
-	if (!rt->archives) {
-		rt->archives = jaco_alloc(sizeof(*rt->archives));
-		TAILQ_INIT(&rt->archives->list);
-		rt->archives->is_dirty = true;
+	if (!rt->parts.archive) {
+		rt->parts.archive = jaco_alloc(sizeof(*rt->parts.archive));
+		TAILQ_INIT(&rt->parts.archive->list);
+		rt->parts.archive->is_dirty = true;
 	}
-	return rt->archives;
+	return rt->parts.archive;
 }
 
 static struct archive *archive_find(const struct slot *slot)
 {
 	struct archive *archive =
-		slot->rt->archives ? TAILQ_FIRST(&slot->rt->archives->list) : NULL;
+		slot->rt->parts.archive ? TAILQ_FIRST(&slot->rt->parts.archive->list) : NULL;
 
 	while (archive && (!jaco_str_eq(archive->database, slot->c.id) ||
 			   archive->up_since_ms != slot->up_since_ms))
@@ -443,7 +443,7 @@ static struct archive *archive_find(const struct slot *slot)
 }
 
 /* Further replicas would have other data. */
-void archive_check(struct slot *slot)
+static void archive_check(struct slot *slot)
 {
 	struct runtimed *rt = slot->rt;
 	const struct jaco_backup *backup;
@@ -466,7 +466,7 @@ void archive_check(struct slot *slot)
 	jaco_life_timer(&archive->life, &archive->wake, archive_on_wake, archive);
 	(void)archive_read_settings(archive);
 	TAILQ_INSERT_TAIL(&archive_get_all(rt)->list, archive, entry);
-	rt->archives->is_dirty = true;
+	rt->parts.archive->is_dirty = true;
 }
 
 /* The new primary saves the rest of the log, and writes may be paused already. */
@@ -545,9 +545,9 @@ static void archive_publish(struct runtimed *rt, const char *key)
 	struct jaco_err err = JACO_ERR_INIT;
 	const struct archive *one;
 
-	rt->archives->is_dirty = false;
+	rt->parts.archive->is_dirty = false;
 	report.archives.v = jaco_arena_alloc_n(&arena, ARCHIVES_MAX, sizeof(*report.archives.v));
-	TAILQ_FOREACH(one, &rt->archives->list, entry)
+	TAILQ_FOREACH(one, &rt->parts.archive->list, entry)
 		if (report.archives.n < ARCHIVES_MAX)
 			report.archives.v[report.archives.n++] = archive_describe(one);
 	if (report.archives.n == 0)
@@ -557,12 +557,13 @@ static void archive_publish(struct runtimed *rt, const char *key)
 		JACO_LOG_FAILURE(JACO_LOG_WARNING, "cannot publish the state of saved logs", &err);
 }
 
-void archive_sweep(struct runtimed *rt)
+static void archive_sweep(struct runtimed *rt, struct pass *pass)
 {
 	char key[JACO_KEY_MAX];
 
 	(void)jaco_str_format(key, sizeof(key), "/obs/node/%s/" TOPIC, rt->daemon->host);
-	if (!rt->archives && !jaco_view_get(rt->view, key)) /* else an earlier process left it */
+	if (!rt->parts.archive &&
+	    !jaco_view_get(rt->view, key)) /* else an earlier process left it */
 		return;
 	for (struct archive *one = TAILQ_FIRST(&archive_get_all(rt)->list), *next; one;
 	     one = next) {
@@ -576,14 +577,17 @@ void archive_sweep(struct runtimed *rt)
 		else
 			archive_end(one, true);
 	}
-	if (rt->archives->is_dirty)
+	if (rt->parts.archive->is_dirty)
 		archive_publish(rt, key);
 }
 
-void archive_fini(struct runtimed *rt)
+static void archive_fini(struct runtimed *rt, const struct jaco_err *why)
 {
-	while (rt->archives && !TAILQ_EMPTY(&rt->archives->list))
-		archive_end(TAILQ_FIRST(&rt->archives->list), false);
-	jaco_free(rt->archives);
-	rt->archives = NULL;
+	while (rt->parts.archive && !TAILQ_EMPTY(&rt->parts.archive->list))
+		archive_end(TAILQ_FIRST(&rt->parts.archive->list), false);
+	jaco_free(rt->parts.archive);
+	rt->parts.archive = NULL;
 }
+
+const struct part archive_part = {
+	.check = archive_check, .sweep = archive_sweep, .stop = archive_fini};

@@ -10,15 +10,7 @@
 
 #include "daemons/runtimed/slot/slot.h"
 
-/* Call this at each visit of a slot. */
-void archive_check(struct slot *slot);
-
 /* Save the log of the container that is about to be stopped, unless the storage fails or is slow.
  * If it is not expected to start again, its server is shut down first, so that no commit follows.
  * Calls @then exactly once, perhaps at once, unless the slot or the daemon ends. */
 void archive_before_stop(struct slot *slot, void (*then)(struct slot *slot));
-
-/* Call this in every pass. */
-void archive_sweep(struct runtimed *rt);
-
-void archive_fini(struct runtimed *rt);

@@ -22,6 +22,10 @@
 #define DEADLINE_MS 10000
 #define REPOSITORY  "RESTIC_REPOSITORY"
 
+struct backup_state {
+	char repository[JACO_PATH_MAX]; /* last known; a path means a local directory */
+};
+
 const char *backup_pipe(const struct jaco_backup *backup)
 {
 	switch (backup->kind) {
@@ -167,7 +171,8 @@ static void backup_on_storage(void *ctx, const void *reply, const struct jaco_er
 		return;
 	}
 	repository = wire_dict_get(&storage->env, REPOSITORY);
-	(void)jaco_str_copy(slot->rt->backup_repository, sizeof(slot->rt->backup_repository),
+	(void)jaco_str_copy(slot->rt->parts.backup->repository,
+			    sizeof(slot->rt->parts.backup->repository),
 			    repository ? repository : "");
 	if (slot->service && backup_write_files(slot, storage, &err) < 0)
 		slot->prepared(slot, &err);
@@ -233,7 +238,7 @@ static const char *backup_name_host(const struct slot *slot, struct jaco_arena *
 const struct jaco_service *backup_mounted(const struct slot *slot, struct jaco_arena *arena)
 {
 	static const char *unlabelled[] = {"label=disable"};
-	const char *repository = slot->rt->backup_repository;
+	const char *repository = slot->rt->parts.backup->repository;
 	struct jaco_service *own = jaco_arena_memdup(arena, slot->service, sizeof(*slot->service));
 	char dir[FILES_DIR_BYTES];
 
@@ -257,3 +262,5 @@ const struct jaco_service *backup_mounted(const struct slot *slot, struct jaco_a
 	backup_mark_hourly(slot, &own->environment, arena);
 	return own;
 }
+
+const struct part backup_part = {.size = sizeof(struct backup_state)};

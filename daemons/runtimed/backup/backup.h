@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * backup.h - writes the files for the container of a backup job: its script, the storage keys, and
- * a pipe for data that is not in a volume (backup/feed.h).
+ * a pipe for data that is not in a volume (backup/feed.c).
  *
  * They are on tmpfs, in the slot's directory (files.h), which is mounted at JACO_BACKUP_DIR. */
 #pragma once
@@ -17,7 +17,7 @@
 #define BACKUP_CUT    "cut"    /* file that exists if runtimed was restarted during the run */
 #define BACKUP_FULL   "full"   /* file that exists if a drill was ended for lack of disk space */
 #define BACKUP_NO_DUMP "no-dump" /* file with the reason why the files must be saved */
-#define BACKUP_ASK    "ask"    /* see questions.h */
+#define BACKUP_ASK     "ask"     /* see questions.c */
 #define BACKUP_ANSWER "answer"
 #define BACKUP_GRANT  "grant" /* see grant.h */
 

@@ -1,6 +1,11 @@
-/* SPDX-License-Identifier: Apache-2.0 */
-#include "daemons/runtimed/backup/feed.h"
-
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * feed.c - sends data that is not in a volume to a backup job, through the pipe of backup.h: a
+ * database dump from another container, or the cluster state.  In a drill, the pipe carries the
+ * dump back.  For a volume, one pipe asks for a copy, and another one stops the writers.
+ *
+ * A backup is complete only if BACKUP_END exists and is empty; for the other pipes, PIPE.end.  So
+ * no backup is saved if the dump fails or the daemon is killed. */
 #include <errno.h>
 #include <fcntl.h>
 #include <string.h>
@@ -13,6 +18,7 @@
 #include "daemons/runtimed/prepare/files.h"
 #include "daemons/runtimed/prepare/namespace.h"
 #include "daemons/runtimed/slot/quote.h"
+#include "daemons/runtimed/slot/slot.h"
 #include "daemons/runtimed/volume/transfer.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
@@ -26,6 +32,8 @@
 #define POLL_MS   50
 #define NOTICE_MAX 1024 /* Docker reports a failed exec on standard output */
 #define RESTARTED "jaco-runtimed was restarted in the meantime"
+
+TAILQ_HEAD(feeds, feed);
 
 static void on_feed_over(struct jaco_life *life)
 {
@@ -54,7 +62,7 @@ static void feed_end(struct feed *feed)
 	drill_end(feed->drill);
 	staging_end(feed->staging);
 	transfer_end(feed->transfer, false, NULL, NULL);
-	TAILQ_REMOVE(&feed->slot->rt->feeds, feed, entry);
+	TAILQ_REMOVE(feed->slot->rt->parts.feed, feed, entry);
 	jaco_life_release(&feed->slot->life);
 	jaco_life_end(&feed->life);
 }
@@ -333,7 +341,7 @@ struct feed *feed_find(const struct slot *slot, const char *pipe)
 {
 	struct feed *feed;
 
-	TAILQ_FOREACH(feed, &slot->rt->feeds, entry)
+	TAILQ_FOREACH(feed, slot->rt->parts.feed, entry)
 		if (feed->slot == slot && jaco_str_eq(feed->pipe, pipe))
 			return feed;
 	return NULL;
@@ -400,7 +408,7 @@ struct feed *feed_begin(struct slot *slot, const char *pipe, void (*run)(struct 
 	files_dir(slot, feed->dir);
 	jaco_life_begin(&feed->life, slot->rt->loop, on_feed_over);
 	jaco_life_hold(&slot->life);
-	TAILQ_INSERT_TAIL(&slot->rt->feeds, feed, entry);
+	TAILQ_INSERT_TAIL(slot->rt->parts.feed, feed, entry);
 	(void)jaco_str_format(path, sizeof(path), "%s/%s", feed->dir, feed->end);
 	(void)unlink(path);  /* left by an earlier run of the same container */
 	if (!slot->is_begun) { /* the job may wait for the end file, or open the pipe later */
@@ -414,7 +422,8 @@ struct feed *feed_begin(struct slot *slot, const char *pipe, void (*run)(struct 
 
 /* --- for the slot --- */
 
-void feed_check(struct slot *slot)
+/* Start the feeds once the container runs. */
+static void feed_check(struct slot *slot)
 {
 	const struct jaco_backup *backup = slot->service ? slot->service->backup : NULL;
 	const char *pipe = backup ? backup_pipe(backup) : NULL;
@@ -436,11 +445,12 @@ void feed_check(struct slot *slot)
 		(void)feed_begin(slot, BACKUP_COPY, feed_run_staging);
 }
 
-void feed_sweep(struct runtimed *rt, bool all)
+/* End the feeds of stopped containers, or @all. */
+static void feed_end_unused(struct runtimed *rt, bool all)
 {
 	struct feed *feed, *next;
 
-	for (feed = TAILQ_FIRST(&rt->feeds); feed; feed = next) {
+	for (feed = TAILQ_FIRST(rt->parts.feed); feed; feed = next) {
 		next = TAILQ_NEXT(feed, entry);
 		if (all)
 			feed_mark_cut(feed);
@@ -449,3 +459,24 @@ void feed_sweep(struct runtimed *rt, bool all)
 			feed_end(feed);
 	}
 }
+
+static void feed_sweep(struct runtimed *rt, struct pass *pass)
+{
+	feed_end_unused(rt, false);
+}
+
+static void feed_stop(struct runtimed *rt, const struct jaco_err *why)
+{
+	feed_end_unused(rt, true);
+}
+
+static void feed_open(struct runtimed *rt)
+{
+	TAILQ_INIT(rt->parts.feed);
+}
+
+const struct part feed_part = {.size = sizeof(struct feeds),
+			       .open = feed_open,
+			       .check = feed_check,
+			       .sweep = feed_sweep,
+			       .stop = feed_stop};

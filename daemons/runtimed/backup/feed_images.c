@@ -1,12 +1,16 @@
-/* SPDX-License-Identifier: Apache-2.0 */
-#include "daemons/runtimed/backup/feed_images.h"
-
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * feed_images.c - offers a backup job the images that a restored cluster could not pull.
+ *
+ * BACKUP_IMAGES lists them, one per line: "DEPLOYMENT NAME=ID PIPE".  Reading that pipe yields the
+ * archive of the image.  Each pipe ends as in feed.c. */
 #include <string.h>
 #include <unistd.h>
 
 #include "daemons/runtimed/backup/feed_inner.h"
 #include "daemons/runtimed/backup/origin.h"
 #include "daemons/runtimed/backup/unsaved.h"
+#include "daemons/runtimed/slot/slot.h"
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/keys.h"
 #include "libjaco/model/imageref.h"
@@ -285,7 +289,7 @@ static void feed_images_resume(struct slot *slot)
 	}
 }
 
-void feed_images_check(struct slot *slot)
+static void feed_images_check(struct slot *slot)
 {
 	const struct jaco_backup *backup = slot->service ? slot->service->backup : NULL;
 
@@ -296,3 +300,5 @@ void feed_images_check(struct slot *slot)
 	if (!slot->is_begun)
 		feed_images_resume(slot);
 }
+
+const struct part feed_images_part = {.check = feed_images_check};

@@ -146,15 +146,17 @@ static void grant_on_renew(struct jaco_timer *timer, void *ctx)
 		grant_drop_slot(grant); /* another node was first */
 }
 
+static void grant_refresh(struct runtimed *rt);
+
 const char *grant_take(struct slot *slot, bool is_removal)
 {
 	struct runtimed *rt = slot->rt;
-	struct grant *grant = rt->grant;
+	struct grant *grant = rt->parts.grant;
 	int64_t now = runtimed_now(rt);
 
 	if (!grant || (is_removal && grant_has_restore(rt)))
 		return "no";
-	grant_sweep(rt);
+	grant_refresh(rt);
 	if (grant->slot && (grant->slot != slot || grant->is_revoked))
 		return "no";
 	if (grant->write)
@@ -176,7 +178,7 @@ const char *grant_take(struct slot *slot, bool is_removal)
 
 void grant_release(struct slot *slot)
 {
-	struct grant *grant = slot->rt->grant;
+	struct grant *grant = slot->rt->parts.grant;
 
 	if (!grant || grant->slot != slot)
 		return;
@@ -203,9 +205,9 @@ static bool grant_store_expired(struct runtimed *rt, struct wire_strs wanted, st
 {
 	if (wanted.n == grant_get_expired(rt).n)
 		return true;
-	if (rt->grant && !rt->grant->list)
-		rt->grant->list = grant_store(
-			rt->grant, EXPIRED_KEY,
+	if (rt->parts.grant && !rt->parts.grant->list)
+		rt->parts.grant->list = grant_store(
+			rt->parts.grant, EXPIRED_KEY,
 			wanted.n ? &(struct wire_grant){.expired = wanted} : NULL, grant_on_listed);
 	jaco_buf_add_str(out, "wait\n");
 	return false;
@@ -232,15 +234,15 @@ void grant_note_removed(struct runtimed *rt, const char *text, struct jaco_buf *
 
 /* --- for the daemon --- */
 
-void grant_sweep(struct runtimed *rt)
+static void grant_refresh(struct runtimed *rt)
 {
 	const struct jaco_view_entry *entry = jaco_view_entry(rt->view, KEY);
 	uint64_t revision = entry ? entry->revision : 0;
-	struct grant *grant = rt->grant;
+	struct grant *grant = rt->parts.grant;
 	struct slot *slot;
 
 	if (!grant) {
-		grant = rt->grant = jaco_alloc(sizeof(*grant));
+		grant = rt->parts.grant = jaco_alloc(sizeof(*grant));
 		grant->rt = rt;
 		jaco_timer_init(rt->loop, &grant->renew, grant_on_renew, grant);
 	}
@@ -254,9 +256,9 @@ void grant_sweep(struct runtimed *rt)
 		grant_revoke(grant);
 }
 
-void grant_fini(struct runtimed *rt)
+static void grant_fini(struct runtimed *rt, const struct jaco_err *why)
 {
-	struct grant *grant = rt->grant;
+	struct grant *grant = rt->parts.grant;
 
 	if (!grant)
 		return;
@@ -265,5 +267,12 @@ void grant_fini(struct runtimed *rt)
 	jaco_client_cancel(grant->list);
 	jaco_timer_fini(&grant->renew);
 	jaco_free(grant);
-	rt->grant = NULL;
+	rt->parts.grant = NULL;
 }
+
+static void grant_sweep(struct runtimed *rt, struct pass *pass)
+{
+	grant_refresh(rt);
+}
+
+const struct part grant_part = {.sweep = grant_sweep, .stop = grant_fini};

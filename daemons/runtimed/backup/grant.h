@@ -33,8 +33,3 @@ void grant_expire(struct runtimed *rt, const char *text, struct jaco_buf *out);
 
 /* Take the ids in @text off that list. */
 void grant_note_removed(struct runtimed *rt, const char *text, struct jaco_buf *out);
-
-/* Call this in every pass. */
-void grant_sweep(struct runtimed *rt);
-
-void grant_fini(struct runtimed *rt);

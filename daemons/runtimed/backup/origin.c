@@ -93,7 +93,7 @@ static void origin_remove(struct origin **link)
 
 static struct origin *origin_get(struct runtimed *rt, const char *name, const char *content)
 {
-	struct origin **link = &rt->origins, *origin;
+	struct origin **link = &rt->parts.origin, *origin;
 
 	while ((origin = *link)) {
 		if (jaco_str_eq(origin->name, name) && jaco_str_eq(origin->content, content))
@@ -130,8 +130,10 @@ enum origin_verdict origin_check(struct runtimed *rt, const char *name, const ch
 	return origin->rpc ? ORIGIN_PENDING : origin->verdict;
 }
 
-void origin_fini(struct runtimed *rt)
+static void origin_fini(struct runtimed *rt)
 {
-	while (rt->origins)
-		origin_remove(&rt->origins);
+	while (rt->parts.origin)
+		origin_remove(&rt->parts.origin);
 }
+
+const struct part origin_part = {.close = origin_fini};

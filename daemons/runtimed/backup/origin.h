@@ -18,5 +18,3 @@ enum origin_verdict {
 /* For the image @content, "repository@digest", of @name, which is a tag or that digest.  The answer
  * is kept for 12 hours, and after that for as long as the registry gives no other. */
 enum origin_verdict origin_check(struct runtimed *rt, const char *name, const char *content);
-
-void origin_fini(struct runtimed *rt);

@@ -1,6 +1,13 @@
-/* SPDX-License-Identifier: Apache-2.0 */
-#include "daemons/runtimed/backup/questions.h"
-
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * questions.c - serves the function `ask` of script.sh, in each container of restic.
+ *
+ * The script writes a line "NUMBER QUESTION" and a list of snapshots to the pipe BACKUP_ASK.  The
+ * file BACKUP_ANSWER then gets a line "NUMBER STATUS", and the answer (answer.h) or an error.
+ * "room BYTES" needs no list, and fails unless a copy of that size fits on this node.
+ * "reserve BYTES" also keeps that room, or answers "wait" while other jobs have it.
+ * grant.h answers "grant [removal]" and "release", and for a list of ids "expire" and
+ * "removed". */
 #include <errno.h>
 #include <fcntl.h>
 #include <string.h>
@@ -12,6 +19,7 @@
 #include "daemons/runtimed/backup/unsaved.h"
 #include "daemons/runtimed/image/disk.h"
 #include "daemons/runtimed/prepare/files.h"
+#include "daemons/runtimed/slot/slot.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
 #include "libjaco/io/fs.h"
@@ -21,6 +29,8 @@
 #define READ_BYTES 65536
 #define ROOM       "room "
 #define RESERVE    "reserve "
+
+TAILQ_HEAD(questions_list, questions);
 
 struct questions {
 	struct jaco_life life;
@@ -130,10 +140,12 @@ static int questions_open_pipe(const struct slot *slot)
 
 static void questions_end(struct questions *questions)
 {
-	TAILQ_REMOVE(&questions->slot->rt->questions, questions, entry);
+	TAILQ_REMOVE(questions->slot->rt->parts.questions, questions, entry);
 	jaco_life_release(&questions->slot->life);
 	jaco_life_end(&questions->life);
 }
+
+static void questions_check(struct slot *slot);
 
 /* A pipe keeps reporting its end, so it is opened anew for the next question. */
 static void questions_on_input(struct jaco_io *io, unsigned events, void *ctx)
@@ -160,14 +172,14 @@ static void questions_on_over(struct jaco_life *life)
 	jaco_free(questions);
 }
 
-void questions_check(struct slot *slot)
+static void questions_check(struct slot *slot)
 {
 	struct questions *questions;
 	int fd;
 
 	if (!slot->service || !slot->service->backup || !questions_has_container(slot))
 		return;
-	TAILQ_FOREACH(questions, &slot->rt->questions, entry)
+	TAILQ_FOREACH(questions, slot->rt->parts.questions, entry)
 		if (questions->slot == slot)
 			return;
 	fd = questions_open_pipe(slot);
@@ -181,14 +193,35 @@ void questions_check(struct slot *slot)
 	jaco_life_begin(&questions->life, slot->rt->loop, questions_on_over);
 	jaco_life_watch(&questions->life, &questions->io, fd, JACO_IO_READ, questions_on_input,
 			questions);
-	TAILQ_INSERT_TAIL(&slot->rt->questions, questions, entry);
+	TAILQ_INSERT_TAIL(slot->rt->parts.questions, questions, entry);
 }
 
-void questions_sweep(struct runtimed *rt, bool all)
+static void questions_end_unused(struct runtimed *rt, bool all)
 {
-	for (struct questions *one = TAILQ_FIRST(&rt->questions), *next; one; one = next) {
+	for (struct questions *one = TAILQ_FIRST(rt->parts.questions), *next; one; one = next) {
 		next = TAILQ_NEXT(one, entry);
 		if (all || !questions_has_container(one->slot))
 			questions_end(one);
 	}
 }
+
+static void questions_sweep(struct runtimed *rt, struct pass *pass)
+{
+	questions_end_unused(rt, false);
+}
+
+static void questions_stop(struct runtimed *rt, const struct jaco_err *why)
+{
+	questions_end_unused(rt, true);
+}
+
+static void questions_open(struct runtimed *rt)
+{
+	TAILQ_INIT(rt->parts.questions);
+}
+
+const struct part questions_part = {.size = sizeof(struct questions_list),
+				    .open = questions_open,
+				    .check = questions_check,
+				    .sweep = questions_sweep,
+				    .stop = questions_stop};

@@ -180,7 +180,7 @@ watch_storage() {
 	done
 }
 
-# Print runtimed's answer to a question about the snapshots in /tmp/list, or in the file $body; questions.h has the
+# Print runtimed's answer to a question about the snapshots in /tmp/list, or in the file $body; questions.c has the
 # questions.  A runtimed that was restarted meanwhile is asked again.
 ask() {
 	read -r number </proc/sys/kernel/random/uuid

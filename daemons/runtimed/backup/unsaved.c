@@ -46,7 +46,7 @@ static struct outcome *unsaved_get(struct runtimed *rt, const char *deployment)
 	struct outcome *found;
 	struct unsaved *all;
 
-	all = rt->unsaved = rt->unsaved ? rt->unsaved : jaco_alloc(sizeof(*all));
+	all = rt->parts.unsaved = rt->parts.unsaved ? rt->parts.unsaved : jaco_alloc(sizeof(*all));
 	found = JACO_FIND(all->v, all->n, .deployment, deployment);
 	if (found || all->n < OUTCOMES_MAX)
 		return found ? found : &all->v[all->n++];
@@ -86,8 +86,8 @@ void unsaved_note(const struct slot *job, const char *lines)
 void unsaved_fill(const struct runtimed *rt, struct wire_obs_engine *record,
 		  struct jaco_arena *arena)
 {
-	for (size_t i = 0; rt->unsaved && i < rt->unsaved->n; i++) {
-		const struct outcome *one = &rt->unsaved->v[i];
+	for (size_t i = 0; rt->parts.unsaved && i < rt->parts.unsaved->n; i++) {
+		const struct outcome *one = &rt->parts.unsaved->v[i];
 
 		*JACO_ARENA_APPEND(arena, record->unsaved.v, record->unsaved.n) =
 			(struct wire_obs_unsaved){.deployment = one->deployment,
@@ -97,8 +97,10 @@ void unsaved_fill(const struct runtimed *rt, struct wire_obs_engine *record,
 	}
 }
 
-void unsaved_fini(struct runtimed *rt)
+static void unsaved_fini(struct runtimed *rt)
 {
-	jaco_free(rt->unsaved);
-	rt->unsaved = NULL;
+	jaco_free(rt->parts.unsaved);
+	rt->parts.unsaved = NULL;
 }
+
+const struct part unsaved_part = {.close = unsaved_fini};

@@ -14,5 +14,3 @@ void unsaved_note(const struct slot *job, const char *lines);
 /* Add the outcomes to @record, which then borrows from @rt and @arena. */
 void unsaved_fill(const struct runtimed *rt, struct wire_obs_engine *record,
 		  struct jaco_arena *arena);
-
-void unsaved_fini(struct runtimed *rt);

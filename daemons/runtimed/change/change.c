@@ -24,6 +24,8 @@
 #define FIRST_MS   60000
 #define ROUTINE_MS 600000
 
+TAILQ_HEAD(changes, change);
+
 struct change {
 	TAILQ_ENTRY(change) entry;
 	struct runtimed *rt;
@@ -53,7 +55,7 @@ static struct change *change_find(const struct slot *slot)
 {
 	struct change *change;
 
-	TAILQ_FOREACH(change, &slot->rt->changes, entry)
+	TAILQ_FOREACH(change, slot->rt->parts.change, entry)
 		if (change->generation == slot->generation && jaco_str_eq(change->id, slot->id))
 			return change;
 	return NULL;
@@ -67,7 +69,7 @@ static struct change *change_new(const struct slot *slot, uint64_t revision)
 	(void)jaco_str_copy(change->id, sizeof(change->id), slot->id);
 	change->generation = slot->generation;
 	change->begun.revision = revision;
-	TAILQ_INSERT_TAIL(&slot->rt->changes, change, entry);
+	TAILQ_INSERT_TAIL(slot->rt->parts.change, change, entry);
 	return change;
 }
 
@@ -403,7 +405,7 @@ static int64_t change_check_schema(struct change *change, const struct slot *slo
 
 /* --- both --- */
 
-int64_t change_check(struct slot *slot, int64_t now_ms)
+static int64_t change_check(struct slot *slot, int64_t now_ms)
 {
 	const struct wire_deployment *record;
 	struct change *change;
@@ -439,15 +441,16 @@ struct wire_data_look *change_find_look(const struct slot *slot)
 	return change && change->has_look ? &change->look : NULL;
 }
 
-void change_sweep(struct runtimed *rt, bool is_all)
+/* Release what belongs to slots that have ended, or with @is_all everything. */
+static void change_end_unused(struct runtimed *rt, bool is_all)
 {
 	struct change *change, *next;
 
-	for (change = TAILQ_FIRST(&rt->changes); change; change = next) {
+	for (change = TAILQ_FIRST(rt->parts.change); change; change = next) {
 		next = TAILQ_NEXT(change, entry);
 		if (!is_all && slot_find(rt, change->id, change->generation))
 			continue;
-		TAILQ_REMOVE(&rt->changes, change, entry);
+		TAILQ_REMOVE(rt->parts.change, change, entry);
 		engine_cancel(change->call);
 		walk_free(change->walk);
 		listing_fini(&change->next);
@@ -456,3 +459,24 @@ void change_sweep(struct runtimed *rt, bool is_all)
 		jaco_free(change);
 	}
 }
+
+static void change_sweep(struct runtimed *rt, struct pass *pass)
+{
+	change_end_unused(rt, false);
+}
+
+static void change_stop(struct runtimed *rt, const struct jaco_err *why)
+{
+	change_end_unused(rt, true);
+}
+
+static void change_open(struct runtimed *rt)
+{
+	TAILQ_INIT(rt->parts.change);
+}
+
+const struct part change_part = {.size = sizeof(struct changes),
+				 .open = change_open,
+				 .visit = change_check,
+				 .sweep = change_sweep,
+				 .stop = change_stop};

@@ -16,9 +16,6 @@ void change_before_start(struct slot *slot, const struct engine_container *conta
 /* Is change_before_start() due? */
 bool change_is_first_start(const struct slot *slot);
 
-/* Call at every visit.  Returns the next due time, or INT64_MAX. */
-int64_t change_check(struct slot *slot, int64_t now_ms);
-
 /* The last look, which is valid until the next visit; NULL: there is none. */
 struct wire_data_look *change_find_look(const struct slot *slot);
 
@@ -26,6 +23,3 @@ struct wire_data_look *change_find_look(const struct slot *slot);
  * another running container writes there too. */
 struct jaco_pairs change_list_files(const struct slot *slot, bool *out_is_shared,
 				    struct jaco_arena *arena);
-
-/* Release what belongs to slots that have ended, or with @is_all everything. */
-void change_sweep(struct runtimed *rt, bool is_all);

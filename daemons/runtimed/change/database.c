@@ -1,10 +1,11 @@
-/* SPDX-License-Identifier: Apache-2.0 */
-#include "daemons/runtimed/change/database.h"
-
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * database.c - serves database.check: runs recipe/query.sh in the container of a database. */
 #include <string.h>
 
 #include "daemons/runtimed/slot/quote.h"
 #include "daemons/runtimed/slot/slot.h"
+#include "daemons/runtimed/slot/state.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
 #include "libjaco/model/cidr.h"
@@ -12,6 +13,8 @@
 
 #define QUERY_MS    8000
 #define QUERIES_MAX 32
+
+TAILQ_HEAD(database_queries, database_query);
 
 struct database_query {
 	struct jaco_life life;
@@ -32,7 +35,7 @@ static void database_free(struct jaco_life *life)
 static void database_end(struct database_query *query)
 {
 	engine_cancel(query->exec);
-	TAILQ_REMOVE(&query->rt->database_queries, query, entry);
+	TAILQ_REMOVE(query->rt->parts.database, query, entry);
 	jaco_life_end(&query->life);
 }
 
@@ -154,7 +157,7 @@ static int database_check_room(const struct runtimed *rt, struct jaco_err *err)
 	const struct database_query *query;
 	size_t n = 0;
 
-	TAILQ_FOREACH(query, &rt->database_queries, entry)
+	TAILQ_FOREACH(query, rt->parts.database, entry)
 		n++;
 	return n < QUERIES_MAX ? 0
 			       : jaco_err_set(err, JACO_TOO_MANY_REQUESTS,
@@ -185,7 +188,7 @@ int runtimed_on_database_check(struct runtimed *rt, struct jaco_call *call,
 	query = jaco_alloc(sizeof(*query));
 	query->rt = rt;
 	query->call = call;
-	TAILQ_INSERT_TAIL(&rt->database_queries, query, entry);
+	TAILQ_INSERT_TAIL(rt->parts.database, query, entry);
 	jaco_life_begin(&query->life, rt->loop, database_free);
 	jaco_life_timer(&query->life, &query->timer, database_on_timer, query);
 	jaco_timer_arm(&query->timer, QUERY_MS);
@@ -195,12 +198,21 @@ int runtimed_on_database_check(struct runtimed *rt, struct jaco_call *call,
 	return 0;
 }
 
-void database_stop_all(struct runtimed *rt, const struct jaco_err *why)
+/* Fail all calls in progress with @why. */
+static void database_stop_all(struct runtimed *rt, const struct jaco_err *why)
 {
 	struct database_query *query;
 
-	while ((query = TAILQ_FIRST(&rt->database_queries))) {
+	while ((query = TAILQ_FIRST(rt->parts.database))) {
 		jaco_call_fail(query->call, why);
 		database_end(query);
 	}
 }
+
+static void database_open(struct runtimed *rt)
+{
+	TAILQ_INIT(rt->parts.database);
+}
+
+const struct part database_part = {
+	.size = sizeof(struct database_queries), .open = database_open, .stop = database_stop_all};

@@ -390,7 +390,7 @@ static bool work_is_suspect(const struct slot *slot, enum work_role role)
 	       (!slot->service->is_routed && jaco_requests_suspect(view, slot->deployment, NULL));
 }
 
-int64_t work_check(struct slot *slot, int64_t now_ms)
+static int64_t work_check(struct slot *slot, int64_t now_ms)
 {
 	const struct wire_deployment *record =
 		work_may_be_starting(slot, now_ms)
@@ -427,3 +427,5 @@ struct wire_work *work_find_report(const struct slot *slot)
 	return work && (work->has_data || slot->r.state == JACO_REPLICA_STARTING) ? &work->report
 										  : NULL;
 }
+
+const struct part work_part = {.visit = work_check};

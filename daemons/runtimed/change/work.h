@@ -8,8 +8,5 @@
 
 #include "daemons/runtimed/slot/slot.h"
 
-/* Call at every visit.  Returns the next due time, or INT64_MAX. */
-int64_t work_check(struct slot *slot, int64_t now_ms);
-
 /* Valid until the next visit; NULL: the container is not watched, or has nothing to lose. */
 struct wire_work *work_find_report(const struct slot *slot);

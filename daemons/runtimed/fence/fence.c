@@ -63,7 +63,8 @@ void fence_set(struct slot *slot, int64_t ms)
 	fence->ms = ms;
 }
 
-int64_t fence_check(struct slot *slot, int64_t now_ms)
+/* Send a read when one is due. */
+static int64_t fence_check(struct slot *slot, int64_t now_ms)
 {
 	struct slot_fence *fence = &slot->fence;
 	int64_t deadline_ms = fence->ms / 8, next_ms;
@@ -103,3 +104,5 @@ int fence_grace_s(const struct slot *slot)
 		return -1;
 	return (int)(most_ms / 1000);
 }
+
+const struct part fence_part = {.visit = fence_check};

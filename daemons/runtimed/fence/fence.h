@@ -22,9 +22,6 @@ struct slot;
 /* Set fence_ms from the replica's record. */
 void fence_set(struct slot *slot, int64_t ms);
 
-/* Call in every pass; sends a read when one is due.  Returns the next due time, or INT64_MAX. */
-int64_t fence_check(struct slot *slot, int64_t now_ms);
-
 /* Count as confirmed, unless the cluster has said otherwise.  For as long as no other node can
  * start the service, or a person accepts that; call it at every visit then. */
 void fence_waive(struct slot *slot, int64_t now_ms);

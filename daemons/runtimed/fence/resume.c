@@ -57,9 +57,22 @@ static void resume_on_retry(struct jaco_timer *timer, void *ctx)
 	}
 }
 
+static void resume_close(struct runtimed *rt)
+{
+	struct resume *resume = rt->parts.resume;
+
+	if (!resume)
+		return;
+	jaco_client_cancel(resume->call);
+	jaco_timer_fini(&resume->retry);
+	jaco_arena_fini(&resume->arena);
+	jaco_free(resume);
+	rt->parts.resume = NULL;
+}
+
 static int resume_begin(struct runtimed *rt, const struct jaco_buf *packed, struct jaco_err *err)
 {
-	struct resume *resume = rt->resume = jaco_alloc(sizeof(*resume));
+	struct resume *resume = rt->parts.resume = jaco_alloc(sizeof(*resume));
 
 	resume->rt = rt;
 	jaco_timer_init(rt->loop, &resume->retry, resume_on_retry, resume);
@@ -74,7 +87,8 @@ static int resume_begin(struct runtimed *rt, const struct jaco_buf *packed, stru
 	return 0;
 }
 
-void resume_open(struct runtimed *rt)
+/* Read what an earlier process has stored. */
+static void resume_open(struct runtimed *rt)
 {
 	jaco_auto(jaco_buf) struct jaco_buf packed = JACO_BUF_INIT;
 	struct jaco_err err = JACO_ERR_INIT;
@@ -86,24 +100,11 @@ void resume_open(struct runtimed *rt)
 		JACO_LOG_FAILURE(JACO_LOG_WARNING, "cannot read the state of node resume", &err);
 }
 
-void resume_close(struct runtimed *rt)
-{
-	struct resume *resume = rt->resume;
-
-	if (!resume)
-		return;
-	jaco_client_cancel(resume->call);
-	jaco_timer_fini(&resume->retry);
-	jaco_arena_fini(&resume->arena);
-	jaco_free(resume);
-	rt->resume = NULL;
-}
-
-void resume_sweep(struct runtimed *rt)
+static void resume_sweep(struct runtimed *rt, struct pass *pass)
 {
 	char path[PATH_MAX];
 
-	if (!rt->resume || !rt->resume->is_recorded || jaco_view_is_behind(rt->view))
+	if (!rt->parts.resume || !rt->parts.resume->is_recorded || jaco_view_is_behind(rt->view))
 		return;
 	resume_format_path(rt, path);
 	(void)unlink(path);
@@ -114,13 +115,13 @@ void resume_sweep(struct runtimed *rt)
 
 bool resume_is_in_force(const struct runtimed *rt)
 {
-	return rt->resume && !rt->resume->is_recorded;
+	return rt->parts.resume && !rt->parts.resume->is_recorded;
 }
 
 bool resume_releases(const struct runtimed *rt, const struct wire_standby *record)
 {
-	for (size_t i = 0; resume_is_in_force(rt) && i < rt->resume->report.standbys.n; i++) {
-		const struct wire_resumed_standby *one = &rt->resume->report.standbys.v[i];
+	for (size_t i = 0; resume_is_in_force(rt) && i < rt->parts.resume->report.standbys.n; i++) {
+		const struct wire_resumed_standby *one = &rt->parts.resume->report.standbys.v[i];
 
 		if (one->id == record->id && jaco_str_eq(one->deployment, record->deployment))
 			return true;
@@ -130,7 +131,7 @@ bool resume_releases(const struct runtimed *rt, const struct wire_standby *recor
 
 bool resume_keeps(const struct runtimed *rt, const struct wire_standby *record)
 {
-	return rt->resume && record->reuses && jaco_str_eq(record->node, rt->daemon->host);
+	return rt->parts.resume && record->reuses && jaco_str_eq(record->node, rt->daemon->host);
 }
 
 /* --- node.resume --- */
@@ -185,3 +186,5 @@ int runtimed_on_node_resume(struct runtimed *rt, struct jaco_call *call,
 	jaco_call_reply(call, runtimed_node_resume, &nothing);
 	return 0;
 }
+
+const struct part resume_part = {.open = resume_open, .sweep = resume_sweep, .close = resume_close};

@@ -9,13 +9,6 @@
 
 #include "daemons/runtimed/slot/state.h"
 
-/* Read what an earlier process has stored. */
-void resume_open(struct runtimed *rt);
-void resume_close(struct runtimed *rt);
-
-/* Call in every pass. */
-void resume_sweep(struct runtimed *rt);
-
 bool resume_is_in_force(const struct runtimed *rt);
 
 /* True if commits must not wait for the standby of @record. */

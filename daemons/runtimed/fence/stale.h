@@ -14,9 +14,6 @@
 struct runtimed;
 struct slot;
 
-/* Read what an earlier process has stored. */
-void stale_open(struct runtimed *rt);
-
 /* Store on disk that views before @revision must not start writers. */
 int stale_set(struct runtimed *rt, uint64_t revision, struct jaco_err *err);
 

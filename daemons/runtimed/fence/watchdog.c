@@ -17,9 +17,17 @@
 
 /* --- the helper --- */
 
+struct watchdog {
+	struct copier *helper;
+	bool is_running;
+	bool is_refused;               /* its last failure was no timeout */
+	int64_t failed_ms;             /* monotonic; 0: never */
+	char fault[JACO_ERR_TEXT_MAX]; /* of a repeated failure */
+};
+
 static void watchdog_note_failure(struct runtimed *rt, const struct jaco_err *err)
 {
-	struct watchdog *watchdog = &rt->watchdog;
+	struct watchdog *watchdog = rt->parts.watchdog;
 	bool is_repeated =
 		watchdog->failed_ms && runtimed_now(rt) - watchdog->failed_ms < REPEAT_MS;
 
@@ -34,8 +42,8 @@ static void watchdog_on_start(void *ctx)
 {
 	struct runtimed *rt = ctx;
 
-	rt->watchdog.is_running = true;
-	rt->watchdog.fault[0] = '\0';
+	rt->parts.watchdog->is_running = true;
+	rt->parts.watchdog->fault[0] = '\0';
 	rt->needs_relisting = true; /* which removes its predecessor */
 	runtimed_poke_awake(rt);
 }
@@ -45,8 +53,8 @@ static void watchdog_on_line(void *ctx, char *line)
 {
 	struct runtimed *rt = ctx;
 
-	copier_end(rt->watchdog.helper);
-	rt->watchdog = (struct watchdog){.helper = NULL};
+	copier_end(rt->parts.watchdog->helper);
+	*rt->parts.watchdog = (struct watchdog){.helper = NULL};
 	runtimed_poke(rt);
 }
 
@@ -55,9 +63,9 @@ static void watchdog_on_failure(void *ctx, const struct jaco_err *err)
 {
 	struct runtimed *rt = ctx;
 
-	copier_forget(rt->watchdog.helper);
-	rt->watchdog.helper = NULL;
-	rt->watchdog.is_running = false;
+	copier_forget(rt->parts.watchdog->helper);
+	rt->parts.watchdog->helper = NULL;
+	rt->parts.watchdog->is_running = false;
 	watchdog_note_failure(rt, err);
 }
 
@@ -78,17 +86,18 @@ static void watchdog_start(struct runtimed *rt, int64_t now_ms)
 	struct copier_spec spec = {.is_watchdog = true, .volumes = &run_dir, .n_volumes = 1};
 	struct jaco_err err = JACO_ERR_INIT;
 
-	if (rt->watchdog.helper || !rt->is_engine_up || now_ms < rt->watchdog.failed_ms + RETRY_MS)
+	if (rt->parts.watchdog->helper || !rt->is_engine_up ||
+	    now_ms < rt->parts.watchdog->failed_ms + RETRY_MS)
 		return;
 	if (watchdog_make_directory(rt, &err) < 0)
 		watchdog_note_failure(rt, &err);
 	else
-		rt->watchdog.helper = copier_begin(rt, &spec, &ops, rt);
+		rt->parts.watchdog->helper = copier_begin(rt, &spec, &ops, rt);
 }
 
 bool watchdog_spares(const struct runtimed *rt, const struct engine_container *c)
 {
-	return !rt->watchdog.is_running && jaco_str_starts(c->name, COPIER_WATCHDOG) &&
+	return !rt->parts.watchdog->is_running && jaco_str_starts(c->name, COPIER_WATCHDOG) &&
 	       engine_container_is_up(c);
 }
 
@@ -96,10 +105,10 @@ void watchdog_fault(void *self, struct jaco_err *out)
 {
 	const struct runtimed *rt = self;
 
-	if (rt->watchdog.fault[0] && rt->is_engine_up &&
-	    runtimed_now(rt) - rt->watchdog.failed_ms < REPEAT_MS)
+	if (rt->parts.watchdog->fault[0] && rt->is_engine_up &&
+	    runtimed_now(rt) - rt->parts.watchdog->failed_ms < REPEAT_MS)
 		(void)jaco_faults_set(out, JACO_FAULTS_WATCHDOG_FAILS,
-				      JACO_VALUES("output", rt->watchdog.fault));
+				      JACO_VALUES("output", rt->parts.watchdog->fault));
 }
 
 /* --- permits --- */
@@ -270,7 +279,7 @@ void watchdog_clear_pause(struct slot *slot)
 
 bool watchdog_allows_start(struct slot *slot)
 {
-	const struct watchdog *watchdog = &slot->rt->watchdog;
+	const struct watchdog *watchdog = slot->rt->parts.watchdog;
 	int64_t now_ms = runtimed_now(slot->rt);
 
 	if (!watchdog_covers(slot))
@@ -309,3 +318,11 @@ void watchdog_notice_kill(struct slot *slot)
 	jaco_log_warning("container was killed by the watchdog", KV_STR(replica, slot->id),
 			 KV_STR(container, slot->c.id));
 }
+
+static int64_t watchdog_visit(struct slot *slot, int64_t now_ms)
+{
+	watchdog_check(slot, now_ms);
+	return INT64_MAX;
+}
+
+const struct part watchdog_part = {.size = sizeof(struct watchdog), .visit = watchdog_visit};

@@ -24,6 +24,8 @@
 #define FILE_MAX (32U << 20)
 #define POLL_MS  20
 
+TAILQ_HEAD(copiers, copier);
+
 struct copier {
 	struct jaco_life life;
 	TAILQ_ENTRY(copier) entry;
@@ -54,7 +56,7 @@ static void copier_on_over(struct jaco_life *life)
 
 void copier_forget(struct copier *copier)
 {
-	TAILQ_REMOVE(&copier->rt->copiers, copier, entry);
+	TAILQ_REMOVE(copier->rt->parts.copier, copier, entry);
 	engine_attach_cancel(copier->attach);
 	helper_cancel(&copier->helper);
 	jaco_life_end(&copier->life);
@@ -246,7 +248,7 @@ static void copier_on_poll(struct jaco_timer *timer, void *ctx)
 	struct copier *copier = ctx;
 	const struct copier *other;
 
-	TAILQ_FOREACH(other, &copier->rt->copiers, entry) {
+	TAILQ_FOREACH(other, copier->rt->parts.copier, entry) {
 		if (!other->ops) {
 			jaco_timer_arm(timer, POLL_MS);
 			return;
@@ -335,7 +337,7 @@ static struct copier *copier_new(struct runtimed *rt)
 	copier->rt = rt;
 	copier->helper.engine = rt->engine;
 	copier->errors = JACO_BUF_BOUND(4096);
-	TAILQ_INSERT_TAIL(&rt->copiers, copier, entry);
+	TAILQ_INSERT_TAIL(rt->parts.copier, copier, entry);
 	jaco_life_begin(&copier->life, rt->loop, copier_on_over);
 	jaco_life_timer(&copier->life, &copier->poll, copier_on_poll, copier);
 	return copier;
@@ -378,7 +380,7 @@ bool copier_has_volume(const struct runtimed *rt, const char *name)
 {
 	const struct copier *copier;
 
-	TAILQ_FOREACH(copier, &rt->copiers, entry)
+	TAILQ_FOREACH(copier, rt->parts.copier, entry)
 		for (size_t i = 0; i < copier->volumes.n; i++)
 			if (jaco_str_eq(copier->volumes.items[i], name))
 				return true;
@@ -406,7 +408,7 @@ void copier_on_listed(struct runtimed *rt, const struct engine_container *c)
 
 	if (!jaco_str_starts(c->name, COPIER_PREFIX))
 		return;
-	TAILQ_FOREACH(copier, &rt->copiers, entry)
+	TAILQ_FOREACH(copier, rt->parts.copier, entry)
 		if (jaco_str_eq(copier->helper.name, c->name))
 			return;
 	copier = copier_new(rt);
@@ -414,8 +416,16 @@ void copier_on_listed(struct runtimed *rt, const struct engine_container *c)
 	copier_end(copier);
 }
 
-void copier_fini(struct runtimed *rt)
+static void copier_fini(struct runtimed *rt)
 {
-	while (!TAILQ_EMPTY(&rt->copiers))
-		copier_forget(TAILQ_FIRST(&rt->copiers));
+	while (!TAILQ_EMPTY(rt->parts.copier))
+		copier_forget(TAILQ_FIRST(rt->parts.copier));
 }
+
+static void copier_open(struct runtimed *rt)
+{
+	TAILQ_INIT(rt->parts.copier);
+}
+
+const struct part copier_part = {
+	.size = sizeof(struct copiers), .open = copier_open, .close = copier_fini};

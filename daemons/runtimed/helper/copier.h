@@ -71,5 +71,3 @@ void copier_name_volume(struct jaco_err *err, const struct wire_operation_volume
 
 /* Remove a listed container if it is a helper that a previous runtimed left. */
 void copier_on_listed(struct runtimed *rt, const struct engine_container *c);
-
-void copier_fini(struct runtimed *rt);

@@ -299,11 +299,14 @@ static bool content_check_tag(const struct slot *slot, struct image *named, cons
 	return !image_is_busy(named) || named->is_pulling;
 }
 
-void content_check(struct slot *slot)
+/* Identify the container's image, add it to a revision that lacks one, and answer an apply. */
+static void content_check(struct slot *slot)
 {
 	const struct image *own;
 	struct image *named;
 
+	if (slot->service)
+		(void)content_choose(slot); /* in use, whatever step is under way */
 	if (!slot->service || slot->intent != PLAN_RUN)
 		return;
 	if (!slot->rt->is_engine_up || slot->is_listed)
@@ -349,3 +352,5 @@ void content_fill(const struct slot *slot, struct wire_obs_gen *gen)
 	gen->tag_moved = slot->service && content_has_tag_moved(slot);
 	JACO_SET(gen, obs_gen, asked, slot->answered);
 }
+
+const struct part content_part = {.check = content_check};

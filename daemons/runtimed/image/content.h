@@ -38,8 +38,5 @@ bool content_needs_recorded(const struct slot *slot);
  * handled, because the last handled one is saved across restarts. */
 void content_set_apply(struct slot *slot, uint64_t asked);
 
-/* Identify the container's image, add it to a revision that lacks one, and answer an apply. */
-void content_check(struct slot *slot);
-
 /* Fill in the image fields of @gen; the strings are borrowed from @slot. */
 void content_fill(const struct slot *slot, struct wire_obs_gen *gen);

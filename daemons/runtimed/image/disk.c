@@ -3,6 +3,7 @@
 
 #include <sys/statvfs.h>
 
+#include "daemons/runtimed/slot/shortage.h"
 #include "daemons/runtimed/slot/state.h"
 #include "libjaco/base/fault.h"
 #include "libjaco/base/mem.h"
@@ -26,7 +27,7 @@ struct disk {
 /* The engine is still used for containers, and the query is repeated with the next listing. */
 static void disk_set_info_error(struct runtimed *rt, const struct jaco_err *err)
 {
-	struct disk *disk = rt->disk;
+	struct disk *disk = rt->parts.disk;
 	bool was_failing = disk->info_error.code, is_failing = err && err->code != JACO_UNAVAILABLE;
 
 	if (is_failing == was_failing)
@@ -47,12 +48,12 @@ static void disk_on_data_dir(void *ctx, const char *path, const struct jaco_err 
 {
 	struct runtimed *rt = ctx;
 
-	rt->disk->call = NULL;
+	rt->parts.disk->call = NULL;
 	disk_set_info_error(rt, err);
 	runtimed_poke(rt); /* starts wait for it */
 	if (err)
 		return;
-	jaco_str_copy(rt->disk->path, sizeof(rt->disk->path), path);
+	jaco_str_copy(rt->parts.disk->path, sizeof(rt->parts.disk->path), path);
 	rt->is_engine_dirty = true;
 	disk_check_paths(rt);
 }
@@ -71,7 +72,7 @@ static void disk_check_path(struct runtimed *rt, struct engine_room *room, const
 
 static void disk_check_paths(struct runtimed *rt)
 {
-	struct disk *disk = rt->disk;
+	struct disk *disk = rt->parts.disk;
 	const char *store = engine_info(rt->engine)->image_dir;
 
 	disk_check_path(rt, &disk->ours, "JACO's own", rt->daemon->config.data_dir, -1);
@@ -88,7 +89,7 @@ static void disk_on_largest(void *ctx, const struct engine_disk *seen, const str
 {
 	const struct engine_largest *largest = &seen->largest;
 	struct runtimed *rt = ctx;
-	struct disk *disk = rt->disk;
+	struct disk *disk = rt->parts.disk;
 	uint64_t bytes = (uint64_t)largest->bytes;
 	struct statvfs fs;
 
@@ -105,9 +106,9 @@ static void disk_on_largest(void *ctx, const struct engine_disk *seen, const str
 
 void disk_check(struct runtimed *rt)
 {
-	struct disk *disk = rt->disk ? rt->disk : jaco_alloc(sizeof(*disk));
+	struct disk *disk = rt->parts.disk ? rt->parts.disk : jaco_alloc(sizeof(*disk));
 
-	rt->disk = disk;
+	rt->parts.disk = disk;
 	if (!disk->call && (!disk->path[0] || engine_info(rt->engine)->is_remap_unknown))
 		disk->call = engine_data_dir(rt->engine, disk_on_data_dir, rt);
 	disk_check_paths(rt);
@@ -122,10 +123,10 @@ void disk_check(struct runtimed *rt)
 
 const char *disk_full(const struct runtimed *rt)
 {
-	return !rt->disk                  ? NULL
-	       : rt->disk->engine.full[0] ? rt->disk->engine.full
-	       : rt->disk->store.full[0]  ? rt->disk->store.full
-					  : NULL;
+	return !rt->parts.disk                  ? NULL
+	       : rt->parts.disk->engine.full[0] ? rt->parts.disk->engine.full
+	       : rt->parts.disk->store.full[0]  ? rt->parts.disk->store.full
+						: NULL;
 }
 
 bool disk_is_exhausted(const struct runtimed *rt)
@@ -144,7 +145,7 @@ int disk_need_room(struct runtimed *rt, struct jaco_err *err)
 
 const char *disk_get_engine_dir(const struct runtimed *rt)
 {
-	return rt->disk ? rt->disk->path : "";
+	return rt->parts.disk ? rt->parts.disk->path : "";
 }
 
 int disk_check_copy(struct runtimed *rt, const char *directory, uint64_t bytes,
@@ -159,30 +160,32 @@ int disk_check_copy(struct runtimed *rt, const char *directory, uint64_t bytes,
 
 const char *disk_any_full(const struct runtimed *rt)
 {
-	return disk_full(rt)                        ? disk_full(rt)
-	       : rt->disk && rt->disk->ours.full[0] ? rt->disk->ours.full
-						    : NULL;
+	return disk_full(rt)                                    ? disk_full(rt)
+	       : rt->parts.disk && rt->parts.disk->ours.full[0] ? rt->parts.disk->ours.full
+								: NULL;
 }
 
 const struct jaco_err *disk_fault(const struct runtimed *rt)
 {
-	if (!rt->disk)
+	if (!rt->parts.disk)
 		return NULL;
-	return disk_any_full(rt) ? &rt->disk->filler : &rt->disk->info_error;
+	return disk_any_full(rt) ? &rt->parts.disk->filler : &rt->parts.disk->info_error;
 }
 
 bool disk_is_info_pending(const struct runtimed *rt)
 {
-	return engine_info(rt->engine)->is_remap_unknown && rt->disk && rt->disk->call &&
-	       !rt->disk->info_error.code;
+	return engine_info(rt->engine)->is_remap_unknown && rt->parts.disk &&
+	       rt->parts.disk->call && !rt->parts.disk->info_error.code;
 }
 
-void disk_fini(struct runtimed *rt)
+static void disk_fini(struct runtimed *rt, const struct jaco_err *why)
 {
-	if (!rt->disk)
+	if (!rt->parts.disk)
 		return;
-	engine_cancel(rt->disk->call);
-	engine_cancel(rt->disk->measure);
-	jaco_free(rt->disk);
-	rt->disk = NULL;
+	engine_cancel(rt->parts.disk->call);
+	engine_cancel(rt->parts.disk->measure);
+	jaco_free(rt->parts.disk);
+	rt->parts.disk = NULL;
 }
+
+const struct part disk_part = {.stop = disk_fini};

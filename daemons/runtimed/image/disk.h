@@ -43,4 +43,3 @@ const struct jaco_err *disk_fault(const struct runtimed *rt);
 /* True while the engine's userns-remap settings are being queried.  Containers wait for them,
  * unless the query has failed before. */
 bool disk_is_info_pending(const struct runtimed *rt);
-void disk_fini(struct runtimed *rt);

@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "daemons/runtimed/image/image.h"
 #include "daemons/runtimed/slot/slot.h"
 #include "daemons/runtimed/slot/stopped.h"
 #include "libjaco/base/fault.h"
@@ -219,7 +220,8 @@ static void on_follow_tag(void *ctx, const void *reply, const struct jaco_err *e
 	runtimed_poke(image->rt);
 }
 
-int64_t follow_check(struct slot *slot, int64_t now_ms)
+/* Start a check if one is due.  Returns when to call again, monotonic. */
+static int64_t follow_check(struct slot *slot, int64_t now_ms)
 {
 	struct image *image;
 	int64_t pause_ms;
@@ -251,3 +253,5 @@ void follow_fill(const struct slot *slot, struct wire_obs_gen *gen)
 	if (image && image->follow.n_failed >= FOLLOW_FAILURES)
 		gen->not_followed = image->follow.error;
 }
+
+const struct part follow_part = {.visit = follow_check};

@@ -6,10 +6,9 @@
  * image (deploy.follow), unless that image was tried before. */
 #pragma once
 
-#include "daemons/runtimed/image/image.h"
+#include "libjaco/wire/wire.h"
 
-/* Start a check if one is due.  Returns when to call again, monotonic. */
-int64_t follow_check(struct slot *slot, int64_t now_ms);
+struct slot;
 
 /* Set gen->not_followed after repeated failures; the string is borrowed. */
 void follow_fill(const struct slot *slot, struct wire_obs_gen *gen);

@@ -74,7 +74,7 @@ bool image_is_busy(const struct image *image)
 
 bool image_is_imaged_up(const struct runtimed *rt)
 {
-	return rt->images->imaged.is_up;
+	return rt->parts.image->imaged.is_up;
 }
 
 /* --- the answers of image.need --- */
@@ -192,8 +192,8 @@ void image_inspect(struct image *image)
 	if (image_is_busy(image) || !image_is_imaged_up(image->rt))
 		return;
 	image->is_answered = false;
-	image->look = jaco_client_stream(&image->rt->images->imaged, &wire_imaged_image_need, &req,
-					 image_on_look_news, image_on_look_end, image);
+	image->look = jaco_client_stream(&image->rt->parts.image->imaged, &wire_imaged_image_need,
+					 &req, image_on_look_news, image_on_look_end, image);
 }
 
 /* --- pulls --- */
@@ -233,7 +233,7 @@ static void image_on_pull_news(void *ctx, const void *event)
 		jaco_timer_arm_if_idle(&image->rt->later, PROGRESS_MS);
 		return;
 	}
-	image->rt->images->n_pulls += !news->retry;
+	image->rt->parts.image->n_pulls += !news->retry;
 	if (news->found)
 		image_on_pulled(image, news->found);
 	else if (news->failure)
@@ -272,14 +272,14 @@ void image_pull(struct image *image, enum jaco_pull_policy policy)
 	req.no_registry = policy == JACO_PULL_NEVER;
 	req.always = policy == JACO_PULL_ALWAYS;
 	jaco_life_begin(&need->life, rt->loop, image_on_need_over);
-	jaco_client_open(&need->client, rt->loop, rt->images->imaged.path, NULL, NULL);
+	jaco_client_open(&need->client, rt->loop, rt->parts.image->imaged.path, NULL, NULL);
 	need->stream = jaco_client_stream(&need->client, &wire_imaged_image_need, &req,
 					  image_on_pull_news, image_on_pull_end, image);
 }
 
 uint64_t image_count_pulls(const struct runtimed *rt)
 {
-	return rt->images->n_pulls;
+	return rt->parts.image->n_pulls;
 }
 
 /* --- the other calls --- */
@@ -287,8 +287,8 @@ uint64_t image_count_pulls(const struct runtimed *rt)
 struct jaco_pending *image_resolve(struct runtimed *rt, const struct wire_image_resolve *req,
 				   jaco_reply_fn *done, void *ctx)
 {
-	return jaco_client_call(&rt->images->imaged, &wire_imaged_image_resolve, req, RESOLVE_MS,
-				done, ctx);
+	return jaco_client_call(&rt->parts.image->imaged, &wire_imaged_image_resolve, req,
+				RESOLVE_MS, done, ctx);
 }
 
 static void image_on_room(void *ctx, const void *reply, const struct jaco_err *err)
@@ -297,11 +297,11 @@ static void image_on_room(void *ctx, const void *reply, const struct jaco_err *e
 	struct runtimed *rt = ctx;
 	struct image *image;
 
-	rt->images->room = NULL;
+	rt->parts.image->room = NULL;
 	runtimed_poke_awake(rt);
 	if (err || !room->removed)
 		return;
-	TAILQ_FOREACH(image, &rt->images->list, entry)
+	TAILQ_FOREACH(image, &rt->parts.image->list, entry)
 		if (image->lacks_room)
 			image->backoff = BACKOFF_INIT;
 	disk_check(rt);
@@ -310,15 +310,15 @@ static void image_on_room(void *ctx, const void *reply, const struct jaco_err *e
 
 void image_make_room(struct runtimed *rt)
 {
-	if (!rt->images->room)
-		rt->images->room =
-			jaco_client_call(&rt->images->imaged, &wire_imaged_image_make_room, NULL, 0,
-					 image_on_room, rt);
+	if (!rt->parts.image->room)
+		rt->parts.image->room =
+			jaco_client_call(&rt->parts.image->imaged, &wire_imaged_image_make_room,
+					 NULL, 0, image_on_room, rt);
 }
 
 bool image_is_making_room(const struct runtimed *rt)
 {
-	return rt->images->room != NULL;
+	return rt->parts.image->room != NULL;
 }
 
 /* --- reasons to look again --- */
@@ -344,7 +344,7 @@ void image_retry_now(struct runtimed *rt, const char *name)
 {
 	struct image *image;
 
-	TAILQ_FOREACH(image, &rt->images->list, entry) {
+	TAILQ_FOREACH(image, &rt->parts.image->list, entry) {
 		/* the name of a recorded image does not show its tag */
 		if (!jaco_str_eq(image->name, name) && !(image->id[0] && image->error[0]))
 			continue;
@@ -360,7 +360,7 @@ void image_is_gone(struct runtimed *rt, const char *name)
 {
 	struct image *image;
 
-	TAILQ_FOREACH(image, &rt->images->list, entry)
+	TAILQ_FOREACH(image, &rt->parts.image->list, entry)
 		if (jaco_str_eq(image->name, name) || jaco_str_eq(image->here, name))
 			image->presence = PLAN_IMAGE_UNKNOWN;
 }
@@ -369,7 +369,7 @@ void image_recheck_missing(struct runtimed *rt)
 {
 	struct image *image;
 
-	TAILQ_FOREACH(image, &rt->images->list, entry)
+	TAILQ_FOREACH(image, &rt->parts.image->list, entry)
 		if ((image->presence == PLAN_IMAGE_ABSENT || image->foreign[0]) &&
 		    !image->is_pulling)
 			image->presence = PLAN_IMAGE_UNKNOWN;
@@ -385,7 +385,7 @@ static void image_recheck_tags(struct runtimed *rt)
 	TAILQ_FOREACH(slot, &rt->slots, entry) {
 		if (slot->has_container || slot->intent != PLAN_RUN || !slot->image[0])
 			continue;
-		TAILQ_FOREACH(image, &rt->images->list, entry)
+		TAILQ_FOREACH(image, &rt->parts.image->list, entry)
 			if (!image->is_pulling && jaco_str_eq(image->name, slot->image))
 				image_look_again(image);
 	}
@@ -397,11 +397,11 @@ static void image_read_own_report(struct runtimed *rt)
 	const struct wire_obs_images *report =
 		jaco_liveness_topic(rt->view, rt->daemon->host, "images");
 
-	if (!report || report->moves == rt->images->moves)
+	if (!report || report->moves == rt->parts.image->moves)
 		return;
-	rt->images->moves = report->moves;
-	rt->is_engine_dirty |= report->came && report->came != rt->images->came;
-	rt->images->came = report->came ? report->came : rt->images->came;
+	rt->parts.image->moves = report->moves;
+	rt->is_engine_dirty |= report->came && report->came != rt->parts.image->came;
+	rt->parts.image->came = report->came ? report->came : rt->parts.image->came;
 	image_recheck_tags(rt);
 }
 
@@ -417,10 +417,10 @@ void image_check_uploads(struct runtimed *rt)
 			heard += ((const struct wire_obs_engine *)entry->msg)->image_came;
 		else if (entry->desc == &wire_obs_liveness_desc) /* it may be back with an image */
 			heard += ((const struct wire_obs_liveness *)entry->msg)->since;
-	if (heard == rt->images->heard)
+	if (heard == rt->parts.image->heard)
 		return;
-	rt->images->heard = heard;
-	TAILQ_FOREACH(image, &rt->images->list, entry) {
+	rt->parts.image->heard = heard;
+	TAILQ_FOREACH(image, &rt->parts.image->list, entry) {
 		if (image->is_pulling)
 			image->is_retry_wanted = true;
 		else if (image->error[0])
@@ -430,14 +430,14 @@ void image_check_uploads(struct runtimed *rt)
 
 uint64_t image_get_upload_time(const struct runtimed *rt)
 {
-	return rt->images->came;
+	return rt->parts.image->came;
 }
 
 void image_forget_later_applies(struct runtimed *rt, uint64_t asked)
 {
 	struct image *image;
 
-	TAILQ_FOREACH(image, &rt->images->list, entry) {
+	TAILQ_FOREACH(image, &rt->parts.image->list, entry) {
 		if (jaco_skew_is_future((int64_t)image->asked, (int64_t)asked))
 			image->asked = 0;
 		if (jaco_skew_is_future((int64_t)image->follow.asked, (int64_t)asked))
@@ -458,7 +458,7 @@ struct image *image_get(struct runtimed *rt, const char *name, const char *platf
 	char key[sizeof(image->key)];
 
 	(void)jaco_str_format(key, sizeof(key), "%s %s", name, platform);
-	image = jaco_strmap_find(&rt->images->by_key, key);
+	image = jaco_strmap_find(&rt->parts.image->by_key, key);
 	if (image) {
 		image->is_used = true;
 		return image;
@@ -471,14 +471,14 @@ struct image *image_get(struct runtimed *rt, const char *name, const char *platf
 	jaco_str_copy(image->name, sizeof(image->name), name);
 	jaco_str_copy(image->platform, sizeof(image->platform), platform);
 	memcpy(image->key, key, sizeof(key));
-	jaco_strmap_put(&rt->images->by_key, image->key, image);
-	TAILQ_INSERT_TAIL(&rt->images->list, image, entry);
+	jaco_strmap_put(&rt->parts.image->by_key, image->key, image);
+	TAILQ_INSERT_TAIL(&rt->parts.image->list, image, entry);
 	return image;
 }
 
 static void image_drop(struct image *image)
 {
-	struct images *images = image->rt->images;
+	struct images *images = image->rt->parts.image;
 
 	image_end_need(image);
 	jaco_client_cancel(image->look);
@@ -490,9 +490,10 @@ static void image_drop(struct image *image)
 	jaco_life_end(&image->life);
 }
 
-void image_sweep(struct runtimed *rt)
+static void image_sweep(struct runtimed *rt)
 {
-	for (struct image *image = TAILQ_FIRST(&rt->images->list), *next; image; image = next) {
+	for (struct image *image = TAILQ_FIRST(&rt->parts.image->list), *next; image;
+	     image = next) {
 		next = TAILQ_NEXT(image, entry);
 		if (!image->is_used)
 			image_drop(image); /* also cancels a pull that is no longer needed */
@@ -511,19 +512,19 @@ static void image_on_imaged(struct jaco_client *client, bool is_up, void *ctx)
 	runtimed_poke(rt);
 }
 
-void image_open(struct runtimed *rt)
+static void image_open(struct runtimed *rt)
 {
 	char path[108];
 
-	rt->images = jaco_alloc(sizeof(*rt->images));
-	TAILQ_INIT(&rt->images->list);
+	rt->parts.image = jaco_alloc(sizeof(*rt->parts.image));
+	TAILQ_INIT(&rt->parts.image->list);
 	jaco_daemon_peer_path(rt->daemon, "imaged", path);
-	jaco_client_open(&rt->images->imaged, rt->loop, path, image_on_imaged, rt);
+	jaco_client_open(&rt->parts.image->imaged, rt->loop, path, image_on_imaged, rt);
 }
 
-void image_close(struct runtimed *rt)
+static void image_close(struct runtimed *rt)
 {
-	struct images *images = rt->images;
+	struct images *images = rt->parts.image;
 
 	while (!TAILQ_EMPTY(&images->list))
 		image_drop(TAILQ_FIRST(&images->list));
@@ -531,5 +532,7 @@ void image_close(struct runtimed *rt)
 	jaco_client_close(&images->imaged);
 	jaco_strmap_fini(&images->by_key);
 	jaco_free(images);
-	rt->images = NULL;
+	rt->parts.image = NULL;
 }
+
+const struct part image_part = {.open = image_open, .release = image_sweep, .close = image_close};

@@ -15,7 +15,6 @@
 #include "libjaco/wire/rpc.h"
 
 struct runtimed;
-struct slot;
 
 /* follow.h */
 struct image_follow {
@@ -76,12 +75,8 @@ struct image {
 	struct image_follow follow;
 };
 
-void image_open(struct runtimed *rt);
-void image_close(struct runtimed *rt);
-
-/* Never NULL; borrowed.  The image is freed by the second image_sweep() after its last use. */
+/* Never NULL; borrowed.  The image is freed by the second full pass after its last use. */
 struct image *image_get(struct runtimed *rt, const char *name, const char *platform);
-void image_sweep(struct runtimed *rt);
 
 /* Also find @image by @id, here and on other nodes: an image loses its digest when it is copied,
  * and in some stores when its tag moves.  Accepts NULL. */

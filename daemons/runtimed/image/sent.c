@@ -8,6 +8,10 @@
 #include "libjaco/model/imageref.h"
 #include "libjaco/rules/keepers.h"
 
+struct sent {
+	bool may_have_files; /* some deployment */
+};
+
 bool sent_obtain(struct runtimed *rt, const char *name, bool may_start, struct sent_wait *out)
 {
 	struct image *image = image_get(rt, name, "");
@@ -30,20 +34,23 @@ static void sent_keep(struct runtimed *rt, const char *deployment, const char *n
 {
 	struct sent_wait wait;
 
-	rt->may_have_sent_files = true;
+	rt->parts.sent->may_have_files = true;
 	if (jaco_keepers_has(rt->view, deployment, rt->daemon->host) &&
 	    !sent_obtain(rt, name, true, &wait) && wait.retry_ms)
 		*wake_ms = JACO_MIN(*wake_ms, wait.retry_ms);
 }
 
-int64_t sent_keep_copies(struct runtimed *rt, bool has_changed)
+/* Make three reachable nodes have the files and the built images of each deployment, wherever its
+ * replicas run.  Returns when to call again, monotonic.  @has_changed: a deployment may have, since
+ * the last call. */
+static int64_t sent_keep_copies(struct runtimed *rt, bool has_changed)
 {
 	int64_t wake_ms = INT64_MAX;
 
-	rt->may_have_sent_files |= has_changed;
-	if (!rt->is_engine_up || rt->is_evicted || !rt->may_have_sent_files)
+	rt->parts.sent->may_have_files |= has_changed;
+	if (!rt->is_engine_up || rt->is_evicted || !rt->parts.sent->may_have_files)
 		return wake_ms;
-	rt->may_have_sent_files = false;
+	rt->parts.sent->may_have_files = false;
 	JACO_VIEW_FOREACH_RECORD(rt->view, "/deployment/", wire_deployment, deployment) {
 		for (size_t i = 0; !deployment->deleting && i < deployment->services.n; i++) {
 			const struct wire_service *service = &deployment->services.v[i];
@@ -57,3 +64,10 @@ int64_t sent_keep_copies(struct runtimed *rt, bool has_changed)
 	}
 	return wake_ms;
 }
+
+static void sent_sweep(struct runtimed *rt, struct pass *pass)
+{
+	part_wake_at(pass, sent_keep_copies(rt, !jaco_changes_is_empty(pass->changes)));
+}
+
+const struct part sent_part = {.size = sizeof(struct sent), .sweep = sent_sweep};

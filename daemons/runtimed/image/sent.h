@@ -20,8 +20,3 @@ struct sent_wait {
 /* True if @name is present.  Otherwise fill @out and, if @may_start, copy it from another node.
  * Call this in every pass until then. */
 bool sent_obtain(struct runtimed *rt, const char *name, bool may_start, struct sent_wait *out);
-
-/* Make three reachable nodes have the files and the built images of each deployment, wherever its
- * replicas run.  Returns when to call again, monotonic.  @has_changed: a deployment may have, since
- * the last call. */
-int64_t sent_keep_copies(struct runtimed *rt, bool has_changed);

@@ -22,6 +22,8 @@
 #define PIECE_BYTES 65536
 #define QUEUED_MAX  (512u << 10)
 
+LIST_HEAD(former_calls, former_call);
+
 struct former_call {
 	struct jaco_life life;
 	LIST_ENTRY(former_call) link;
@@ -90,7 +92,7 @@ static struct former_call *former_call_new(struct runtimed *rt, struct jaco_call
 	struct former_call *own;
 	size_t n = 0;
 
-	LIST_FOREACH(own, &rt->former_calls, link)
+	LIST_FOREACH(own, rt->parts.former_call, link)
 		n++;
 	if (n >= CALLS_MAX) {
 		jaco_err_set(err, JACO_TOO_MANY_REQUESTS, "%s is already reading %d copies",
@@ -104,7 +106,7 @@ static struct former_call *former_call_new(struct runtimed *rt, struct jaco_call
 	relay_out_init(&own->out, &own->life);
 	own->out.call = call;
 	jaco_call_on_cancel(call, former_call_on_cancel, own);
-	LIST_INSERT_HEAD(&rt->former_calls, own, link);
+	LIST_INSERT_HEAD(rt->parts.former_call, own, link);
 	return own;
 }
 
@@ -295,8 +297,11 @@ int runtimed_on_volume_former(struct runtimed *rt, struct jaco_call *call,
 	return 0;
 }
 
-void former_call_stop_all(struct runtimed *rt, const struct jaco_err *why)
+static void former_call_stop_all(struct runtimed *rt, const struct jaco_err *why)
 {
-	while (!LIST_EMPTY(&rt->former_calls))
-		former_call_end(LIST_FIRST(&rt->former_calls), why);
+	while (!LIST_EMPTY(rt->parts.former_call))
+		former_call_end(LIST_FIRST(rt->parts.former_call), why);
 }
+
+const struct part former_call_part = {.size = sizeof(struct former_calls),
+				      .stop = former_call_stop_all};

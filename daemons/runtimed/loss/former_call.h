@@ -7,5 +7,3 @@
 
 int former_call_send_digests(struct runtimed *rt, struct jaco_call *call,
 			     const struct wire_volume_send *req, struct jaco_err *err);
-
-void former_call_stop_all(struct runtimed *rt, const struct jaco_err *why);

@@ -1,6 +1,10 @@
-/* SPDX-License-Identifier: Apache-2.0 */
-#include "daemons/runtimed/loss/loss.h"
-
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * loss.c - does the work that follows an operation which may have lost writes.
+ *
+ * After a takeover, the old node compares its copy with the data in use, and removes it if there is
+ * no difference.  After a restore, its node records the restore in the storage.  The results go to
+ * the operation's record, so nothing is stored here, and every task may be repeated. */
 #include <inttypes.h>
 #include <string.h>
 
@@ -24,6 +28,8 @@
 #define COPY_RETRY_MS   21600000 /* each attempt may read all the data */
 #define NAMES_MAX       3        /* see difference in state.def */
 #define NAME_BYTES      100
+
+LIST_HEAD(losses, loss);
 
 enum loss_task { LOSS_NONE, LOSS_COMPARE, LOSS_REMOVE, LOSS_RECORD };
 
@@ -302,7 +308,7 @@ static struct loss *loss_get(struct runtimed *rt, const struct jaco_view_entry *
 {
 	struct loss *loss;
 
-	LIST_FOREACH(loss, &rt->losses, link)
+	LIST_FOREACH(loss, rt->parts.loss, link)
 		if (loss->record->id == ((const struct wire_operation *)entry->msg)->id &&
 		    loss->task == task)
 			return loss;
@@ -312,7 +318,7 @@ static struct loss *loss_get(struct runtimed *rt, const struct jaco_view_entry *
 	loss->record = jaco_view_copy(entry, &loss->arena);
 	jaco_life_begin(&loss->life, rt->loop, loss_on_over);
 	jaco_life_timer(&loss->life, &loss->wake, loss_on_wake, loss);
-	LIST_INSERT_HEAD(&rt->losses, loss, link);
+	LIST_INSERT_HEAD(rt->parts.loss, loss, link);
 	return loss;
 }
 
@@ -332,7 +338,7 @@ static bool loss_must_wait(const struct loss *loss, const struct wire_operation 
 	if (loss->task == LOSS_RECORD)
 		return now->source == JACO_SOURCE_DUMP && now->phase == JACO_PHASE_WATCH &&
 		       !jaco_operation_is_directory(now) && operation_has_writers(loss->rt, now);
-	LIST_FOREACH(other, &loss->rt->losses, link)
+	LIST_FOREACH(other, loss->rt->parts.loss, link)
 		if (other->is_running && other->task == loss->task)
 			return true;
 	return loss->task == LOSS_REMOVE && loss_has_helper(loss);
@@ -363,7 +369,7 @@ static void loss_step(struct loss *loss, const struct wire_operation *now)
 		loss_record(loss);
 }
 
-void loss_sweep(struct runtimed *rt)
+static void loss_sweep(struct runtimed *rt, struct pass *pass)
 {
 	const struct jaco_view_entry *entry;
 
@@ -375,7 +381,7 @@ void loss_sweep(struct runtimed *rt)
 		if (task != LOSS_NONE)
 			loss_step(loss_get(rt, entry, task), entry->msg);
 	}
-	for (struct loss *one = LIST_FIRST(&rt->losses), *next; one; one = next) {
+	for (struct loss *one = LIST_FIRST(rt->parts.loss), *next; one; one = next) {
 		next = LIST_NEXT(one, link);
 		if (!one->is_wanted && !one->call) /* a removal makes its own copy incomplete */
 			loss_end(one);
@@ -383,8 +389,11 @@ void loss_sweep(struct runtimed *rt)
 	}
 }
 
-void loss_stop_all(struct runtimed *rt)
+static void loss_stop_all(struct runtimed *rt, const struct jaco_err *why)
 {
-	while (!LIST_EMPTY(&rt->losses))
-		loss_end(LIST_FIRST(&rt->losses));
+	while (!LIST_EMPTY(rt->parts.loss))
+		loss_end(LIST_FIRST(rt->parts.loss));
 }
+
+const struct part loss_part = {
+	.size = sizeof(struct losses), .sweep = loss_sweep, .stop = loss_stop_all};

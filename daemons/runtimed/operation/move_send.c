@@ -11,6 +11,8 @@
 #include "libjaco/io/life.h"
 #include "libjaco/rules/operation.h"
 
+TAILQ_HEAD(move_sends, move_send);
+
 enum send_stage {
 	SEND_CHECKING,
 	SEND_STARTING,
@@ -41,7 +43,7 @@ static void move_send_on_cancel(struct jaco_call *call, void *ctx)
 
 	engine_cancel(send->engine);
 	copier_end(send->out.copier);
-	TAILQ_REMOVE(&send->rt->move_sends, send, entry);
+	TAILQ_REMOVE(send->rt->parts.move_send, send, entry);
 	jaco_life_end(&send->life);
 }
 
@@ -212,9 +214,9 @@ static int move_send_advance(struct move_send *send, struct jaco_err *err)
 	return 0;
 }
 
-void move_send_sweep(struct runtimed *rt)
+static void move_send_sweep(struct runtimed *rt, struct pass *pass)
 {
-	for (struct move_send *send = TAILQ_FIRST(&rt->move_sends), *next; send; send = next) {
+	for (struct move_send *send = TAILQ_FIRST(rt->parts.move_send), *next; send; send = next) {
 		struct jaco_err err = JACO_ERR_INIT;
 
 		next = TAILQ_NEXT(send, entry);
@@ -241,7 +243,7 @@ static void move_send_begin(struct runtimed *rt, struct jaco_call *call,
 		send->volumes[i] = jaco_arena_strdup(call->arena, record->volumes.v[i].from);
 		send->names[i] = jaco_arena_strdup(call->arena, record->volumes.v[i].name);
 	}
-	TAILQ_INSERT_TAIL(&rt->move_sends, send, entry);
+	TAILQ_INSERT_TAIL(rt->parts.move_send, send, entry);
 	jaco_life_begin(&send->life, rt->loop, jaco_life_free);
 	relay_out_init(&send->out, &send->life);
 	jaco_call_on_cancel(call, move_send_on_cancel, send);
@@ -258,7 +260,7 @@ int move_send_open(struct runtimed *rt, struct jaco_call *call, const struct wir
 	if (!record)
 		return jaco_err_set(err, JACO_UNAVAILABLE, "it has no record of move %" PRIu64,
 				    req->id);
-	TAILQ_FOREACH(other, &rt->move_sends, entry)
+	TAILQ_FOREACH(other, rt->parts.move_send, entry)
 		if (other->req->id == req->id)
 			return jaco_err_set(err, JACO_UNAVAILABLE,
 					    "it is already sending this data");
@@ -274,8 +276,18 @@ int move_send_open(struct runtimed *rt, struct jaco_call *call, const struct wir
 	return 0;
 }
 
-void move_send_stop_all(struct runtimed *rt, const struct jaco_err *why)
+static void move_send_stop_all(struct runtimed *rt, const struct jaco_err *why)
 {
-	while (!TAILQ_EMPTY(&rt->move_sends))
-		move_send_fail(TAILQ_FIRST(&rt->move_sends), why);
+	while (!TAILQ_EMPTY(rt->parts.move_send))
+		move_send_fail(TAILQ_FIRST(rt->parts.move_send), why);
 }
+
+static void move_send_init(struct runtimed *rt)
+{
+	TAILQ_INIT(rt->parts.move_send);
+}
+
+const struct part move_send_part = {.size = sizeof(struct move_sends),
+				    .open = move_send_init,
+				    .sweep = move_send_sweep,
+				    .stop = move_send_stop_all};

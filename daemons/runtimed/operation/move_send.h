@@ -13,8 +13,3 @@ struct wire_volume_send;
 
 int move_send_open(struct runtimed *rt, struct jaco_call *call, const struct wire_volume_send *req,
 		   struct jaco_err *err);
-
-/* Call this in every pass. */
-void move_send_sweep(struct runtimed *rt);
-
-void move_send_stop_all(struct runtimed *rt, const struct jaco_err *why);

@@ -116,7 +116,7 @@ static bool operation_has_leftovers(const struct runtimed *rt, const struct wire
 
 static void operation_report_soon(struct runtimed *rt)
 {
-	rt->operations->is_dirty = true;
+	rt->parts.operation->is_dirty = true;
 	runtimed_poke(rt);
 }
 
@@ -327,7 +327,7 @@ static const char *operation_find_obstacle(const struct operation *operation)
 	if (!rt->is_engine_up)
 		return "the container engine is not responding";
 	if (operation->phase == JACO_PHASE_FILL &&
-	    operation_count_fills(rt->operations) >= FILLS_MAX)
+	    operation_count_fills(rt->parts.operation) >= FILLS_MAX)
 		return "other volumes of this node are being filled";
 	if (record->database) /* its script waits for that of an earlier process */
 		return NULL;
@@ -367,7 +367,7 @@ static void operation_try(struct operation *operation)
 	operation->stage = STAGE_VOLUMES;
 	operation->devices = (struct device_check){&operation->fill, operation_begin, operation};
 	operation->fill.is_inherited = !jaco_str_eq(operation->fill.record->worker,
-						    operation->fill.rt->operations->worker);
+						    operation->fill.rt->parts.operation->worker);
 	if (operation->phase != JACO_PHASE_FAILED && !operation->fill.is_inherited)
 		device_check(&operation->devices);
 	else /* an earlier process may have begun the exchange, so it is too late to refuse */
@@ -396,7 +396,7 @@ static void operation_reset(struct operation *operation, const struct jaco_view_
 	operation->stage = STAGE_WAITING;
 	operation->n_removed = operation->n_created = 0;
 	operation->is_compared = false;
-	rt->operations->is_dirty = true;
+	rt->parts.operation->is_dirty = true;
 }
 
 static void operation_on_over(struct jaco_life *life)
@@ -419,8 +419,8 @@ static struct fill *operation_find_fill(const struct runtimed *rt, uint64_t id)
 {
 	struct operation *operation;
 
-	if (rt->operations)
-		TAILQ_FOREACH(operation, &rt->operations->list, entry)
+	if (rt->parts.operation)
+		TAILQ_FOREACH(operation, &rt->parts.operation->list, entry)
 			if (operation->fill.record->id == id)
 				return &operation->fill;
 	return NULL;
@@ -440,7 +440,7 @@ static struct operation *operation_get(struct runtimed *rt, const struct jaco_vi
 	jaco_life_begin(&operation->life, rt->loop, operation_on_over);
 	jaco_life_timer(&operation->life, &operation->retry, operation_on_retry, operation);
 	jaco_life_timer(&operation->life, &operation->room, operation_on_room, operation);
-	TAILQ_INSERT_TAIL(&rt->operations->list, operation, entry);
+	TAILQ_INSERT_TAIL(&rt->parts.operation->list, operation, entry);
 	operation_reset(operation, entry, JACO_PHASE_FILL, 0);
 	return operation;
 }
@@ -459,7 +459,7 @@ static void operation_follow(struct runtimed *rt, const struct jaco_view_entry *
 	const struct wire_operation *record = entry->msg;
 	struct operation *operation = operation_get(rt, entry);
 	uint32_t attempt =
-		jaco_str_eq(record->worker, rt->operations->worker) ? record->attempt : 0;
+		jaco_str_eq(record->worker, rt->parts.operation->worker) ? record->attempt : 0;
 	bool is_exchange = operation_is_exchange(record->phase) && jaco_operation_exchanges(record);
 
 	operation->is_wanted = true;
@@ -518,7 +518,7 @@ static struct wire_obs_operation operation_describe(struct operation *operation)
 static void operation_publish(struct runtimed *rt)
 {
 	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
-	struct operations *all = rt->operations;
+	struct operations *all = rt->parts.operation;
 	struct wire_obs_operations report = {.worker = all->worker};
 	struct jaco_err err = JACO_ERR_INIT;
 	struct operation *one;
@@ -564,31 +564,32 @@ static struct operations *operation_open(struct runtimed *rt)
 }
 
 /* A saved view may show a phase that is long over. */
-void operation_sweep(struct runtimed *rt)
+static void operation_sweep(struct runtimed *rt, struct pass *pass)
 {
 	const struct jaco_view_entry *entry;
 	struct operation *one, *next;
 
 	if (!rt->view->is_current)
 		return;
-	if (!rt->operations)
-		rt->operations = operation_open(rt);
+	if (!rt->parts.operation)
+		rt->parts.operation = operation_open(rt);
 	JACO_VIEW_FOREACH(rt->view, "/operation/", entry)
 		if (!rt->is_evicted && operation_is_for_node(rt, entry->msg))
 			operation_follow(rt, entry);
-	for (one = TAILQ_FIRST(&rt->operations->list); one; one = next) {
+	for (one = TAILQ_FIRST(&rt->parts.operation->list); one; one = next) {
 		next = TAILQ_NEXT(one, entry);
 		if (!one->is_wanted)
-			operation_end(rt->operations, one);
+			operation_end(rt->parts.operation, one);
 		one->is_wanted = false;
 	}
-	if (rt->operations->is_dirty)
+	if (rt->parts.operation->is_dirty)
 		operation_publish(rt);
 }
 
-void operation_fini(struct runtimed *rt)
+/* Stop all work; the volumes stay. */
+static void operation_fini(struct runtimed *rt, const struct jaco_err *why)
 {
-	struct operations *all = rt->operations;
+	struct operations *all = rt->parts.operation;
 
 	if (!all)
 		return;
@@ -596,5 +597,7 @@ void operation_fini(struct runtimed *rt)
 		operation_end(all, TAILQ_FIRST(&all->list));
 	jaco_timer_fini(&all->report);
 	jaco_free(all);
-	rt->operations = NULL;
+	rt->parts.operation = NULL;
 }
+
+const struct part operation_part = {.sweep = operation_sweep, .stop = operation_fini};

@@ -8,9 +8,6 @@
 
 #include "daemons/runtimed/slot/slot.h"
 
-/* Call this in every pass. */
-void operation_sweep(struct runtimed *rt);
-
 /* True if @slot must be stopped because it writes to data that an operation holds.  This follows
  * from the record alone, so it survives a restart of any daemon. */
 bool operation_blocks(const struct slot *slot);
@@ -23,6 +20,3 @@ bool operation_is_used_by(const struct wire_operation *record, const struct slot
 
 /* True while a container on this node may still write to the old data of @record. */
 bool operation_has_writers(const struct runtimed *rt, const struct wire_operation *record);
-
-/* Stop all work; the volumes stay. */
-void operation_fini(struct runtimed *rt);

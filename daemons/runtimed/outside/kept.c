@@ -70,7 +70,7 @@ static void kept_unlink(const struct kept *kept, uint64_t id)
 
 static void kept_remove(struct runtimed *rt, size_t index, const char *reason)
 {
-	struct kept *kept = rt->kept;
+	struct kept *kept = rt->parts.kept;
 	struct kept_item *item = &kept->v[index];
 
 	jaco_log_info("removed the kept files of a container",
@@ -104,7 +104,7 @@ static size_t kept_choose_victim(const struct kept *kept)
 
 static void kept_add(struct runtimed *rt, uint64_t id, const struct jaco_buf *packed)
 {
-	struct kept *kept = rt->kept;
+	struct kept *kept = rt->parts.kept;
 	struct kept_item item = {.arena = JACO_ARENA_INIT};
 	size_t at = kept->n;
 
@@ -128,14 +128,15 @@ static void kept_load(struct runtimed *rt, const char *name)
 	char path[PATH_MAX];
 	uint64_t id;
 
-	if (jaco_str_to_u64(name, INT64_MAX / 2, &id) && !kept_find(rt->kept, id) &&
-	    jaco_fs_read(kept_path(rt->kept, id, "", path), RECORD_MAX, &packed, NULL) >= 0)
+	if (jaco_str_to_u64(name, INT64_MAX / 2, &id) && !kept_find(rt->parts.kept, id) &&
+	    jaco_fs_read(kept_path(rt->parts.kept, id, "", path), RECORD_MAX, &packed, NULL) >= 0)
 		kept_add(rt, id, &packed);
 }
 
-void kept_open(struct runtimed *rt)
+/* Read what earlier processes have kept. */
+static void kept_open(struct runtimed *rt)
 {
-	struct kept *kept = rt->kept = jaco_alloc(sizeof(*kept));
+	struct kept *kept = rt->parts.kept = jaco_alloc(sizeof(*kept));
 	const struct dirent *file;
 	DIR *dir;
 
@@ -159,15 +160,15 @@ void kept_open(struct runtimed *rt)
 	jaco_fs_sweep(kept->dir);
 }
 
-void kept_close(struct runtimed *rt)
+static void kept_close(struct runtimed *rt)
 {
-	if (!rt->kept)
+	if (!rt->parts.kept)
 		return;
 	kept_end(rt);
-	for (size_t i = 0; i < rt->kept->n; i++)
-		jaco_arena_fini(&rt->kept->v[i].arena);
-	jaco_free(rt->kept);
-	rt->kept = NULL;
+	for (size_t i = 0; i < rt->parts.kept->n; i++)
+		jaco_arena_fini(&rt->parts.kept->v[i].arena);
+	jaco_free(rt->parts.kept);
+	rt->parts.kept = NULL;
 }
 
 static int64_t kept_get_time_left(const struct wire_kept_files *record)
@@ -187,41 +188,45 @@ const char *kept_find_end(const struct runtimed *rt, const struct wire_kept_file
 	return NULL;
 }
 
-int64_t kept_sweep(struct runtimed *rt, int64_t now_ms)
+/* Remove the archives that have expired, and those of deleted deployments; forget those that are
+ * gone.  Returns the next due time, or INT64_MAX. */
+static int64_t kept_expire(struct runtimed *rt, int64_t now_ms)
 {
-	size_t n = rt->kept->n;
+	size_t n = rt->parts.kept->n;
 	int64_t due = INT64_MAX;
 
 	for (size_t i = n; i-- > 0;) {
-		const struct wire_kept_files *one = &rt->kept->v[i].record;
+		const struct wire_kept_files *one = &rt->parts.kept->v[i].record;
 		const char *reason = kept_find_end(rt, one);
 		int64_t left = kept_get_time_left(one);
 		char path[PATH_MAX];
 
 		if (reason)
 			kept_remove(rt, i, reason);
-		else if (access(kept_path(rt->kept, one->id, ".tar", path), F_OK) < 0 &&
+		else if (access(kept_path(rt->parts.kept, one->id, ".tar", path), F_OK) < 0 &&
 			 errno == ENOENT)
 			kept_remove(rt, i, "deleted by hand");
 		else
 			due = JACO_MIN(due, now_ms + JACO_MIN(left, (int64_t)CLOCK_MS));
 	}
-	return rt->kept->n < n ? now_ms : due; /* the next pass publishes a removal */
+	return rt->parts.kept->n < n ? now_ms : due; /* the next pass publishes a removal */
 }
 
 void kept_fill(const struct runtimed *rt, struct wire_obs_engine *record, struct jaco_arena *arena)
 {
-	for (size_t i = rt->kept ? rt->kept->n : 0; i-- > 0 && record->kept.n < KEPT_MAX;)
-		*JACO_ARENA_APPEND(arena, record->kept.v, record->kept.n) = rt->kept->v[i].record;
+	for (size_t i = rt->parts.kept ? rt->parts.kept->n : 0;
+	     i-- > 0 && record->kept.n < KEPT_MAX;)
+		*JACO_ARENA_APPEND(arena, record->kept.v, record->kept.n) =
+			rt->parts.kept->v[i].record;
 }
 
 int kept_open_archive(const struct runtimed *rt, const char *deployment, uint64_t id,
 		      struct jaco_err *err)
 {
-	const struct wire_kept_files *record = kept_find(rt->kept, id);
+	const struct wire_kept_files *record = kept_find(rt->parts.kept, id);
 	char path[PATH_MAX];
 	int fd = record && jaco_str_eq(record->deployment, deployment)
-			 ? open(kept_path(rt->kept, id, ".tar", path), O_RDONLY | O_CLOEXEC)
+			 ? open(kept_path(rt->parts.kept, id, ".tar", path), O_RDONLY | O_CLOEXEC)
 			 : -1;
 
 	return fd >= 0 ? fd
@@ -233,12 +238,12 @@ int kept_open_archive(const struct runtimed *rt, const char *deployment, uint64_
 
 bool kept_is_writing(const struct runtimed *rt)
 {
-	return rt->kept->id != 0;
+	return rt->parts.kept->id != 0;
 }
 
 int kept_begin(struct runtimed *rt, struct jaco_err *err)
 {
-	struct kept *kept = rt->kept;
+	struct kept *kept = rt->parts.kept;
 	char path[PATH_MAX];
 	int fd;
 
@@ -259,13 +264,13 @@ bool kept_has_room(const struct runtimed *rt, uint64_t written, uint64_t bytes)
 	uint64_t all = bytes, total, left;
 	struct statvfs fs;
 
-	if (statvfs(rt->kept->dir, &fs) < 0)
+	if (statvfs(rt->parts.kept->dir, &fs) < 0)
 		return false;
 	total = (uint64_t)fs.f_blocks * fs.f_frsize;
 	left = (uint64_t)fs.f_bavail * fs.f_frsize;
 	left -= JACO_MIN(left, bytes - written);
-	for (size_t i = 0; i < rt->kept->n; i++)
-		all += rt->kept->v[i].record.bytes;
+	for (size_t i = 0; i < rt->parts.kept->n; i++)
+		all += rt->parts.kept->v[i].record.bytes;
 	return bytes <= (uint64_t)CHAOS_NUMBER(kept_files_bytes, (long)left) &&
 	       (bytes <= SMALL_BYTES || (all <= JACO_MAX(total / DISK_PART, left) &&
 					 !engine_room_is_full(left, total, false)));
@@ -274,7 +279,7 @@ bool kept_has_room(const struct runtimed *rt, uint64_t written, uint64_t bytes)
 static void kept_on_recorded(void *ctx, const struct jaco_err *err)
 {
 	struct runtimed *rt = ctx;
-	struct kept *kept = rt->kept;
+	struct kept *kept = rt->parts.kept;
 
 	kept->call = NULL;
 	if (!err) {
@@ -288,7 +293,7 @@ static void kept_on_recorded(void *ctx, const struct jaco_err *err)
 static void kept_on_flushed(void *ctx, const struct jaco_err *err)
 {
 	struct runtimed *rt = ctx;
-	struct kept *kept = rt->kept;
+	struct kept *kept = rt->parts.kept;
 	char path[PATH_MAX];
 
 	if (err)
@@ -302,7 +307,7 @@ void kept_commit(struct runtimed *rt, const struct wire_kept_files *record, engi
 		 void *ctx)
 {
 	struct wire_kept_files own = *record;
-	struct kept *kept = rt->kept;
+	struct kept *kept = rt->parts.kept;
 	char path[PATH_MAX];
 
 	own.id = kept->id;
@@ -316,7 +321,7 @@ void kept_commit(struct runtimed *rt, const struct wire_kept_files *record, engi
 
 void kept_end(struct runtimed *rt)
 {
-	struct kept *kept = rt->kept;
+	struct kept *kept = rt->parts.kept;
 
 	engine_cancel(kept->call);
 	kept->call = NULL;
@@ -325,3 +330,10 @@ void kept_end(struct runtimed *rt)
 		kept_unlink(kept, kept->id);
 	kept->id = 0;
 }
+
+static void kept_sweep(struct runtimed *rt, struct pass *pass)
+{
+	part_wake_at(pass, kept_expire(rt, pass->now_ms));
+}
+
+const struct part kept_part = {.open = kept_open, .sweep = kept_sweep, .close = kept_close};

@@ -9,14 +9,6 @@
 
 #define KEPT_MAX 64 /* as in obs_engine */
 
-/* Read what earlier processes have kept. */
-void kept_open(struct runtimed *rt);
-void kept_close(struct runtimed *rt);
-
-/* Remove the archives that have expired, and those of deleted deployments; forget those that are
- * gone.  Returns the next due time, or INT64_MAX. */
-int64_t kept_sweep(struct runtimed *rt, int64_t now_ms);
-
 /* Why the files of @record are no longer kept; NULL while they are. */
 const char *kept_find_end(const struct runtimed *rt, const struct wire_kept_files *record);
 

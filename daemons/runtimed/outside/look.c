@@ -19,6 +19,10 @@
 #define SAMPLES      12    /* of a directory */
 #define SAMPLED_MAX  6     /* directories */
 
+struct looks {
+	bool is_busy; /* one container at a time */
+};
+
 struct look {
 	struct written written; /* first, for outside_on_change() */
 	struct outside *outside;
@@ -34,7 +38,7 @@ static void look_free(void *task)
 {
 	struct look *look = task;
 
-	look->outside->slot->rt->is_looking_outside = false;
+	look->outside->slot->rt->parts.look->is_busy = false;
 	engine_cancel(look->call);
 	written_fini(&look->written);
 	jaco_free(look);
@@ -149,7 +153,7 @@ static void look_begin(struct outside *outside, int64_t now_ms)
 					      look_on_listed, look);
 	outside->task = look;
 	outside->end_task = look_free;
-	rt->is_looking_outside = true;
+	rt->parts.look->is_busy = true;
 }
 
 /* It is healthy.  Without a check, that says nothing about its entrypoint. */
@@ -170,7 +174,7 @@ static void look_note_start(struct outside *outside, int64_t now_ms)
 	outside->look_ms = now_ms + FIRST_MS;
 }
 
-int64_t look_check(struct slot *slot, int64_t now_ms)
+static int64_t look_check(struct slot *slot, int64_t now_ms)
 {
 	struct outside *outside = outside_get(slot);
 
@@ -182,7 +186,7 @@ int64_t look_check(struct slot *slot, int64_t now_ms)
 		return INT64_MAX;
 	if (now_ms < outside->look_ms)
 		return outside->look_ms;
-	if (slot->rt->is_looking_outside || !slot->rt->is_engine_up)
+	if (slot->rt->parts.look->is_busy || !slot->rt->is_engine_up)
 		return outside->look_ms = now_ms + TURN_MS;
 	if (COST_FACTOR && pressure_is_high())
 		return outside->look_ms = now_ms + FIRST_MS;
@@ -197,3 +201,5 @@ void look_fill(const struct slot *slot, struct wire_obs_gen *gen)
 	gen->outside.v = slot->outside->named;
 	gen->outside.n = slot->outside->n_named;
 }
+
+const struct part look_part = {.size = sizeof(struct looks), .visit = look_check};

@@ -8,8 +8,5 @@
 
 #include "daemons/runtimed/slot/slot.h"
 
-/* Call at every visit.  Returns the next due time, or INT64_MAX. */
-int64_t look_check(struct slot *slot, int64_t now_ms);
-
 /* The result, which is valid until the next visit. */
 void look_fill(const struct slot *slot, struct wire_obs_gen *gen);

@@ -30,9 +30,9 @@ struct retained {
 
 static struct retained *retained_get(struct runtimed *rt)
 {
-	if (!rt->retained)
-		rt->retained = jaco_alloc(sizeof(*rt->retained));
-	return rt->retained;
+	if (!rt->parts.retained)
+		rt->parts.retained = jaco_alloc(sizeof(*rt->parts.retained));
+	return rt->parts.retained;
 }
 
 struct engine_call *retained_begin(struct slot *slot, engine_done_fn *done, void *ctx)
@@ -71,7 +71,7 @@ void retained_on_listed(struct runtimed *rt, const struct engine_container *c)
 
 void retained_on_listing_end(struct runtimed *rt)
 {
-	struct retained *all = rt->retained;
+	struct retained *all = rt->parts.retained;
 
 	if (!all)
 		return;
@@ -89,17 +89,19 @@ static void retained_on_removed(void *ctx, const struct jaco_err *err)
 {
 	struct runtimed *rt = ctx;
 
-	rt->retained->call = NULL;
-	rt->retained->retry_ms = runtimed_now(rt) + (err ? RETRY_MS : 0);
+	rt->parts.retained->call = NULL;
+	rt->parts.retained->retry_ms = runtimed_now(rt) + (err ? RETRY_MS : 0);
 	if (err)
 		JACO_LOG_FAILURE(JACO_LOG_WARNING, "cannot remove a kept container", err);
 	rt->needs_relisting = true;
 	runtimed_poke_awake(rt);
 }
 
-int64_t retained_sweep(struct runtimed *rt)
+/* Remove a container that has expired, or whose deployment was deleted.  Returns the next due
+ * time, or INT64_MAX. */
+static int64_t retained_expire(struct runtimed *rt)
 {
-	struct retained *all = rt->retained;
+	struct retained *all = rt->parts.retained;
 	struct wire_kept_files *one = NULL;
 	const char *reason = NULL;
 
@@ -127,15 +129,16 @@ int64_t retained_sweep(struct runtimed *rt)
 void retained_fill(const struct runtimed *rt, struct wire_obs_engine *record,
 		   struct jaco_arena *arena)
 {
-	for (size_t i = 0; rt->retained && i < rt->retained->known.n && i < KEPT_MAX / 2; i++)
+	for (size_t i = 0;
+	     rt->parts.retained && i < rt->parts.retained->known.n && i < KEPT_MAX / 2; i++)
 		*JACO_ARENA_APPEND(arena, record->kept.v, record->kept.n) =
-			rt->retained->known.v[i];
+			rt->parts.retained->known.v[i];
 }
 
 const char *retained_find(const struct runtimed *rt, const char *deployment, uint64_t id)
 {
-	for (size_t i = 0; rt->retained && i < rt->retained->known.n; i++) {
-		const struct wire_kept_files *one = &rt->retained->known.v[i];
+	for (size_t i = 0; rt->parts.retained && i < rt->parts.retained->known.n; i++) {
+		const struct wire_kept_files *one = &rt->parts.retained->known.v[i];
 
 		if ((!id || one->id == id) && jaco_str_eq(one->deployment, deployment))
 			return one->container;
@@ -145,7 +148,7 @@ const char *retained_find(const struct runtimed *rt, const char *deployment, uin
 
 bool retained_has_service(const struct slot *slot)
 {
-	const struct retained *all = slot->rt->retained;
+	const struct retained *all = slot->rt->parts.retained;
 
 	for (size_t i = 0; all && i < all->known.n; i++)
 		if (jaco_str_eq(all->known.v[i].deployment, slot->deployment) &&
@@ -154,14 +157,21 @@ bool retained_has_service(const struct slot *slot)
 	return false;
 }
 
-void retained_close(struct runtimed *rt)
+static void retained_close(struct runtimed *rt)
 {
-	if (!rt->retained)
+	if (!rt->parts.retained)
 		return;
-	engine_cancel(rt->retained->call);
-	jaco_arena_fini(&rt->retained->known.arena);
-	jaco_arena_fini(&rt->retained->coming.arena);
-	jaco_free(rt->retained);
-	rt->retained = NULL;
+	engine_cancel(rt->parts.retained->call);
+	jaco_arena_fini(&rt->parts.retained->known.arena);
+	jaco_arena_fini(&rt->parts.retained->coming.arena);
+	jaco_free(rt->parts.retained);
+	rt->parts.retained = NULL;
 	rt->has_retained = rt->is_retained_ending = false;
 }
+
+static void retained_sweep(struct runtimed *rt, struct pass *pass)
+{
+	part_wake_at(pass, retained_expire(rt));
+}
+
+const struct part retained_part = {.sweep = retained_sweep, .close = retained_close};

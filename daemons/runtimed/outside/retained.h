@@ -14,10 +14,6 @@ struct engine_call *retained_begin(struct slot *slot, engine_done_fn *done, void
 void retained_on_listed(struct runtimed *rt, const struct engine_container *c);
 void retained_on_listing_end(struct runtimed *rt);
 
-/* Remove a container that has expired, or whose deployment was deleted.  Returns the next due
- * time, or INT64_MAX. */
-int64_t retained_sweep(struct runtimed *rt);
-
 void retained_fill(const struct runtimed *rt, struct wire_obs_engine *record,
 		   struct jaco_arena *arena);
 
@@ -27,5 +23,3 @@ const char *retained_find(const struct runtimed *rt, const char *deployment, uin
 
 /* Is an earlier container of the service of @slot kept? */
 bool retained_has_service(const struct slot *slot);
-
-void retained_close(struct runtimed *rt);

@@ -59,7 +59,7 @@ static struct edit *edits_find(const struct runtimed *rt, const char *deployment
 {
 	struct edit *edit;
 
-	LIST_FOREACH(edit, &rt->edits->all, entry)
+	LIST_FOREACH(edit, &rt->parts.edits->all, entry)
 		if (jaco_str_eq(edit->name, name) && jaco_str_eq(edit->deployment, deployment))
 			return edit;
 	return NULL;
@@ -85,8 +85,8 @@ static struct edit *edits_add(struct runtimed *rt, const char *deployment, const
 		(void)jaco_str_copy(edit->tag, sizeof(edit->tag), (char *)agreed.data);
 		(void)jaco_str_copy(edit->digest, sizeof(edit->digest), digest);
 	}
-	LIST_INSERT_HEAD(&rt->edits->all, edit, entry);
-	jaco_timer_arm_if_idle(&rt->edits->timer, LOOK_MS);
+	LIST_INSERT_HEAD(&rt->parts.edits->all, edit, entry);
+	jaco_timer_arm_if_idle(&rt->parts.edits->timer, LOOK_MS);
 	return edit;
 }
 
@@ -279,7 +279,7 @@ static void edits_mark_used(struct runtimed *rt, int64_t now_ms)
 		for (size_t i = 0; slot->service && i < slot->service->n_files; i++)
 			if ((edit = edits_find_file(slot, &slot->service->files[i])))
 				edit->used_ms = now_ms;
-		LIST_FOREACH(edit, &rt->edits->all, entry)
+		LIST_FOREACH(edit, &rt->parts.edits->all, entry)
 			if (!slot->service && jaco_str_eq(slot->deployment, edit->deployment))
 				edit->used_ms = now_ms;
 	}
@@ -291,28 +291,29 @@ static void edits_on_timer(struct jaco_timer *timer, void *ctx)
 	int64_t now_ms = runtimed_now(rt);
 	struct edit *edit, *next;
 
-	LIST_FOREACH(edit, &rt->edits->all, entry)
+	LIST_FOREACH(edit, &rt->parts.edits->all, entry)
 		if (edits_is_obsolete(edit, now_ms)) {
 			edits_mark_used(rt, now_ms);
 			break;
 		}
-	for (edit = LIST_FIRST(&rt->edits->all); edit && rt->view->is_current; edit = next) {
+	for (edit = LIST_FIRST(&rt->parts.edits->all); edit && rt->view->is_current; edit = next) {
 		next = LIST_NEXT(edit, entry);
 		edits_look(edit, now_ms);
 	}
-	if (!LIST_EMPTY(&rt->edits->all))
+	if (!LIST_EMPTY(&rt->parts.edits->all))
 		jaco_timer_arm(timer, LOOK_MS);
 }
 
-void edits_sweep(struct runtimed *rt)
+/* Only the first call does anything.  The watch has its own timer. */
+static void edits_load(struct runtimed *rt)
 {
 	char pattern[EDITS_DIR_BYTES];
 	glob_t found;
 
-	if (rt->edits)
+	if (rt->parts.edits)
 		return;
-	rt->edits = jaco_alloc(sizeof(*rt->edits));
-	jaco_timer_init(rt->loop, &rt->edits->timer, edits_on_timer, rt);
+	rt->parts.edits = jaco_alloc(sizeof(*rt->parts.edits));
+	jaco_timer_init(rt->loop, &rt->parts.edits->timer, edits_on_timer, rt);
 	edits_dir(rt, "*/*" AGREED, pattern);
 	if (glob(pattern, GLOB_NOSORT, NULL, &found) != 0)
 		return;
@@ -326,15 +327,15 @@ void edits_sweep(struct runtimed *rt)
 	globfree(&found);
 }
 
-void edits_close(struct runtimed *rt)
+static void edits_close(struct runtimed *rt)
 {
-	if (!rt->edits)
+	if (!rt->parts.edits)
 		return;
-	while (!LIST_EMPTY(&rt->edits->all))
-		edits_free(LIST_FIRST(&rt->edits->all));
-	jaco_timer_fini(&rt->edits->timer);
-	jaco_free(rt->edits);
-	rt->edits = NULL;
+	while (!LIST_EMPTY(&rt->parts.edits->all))
+		edits_free(LIST_FIRST(&rt->parts.edits->all));
+	jaco_timer_fini(&rt->parts.edits->timer);
+	jaco_free(rt->parts.edits);
+	rt->parts.edits = NULL;
 }
 
 /* --- for a slot --- */
@@ -400,7 +401,7 @@ static void edits_continue(struct slot *slot)
 
 void edits_prepare(struct slot *slot, void (*then)(struct slot *slot, const struct jaco_err *err))
 {
-	edits_sweep(slot->rt);
+	edits_load(slot->rt);
 	slot->prepared = then;
 	slot->edit_at = 0;
 	edits_continue(slot);
@@ -411,12 +412,19 @@ const char *edits_find_unsaved(const struct slot *slot)
 	const struct edit *edit;
 	bool has_any = false;
 
-	if (!slot->rt->edits || !slot->service)
+	if (!slot->rt->parts.edits || !slot->service)
 		return NULL;
-	LIST_FOREACH(edit, &slot->rt->edits->all, entry)
+	LIST_FOREACH(edit, &slot->rt->parts.edits->all, entry)
 		has_any |= edit->is_too_large;
 	for (size_t i = 0; has_any && i < slot->service->n_files; i++)
 		if ((edit = edits_find_file(slot, &slot->service->files[i])) && edit->is_too_large)
 			return slot->service->files[i].target;
 	return NULL;
 }
+
+static void edits_sweep(struct runtimed *rt, struct pass *pass)
+{
+	edits_load(rt);
+}
+
+const struct part edits_part = {.sweep = edits_sweep, .close = edits_close};

@@ -21,8 +21,3 @@ void edits_prepare(struct slot *slot, void (*then)(struct slot *slot, const stru
 
 /* The target of a file of @slot that has grown too large for the cluster; or NULL. */
 const char *edits_find_unsaved(const struct slot *slot);
-
-/* Call in every pass.  The watch has its own timer. */
-void edits_sweep(struct runtimed *rt);
-
-void edits_close(struct runtimed *rt);

@@ -24,6 +24,10 @@
 #define HOST_RESOLV_MAX     (64u << 10)
 #define SECRETS_DEADLINE_MS 10000
 
+struct files_state {
+	bool is_swept;
+};
+
 static void files_base_dir(const struct runtimed *rt, char out[static FILES_DIR_BYTES])
 {
 	jaco_str_format(out, FILES_DIR_BYTES, "%s/runtimed/files", rt->daemon->run_dir);
@@ -448,15 +452,16 @@ static bool files_has_slot(const struct runtimed *rt, const char *path)
 	return false;
 }
 
-void files_sweep(struct runtimed *rt)
+/* Once after startup, remove the files of replicas that were deleted while runtimed was down. */
+static void files_sweep(struct runtimed *rt, struct pass *pass)
 {
 	char base[FILES_DIR_BYTES], path[FILES_PATH_BYTES];
 	struct dirent *entry;
 	DIR *list;
 
-	if (rt->is_files_swept || !rt->is_engine_up || !rt->view->is_current)
+	if (rt->parts.files->is_swept || !rt->is_engine_up || !rt->view->is_current)
 		return;
-	rt->is_files_swept = true;
+	rt->parts.files->is_swept = true;
 	files_base_dir(rt, base);
 	list = opendir(base);
 	if (!list)
@@ -470,3 +475,5 @@ void files_sweep(struct runtimed *rt)
 	}
 	(void)closedir(list);
 }
+
+const struct part files_part = {.size = sizeof(struct files_state), .sweep = files_sweep};

@@ -16,7 +16,6 @@
 #include "libjaco/base/err.h"
 
 struct jaco_file;
-struct runtimed;
 struct slot;
 
 #define FILES_DIR_BYTES  512
@@ -70,6 +69,3 @@ void files_fetch_secrets(struct slot *slot,
 
 /* Remove the slot's files; called when its container is removed. */
 void files_remove(const struct slot *slot);
-
-/* Once after startup, remove the files of replicas that were deleted while runtimed was down. */
-void files_sweep(struct runtimed *rt);

@@ -86,11 +86,11 @@ static struct gate_poller *gate_start_polling(struct runtimed *rt)
 	return poller;
 }
 
-void gate_close(struct runtimed *rt)
+static void gate_close(struct runtimed *rt)
 {
-	if (rt->gate_poller)
-		jaco_life_end(&rt->gate_poller->life);
-	rt->gate_poller = NULL;
+	if (rt->parts.gate)
+		jaco_life_end(&rt->parts.gate->life);
+	rt->parts.gate = NULL;
 }
 
 static struct gate_state gate_from_records(const struct runtimed *rt)
@@ -113,10 +113,12 @@ struct gate_state gate_read(struct runtimed *rt)
 		gate_close(rt);
 		return gate_from_records(rt);
 	}
-	if (!rt->gate_poller)
-		rt->gate_poller = gate_start_polling(rt);
-	poller = rt->gate_poller;
+	if (!rt->parts.gate)
+		rt->parts.gate = gate_start_polling(rt);
+	poller = rt->parts.gate;
 	return (struct gate_state){.firewall_revision = poller->firewall.revision,
 				   .firewall_is_ready = poller->firewall.revision > 0,
 				   .dns_revision = poller->dns.revision};
 }
+
+const struct part gate_part = {.close = gate_close};

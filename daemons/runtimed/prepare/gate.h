@@ -16,7 +16,5 @@ struct gate_state {
 	bool firewall_is_ready;
 };
 
-void gate_close(struct runtimed *rt);
-
 /* The current state.  Starts or stops polling the daemons as needed. */
 struct gate_state gate_read(struct runtimed *rt);

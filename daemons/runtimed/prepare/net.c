@@ -11,6 +11,11 @@
 #define BUSY_MS   1000 /* until an unused network is looked at again, if a call is pending */
 #define KEY_BYTES (JACO_DEPLOYMENT_MAX + JACO_NAME_MAX + 2)
 
+struct nets {
+	TAILQ_HEAD(, net) list;
+	struct jaco_strmap by_name;
+};
+
 struct net {
 	struct jaco_life life;
 	TAILQ_ENTRY(net) entry;
@@ -40,7 +45,7 @@ static struct net *find(struct runtimed *rt, const char *deployment, const char 
 	char key[KEY_BYTES];
 
 	(void)jaco_str_format(key, sizeof(key), "%s/%s", deployment, network);
-	return jaco_strmap_find(&rt->nets_by_name, key);
+	return jaco_strmap_find(&rt->parts.net->by_name, key);
 }
 
 static void on_net_over(struct jaco_life *life)
@@ -65,8 +70,8 @@ static struct net *get(struct runtimed *rt, const char *deployment, const char *
 	jaco_str_copy(net->network, sizeof(net->network), network);
 	jaco_str_copy(net->engine_name, sizeof(net->engine_name), engine_name);
 	(void)jaco_str_format(net->key, sizeof(net->key), "%s/%s", deployment, network);
-	jaco_strmap_put(&rt->nets_by_name, net->key, net);
-	TAILQ_INSERT_TAIL(&rt->nets, net, entry);
+	jaco_strmap_put(&rt->parts.net->by_name, net->key, net);
+	TAILQ_INSERT_TAIL(&rt->parts.net->list, net, entry);
 	return net;
 }
 
@@ -74,8 +79,8 @@ static void drop(struct net *net)
 {
 	engine_cancel(net->call);
 	net->call = NULL;
-	(void)jaco_strmap_remove(&net->rt->nets_by_name, net->key);
-	TAILQ_REMOVE(&net->rt->nets, net, entry);
+	(void)jaco_strmap_remove(&net->rt->parts.net->by_name, net->key);
+	TAILQ_REMOVE(&net->rt->parts.net->list, net, entry);
 	jaco_life_end(&net->life);
 }
 
@@ -320,7 +325,7 @@ void net_forget_ready(struct runtimed *rt)
 {
 	struct net *net;
 
-	TAILQ_FOREACH(net, &rt->nets, entry)
+	TAILQ_FOREACH(net, &rt->parts.net->list, entry)
 		net->is_ready = false;
 }
 
@@ -329,7 +334,7 @@ void net_note_start_error(struct runtimed *rt, const struct jaco_err *err)
 	struct net *net;
 
 	net_forget_ready(rt);
-	TAILQ_FOREACH(net, &rt->nets, entry)
+	TAILQ_FOREACH(net, &rt->parts.net->list, entry)
 		net->is_suspect |= strstr(err->text, net->engine_name) != NULL;
 }
 
@@ -373,7 +378,7 @@ int64_t net_sweep(struct runtimed *rt, bool may_remove, int64_t now_ms)
 	int64_t wake = INT64_MAX;
 	struct net *net, *next;
 
-	for (net = TAILQ_FIRST(&rt->nets); net; net = next) {
+	for (net = TAILQ_FIRST(&rt->parts.net->list); net; net = next) {
 		int64_t due;
 
 		next = TAILQ_NEXT(net, entry);
@@ -400,11 +405,19 @@ int64_t net_sweep(struct runtimed *rt, bool may_remove, int64_t now_ms)
 	return wake;
 }
 
-void net_fini(struct runtimed *rt)
+/* Forget all, and touch none. */
+static void net_fini(struct runtimed *rt, const struct jaco_err *why)
 {
 	struct net *net;
 
-	while ((net = TAILQ_FIRST(&rt->nets)))
+	while ((net = TAILQ_FIRST(&rt->parts.net->list)))
 		drop(net);
-	jaco_strmap_fini(&rt->nets_by_name);
+	jaco_strmap_fini(&rt->parts.net->by_name);
 }
+
+static void net_open(struct runtimed *rt)
+{
+	TAILQ_INIT(&rt->parts.net->list);
+}
+
+const struct part net_part = {.size = sizeof(struct nets), .open = net_open, .stop = net_fini};

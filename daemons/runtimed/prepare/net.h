@@ -40,6 +40,3 @@ void net_note_start_error(struct runtimed *rt, const struct jaco_err *err);
 /* End of a pass: start the linger of what nobody uses, remove what has lingered.  Returns when to
  * look again (monotonic), INT64_MAX for never. */
 int64_t net_sweep(struct runtimed *rt, bool may_remove, int64_t now_ms);
-
-/* Forget all, and touch none. */
-void net_fini(struct runtimed *rt);

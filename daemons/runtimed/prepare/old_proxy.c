@@ -22,6 +22,8 @@
 #define PROXIED_MAX   512  /* of obs_engine.proxied */
 #define EXPIRY_MS     (24 * 3600 * 1000)
 
+LIST_HEAD(old_proxies, old_proxy);
+
 /* The record of one deployment. */
 struct old_proxy {
 	struct jaco_life life;
@@ -295,7 +297,7 @@ static struct old_proxy *old_proxy_load(struct runtimed *rt, const char *deploym
 	json_t *record = old_proxy_read(rt, deployment);
 	struct old_proxy *proxy;
 
-	LIST_FOREACH(proxy, &rt->old_proxies, entry)
+	LIST_FOREACH(proxy, rt->parts.old_proxy, entry)
 		if (jaco_str_eq(proxy->deployment, deployment))
 			break;
 	if (!record) {
@@ -310,14 +312,16 @@ static struct old_proxy *old_proxy_load(struct runtimed *rt, const char *deploym
 		jaco_life_begin(&proxy->life, rt->loop, old_proxy_release);
 		jaco_life_timer(&proxy->life, &proxy->timer, old_proxy_on_timer, proxy);
 		jaco_timer_arm(&proxy->timer, 0);
-		LIST_INSERT_HEAD(&rt->old_proxies, proxy, entry);
+		LIST_INSERT_HEAD(rt->parts.old_proxy, proxy, entry);
 	}
 	json_decref(proxy->record);
 	proxy->record = record;
 	return proxy;
 }
 
-void old_proxy_sweep(struct runtimed *rt)
+/* Follow the proxies of all records.  A record is deleted with its deployment, or once its proxy
+ * has been stopped for a day. */
+static void old_proxy_sweep(struct runtimed *rt)
 {
 	DIR *dir = opendir(rt->daemon->state_dir);
 
@@ -335,14 +339,14 @@ void old_proxy_fill(const struct runtimed *rt, struct wire_obs_engine *record,
 {
 	const struct old_proxy *proxy;
 
-	LIST_FOREACH(proxy, &rt->old_proxies, entry)
+	LIST_FOREACH(proxy, rt->parts.old_proxy, entry)
 		old_proxy_list_services(proxy, record, arena);
 }
 
-void old_proxy_close(struct runtimed *rt)
+static void old_proxy_close(struct runtimed *rt)
 {
-	while (!LIST_EMPTY(&rt->old_proxies))
-		old_proxy_end(LIST_FIRST(&rt->old_proxies));
+	while (!LIST_EMPTY(rt->parts.old_proxy))
+		old_proxy_end(LIST_FIRST(rt->parts.old_proxy));
 }
 
 /* --- before a start --- */
@@ -390,3 +394,6 @@ void old_proxy_before_start(struct slot *slot,
 	slot->call = engine_network_inspect(slot->rt->engine, old_proxy_network(entry),
 					    old_proxy_on_network, slot);
 }
+
+const struct part old_proxy_part = {
+	.size = sizeof(struct old_proxies), .release = old_proxy_sweep, .close = old_proxy_close};

@@ -20,12 +20,6 @@
 void old_proxy_before_start(struct slot *slot,
 			    void (*then)(struct slot *slot, const struct jaco_err *err));
 
-/* Follow the proxies of all records.  A record is deleted with its deployment, or once its proxy
- * has been stopped for a day. */
-void old_proxy_sweep(struct runtimed *rt);
-
 /* Report the services that the proxies reach. */
 void old_proxy_fill(const struct runtimed *rt, struct wire_obs_engine *record,
 		    struct jaco_arena *arena);
-
-void old_proxy_close(struct runtimed *rt);

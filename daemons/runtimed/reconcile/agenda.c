@@ -2,6 +2,8 @@
 #include "daemons/runtimed/reconcile/agenda.h"
 
 #include "daemons/runtimed/prepare/namespace.h"
+#include "daemons/runtimed/reconcile/state.h"
+#include "daemons/runtimed/volume/transfer.h"
 
 /* --- changes of the cluster's state --- */
 
@@ -90,7 +92,8 @@ struct jaco_changes agenda_begin(struct runtimed *rt, int64_t now_ms)
 	struct slot *slot;
 
 	/* a copy of a volume stops its writers, whichever they are */
-	if (rt->needs_full_pass || now_ms >= rt->sweep_ms || !TAILQ_EMPTY(&rt->transfers))
+	if (rt->needs_full_pass || now_ms >= rt->parts.reconcile->sweep_ms ||
+	    transfer_is_any_active(rt))
 		jaco_changes_add_all(&changes);
 	rt->needs_full_pass = false;
 	if (changes.is_all) {

@@ -14,6 +14,7 @@
 #include "daemons/runtimed/outside/retained.h"
 #include "daemons/runtimed/prepare/net.h"
 #include "daemons/runtimed/reconcile/publish.h"
+#include "daemons/runtimed/reconcile/state.h"
 #include "daemons/runtimed/slot/run.h"
 #include "daemons/runtimed/slot/shortage.h"
 #include "daemons/runtimed/slot/stopped.h"
@@ -57,10 +58,10 @@ static void connect_again(struct observation *o, const struct jaco_err *why)
 	hang_up(o);
 	stopped_on_engine(rt, why);
 	rt->is_engine_up = false;
-	rt->is_engine_hung &= why->code == JACO_TIMEOUT;
-	rt->was_engine_down = true;
-	if (!rt->engine_lost_wall_ms)
-		rt->engine_lost_wall_ms = jaco_time_wall_ms();
+	rt->parts.reconcile->is_engine_hung &= why->code == JACO_TIMEOUT;
+	rt->parts.reconcile->was_engine_down = true;
+	if (!rt->parts.reconcile->engine_lost_wall_ms)
+		rt->parts.reconcile->engine_lost_wall_ms = jaco_time_wall_ms();
 	jaco_timer_disarm(&o->relist_timer);
 	if (!jaco_str_eq(rt->engine_error, why->text)) {
 		jaco_str_copy(rt->engine_error, sizeof(rt->engine_error), why->text);
@@ -151,7 +152,7 @@ static int64_t relist_ms(const struct observation *o)
 
 void observe_soon(struct runtimed *rt)
 {
-	struct observation *o = rt->observation;
+	struct observation *o = rt->parts.observe;
 
 	if (!o)
 		return;
@@ -172,8 +173,8 @@ static void on_networks(void *ctx, const struct jaco_err *err)
 		connect_again(o, err);
 		return;
 	}
-	rt->is_engine_dirty |= rt->is_engine_hung;
-	rt->is_engine_hung = false;
+	rt->is_engine_dirty |= rt->parts.reconcile->is_engine_hung;
+	rt->parts.reconcile->is_engine_hung = false;
 	shortage_check(rt);
 	if (!rt->is_engine_up) {
 		jaco_log_notice("engine ready",
@@ -181,7 +182,7 @@ static void on_networks(void *ctx, const struct jaco_err *err)
 				KV_INT(count, rt->n_slots));
 		rt->is_engine_up = rt->was_engine_up = true;
 		rt->engine_error[0] = '\0';
-		rt->engine_lost_wall_ms = 0;
+		rt->parts.reconcile->engine_lost_wall_ms = 0;
 		o->reconnect = BACKOFF_INIT;
 		publish_engine(rt);
 		stopped_on_engine(rt, NULL);
@@ -214,7 +215,7 @@ static void on_relist(struct jaco_timer *timer, void *ctx)
 	struct observation *o = ctx;
 
 	if (o->listing) {
-		o->rt->is_engine_hung = true;
+		o->rt->parts.reconcile->is_engine_hung = true;
 		publish_engine(o->rt);
 		return;
 	}
@@ -353,8 +354,8 @@ void observe_start(struct runtimed *rt)
 {
 	struct observation *o = jaco_alloc(sizeof(*o));
 
-	JACO_ASSERT(!rt->observation);
-	rt->observation = o;
+	JACO_ASSERT(!rt->parts.observe);
+	rt->parts.observe = o;
 	o->rt = rt;
 	jaco_life_begin(&o->life, rt->loop, on_observation_over);
 	jaco_life_timer(&o->life, &o->reconnect_timer, on_reconnect, o);
@@ -362,12 +363,14 @@ void observe_start(struct runtimed *rt)
 	jaco_timer_arm(&o->reconnect_timer, 0);
 }
 
-void observe_stop(struct runtimed *rt)
+static void observe_stop(struct runtimed *rt, const struct jaco_err *why)
 {
-	if (!rt->observation)
+	if (!rt->parts.observe)
 		return;
-	hang_up(rt->observation);
-	jaco_life_end(&rt->observation->life);
-	rt->observation = NULL;
+	hang_up(rt->parts.observe);
+	jaco_life_end(&rt->parts.observe->life);
+	rt->parts.observe = NULL;
 	rt->is_engine_up = false;
 }
+
+const struct part observe_part = {.stop = observe_stop};

@@ -7,7 +7,6 @@ struct runtimed;
 
 /* Stopping is safe when not started.  Stop before starting again. */
 void observe_start(struct runtimed *rt);
-void observe_stop(struct runtimed *rt);
 
 /* An inspection failed: list and inspect again, soon. */
 void observe_soon(struct runtimed *rt);

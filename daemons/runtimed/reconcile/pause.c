@@ -44,7 +44,7 @@ static const struct standby *pause_find_standby(const struct slot *slot)
 	const struct standby *standby, *last = NULL;
 	bool may_lose = false;
 
-	TAILQ_FOREACH(standby, &slot->rt->standbys.list, entry) {
+	TAILQ_FOREACH(standby, &slot->rt->parts.standby->list, entry) {
 		const struct wire_standby *record = standby->record;
 
 		if ((record->retired && !record->outgrown) || !pause_is_covered(slot, record) ||
@@ -137,7 +137,7 @@ static int64_t pause_limit_ms(const struct slot *slot, int64_t heard_ms)
 	int64_t offset_ms = runtimed_now(slot->rt) - jaco_time_wall_ms(), limit_ms = INT64_MAX;
 	const struct standby *standby;
 
-	TAILQ_FOREACH(standby, &slot->rt->standbys.list, entry) {
+	TAILQ_FOREACH(standby, &slot->rt->parts.standby->list, entry) {
 		struct jaco_standby_seen seen;
 		int64_t copied_ms;
 
@@ -240,3 +240,12 @@ void pause_end(struct slot *slot)
 	slot->call =
 		engine_container_pause(slot->rt->engine, slot->c.id, false, pause_on_resumed, slot);
 }
+
+static int64_t pause_visit(struct slot *slot, int64_t now_ms)
+{
+	int64_t probe_ms = pause_probe(slot, now_ms), due_ms = pause_due_ms(slot);
+
+	return due_ms > now_ms ? JACO_MIN(probe_ms, due_ms) : probe_ms;
+}
+
+const struct part pause_part = {.visit = pause_visit};

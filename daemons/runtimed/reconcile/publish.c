@@ -12,11 +12,13 @@
 #include "daemons/runtimed/image/content.h"
 #include "daemons/runtimed/image/disk.h"
 #include "daemons/runtimed/image/follow.h"
+#include "daemons/runtimed/image/image.h"
 #include "daemons/runtimed/outside/kept.h"
 #include "daemons/runtimed/outside/look.h"
 #include "daemons/runtimed/outside/retained.h"
 #include "daemons/runtimed/prepare/edits.h"
 #include "daemons/runtimed/prepare/old_proxy.h"
+#include "daemons/runtimed/reconcile/state.h"
 #include "daemons/runtimed/slot/attended.h"
 #include "daemons/runtimed/slot/budget.h"
 #include "daemons/runtimed/slot/cgroup.h"
@@ -254,7 +256,7 @@ void publish_engine(struct runtimed *rt)
 				 : rt->engine_error;
 	if (!record.message)
 		record.message = full;
-	if (rt->is_engine_hung && !full) {
+	if (rt->parts.reconcile->is_engine_hung && !full) {
 		(void)jaco_faults_set(&hung, JACO_FAULTS_ENGINE_HANGS,
 				      JACO_VALUES("node", rt->daemon->host));
 		record.message = jaco_faults_export(&hung, &record.fault, &arena);
@@ -265,7 +267,7 @@ void publish_engine(struct runtimed *rt)
 	kept_fill(rt, &record, &arena);
 	old_proxy_fill(rt, &record, &arena);
 	record.image_came = image_get_upload_time(rt);
-	record.since = rt->is_engine_up ? 0 : (uint64_t)rt->engine_lost_wall_ms;
+	record.since = rt->is_engine_up ? 0 : (uint64_t)rt->parts.reconcile->engine_lost_wall_ms;
 	if (record.message && !record.message[0])
 		record.message = NULL;
 	if (rt->is_engine_up) {

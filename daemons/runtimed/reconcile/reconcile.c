@@ -4,57 +4,30 @@
  * facts, plan_next() says what to do, and the step is begun.  Harmless to repeat. */
 #include "daemons/runtimed/reconcile/reconcile.h"
 
-#include "daemons/runtimed/backup/archive.h"
-#include "daemons/runtimed/backup/feed.h"
-#include "daemons/runtimed/backup/feed_images.h"
-#include "daemons/runtimed/backup/grant.h"
-#include "daemons/runtimed/backup/questions.h"
-#include "daemons/runtimed/change/change.h"
-#include "daemons/runtimed/change/work.h"
 #include "daemons/runtimed/fence/fence.h"
-#include "daemons/runtimed/fence/resume.h"
 #include "daemons/runtimed/fence/watchdog.h"
 #include "daemons/runtimed/image/content.h"
 #include "daemons/runtimed/image/disk.h"
-#include "daemons/runtimed/image/follow.h"
 #include "daemons/runtimed/image/image.h"
-#include "daemons/runtimed/loss/loss.h"
 #include "daemons/runtimed/oneoff/once.h"
-#include "daemons/runtimed/operation/move_send.h"
 #include "daemons/runtimed/operation/operation.h"
-#include "daemons/runtimed/outside/kept.h"
-#include "daemons/runtimed/outside/look.h"
-#include "daemons/runtimed/outside/retained.h"
-#include "daemons/runtimed/prepare/edits.h"
-#include "daemons/runtimed/prepare/files.h"
 #include "daemons/runtimed/prepare/gate.h"
 #include "daemons/runtimed/prepare/net.h"
-#include "daemons/runtimed/prepare/old_proxy.h"
 #include "daemons/runtimed/reconcile/agenda.h"
 #include "daemons/runtimed/reconcile/checkup.h"
 #include "daemons/runtimed/reconcile/observe.h"
+#include "daemons/runtimed/reconcile/parts.h"
 #include "daemons/runtimed/reconcile/pause.h"
 #include "daemons/runtimed/reconcile/publish.h"
 #include "daemons/runtimed/reconcile/situation.h"
+#include "daemons/runtimed/reconcile/state.h"
 #include "daemons/runtimed/reconcile/steps.h"
-#include "daemons/runtimed/slot/cgroup.h"
-#include "daemons/runtimed/slot/diagnose.h"
 #include "daemons/runtimed/slot/memory.h"
 #include "daemons/runtimed/slot/oom.h"
-#include "daemons/runtimed/slot/port_watch.h"
 #include "daemons/runtimed/slot/probe.h"
-#include "daemons/runtimed/slot/quote.h"
 #include "daemons/runtimed/slot/run.h"
-#include "daemons/runtimed/slot/stray.h"
-#include "daemons/runtimed/standby/pg_cleanup.h"
 #include "daemons/runtimed/standby/pg_helper.h"
-#include "daemons/runtimed/standby/standby.h"
-#include "daemons/runtimed/telemetry/log_export.h"
-#include "daemons/runtimed/telemetry/logs.h"
-#include "daemons/runtimed/volume/seed.h"
 #include "daemons/runtimed/volume/survey.h"
-#include "daemons/runtimed/volume/unpack.h"
-#include "daemons/runtimed/volume/volumes.h"
 #include "libjaco/base/fault.h"
 #include "libjaco/base/skew.h"
 #include "libjaco/base/str.h"
@@ -238,8 +211,8 @@ static void enter(struct slot *slot, const struct plan_decision *d)
  * if this process was what stood still. */
 static bool may_publish(const struct runtimed *rt, int64_t now)
 {
-	return rt->was_engine_up ||
-	       (rt->was_engine_down && now - rt->opened_ms > CHAOS_NUMBER(silence_ms, SILENCE_MS));
+	return rt->was_engine_up || (rt->parts.reconcile->was_engine_down &&
+				     now - rt->opened_ms > CHAOS_NUMBER(silence_ms, SILENCE_MS));
 }
 
 /* A container that a saved view does not know may be of a newer record: what was told of it stands
@@ -267,15 +240,7 @@ static bool advance(struct slot *slot, const struct gate_state *gate, int64_t no
 	note_drain(slot, now);
 	checkup_watch(slot, now);
 	use_networks(slot);
-	if (slot->service)
-		(void)content_choose(slot); /* in use, whatever step is under way */
-	content_check(slot);
-	cgroup_locate(slot);
-	feed_check(slot);
-	feed_images_check(slot);
-	questions_check(slot);
-	pg_cleanup_check(slot);
-	archive_check(slot);
+	parts_check(slot);
 	if (slot->busy != PLAN_NOTHING)
 		return false;
 	if (slot->is_listed)
@@ -311,27 +276,12 @@ static void reconcile_visit(struct slot *slot, const struct gate_state *gate, in
 {
 	int64_t wake = INT64_MAX, due;
 
-	slot->rt->n_visits++;
+	slot->rt->parts.reconcile->n_visits++;
 	slot->is_visited = true;
 	slot->is_woken = slot->is_idle = slot->is_queued = false;
 	if (advance(slot, gate, now, &wake))
 		return; /* @slot has ended */
-	wake = JACO_MIN(wake, fence_check(slot, now));
-	wake = JACO_MIN(wake, pause_probe(slot, now));
-	due = pause_due_ms(slot);
-	if (due > now)
-		wake = JACO_MIN(wake, due);
-	watchdog_check(slot, now);
-	port_watch_check(slot);
-	wake = JACO_MIN(wake, diagnose_check(slot, now));
-	wake = JACO_MIN(wake, follow_check(slot, now));
-	due = stray_check(slot, now);
-	wake = JACO_MIN(wake, due);
-	due = look_check(slot, now);
-	wake = JACO_MIN(wake, due);
-	due = change_check(slot, now);
-	wake = JACO_MIN(wake, due);
-	due = work_check(slot, now);
+	due = parts_visit(slot, now);
 	wake = JACO_MIN(wake, due);
 	if (slot->has_health_begun && !slot->probe && slot->r.health.next_ms > now)
 		probe_schedule(slot);
@@ -350,10 +300,10 @@ static void reconcile_visit(struct slot *slot, const struct gate_state *gate, in
 static void reconcile_slots(struct runtimed *rt, int64_t now)
 {
 	struct gate_state gate = gate_read(rt);
-	uint64_t before = rt->n_visits;
+	uint64_t before = rt->parts.reconcile->n_visits;
 	struct slot *slot, *next;
 
-	rt->may_engine_end = may_engine_end(rt, now);
+	rt->parts.reconcile->may_engine_end = may_engine_end(rt, now);
 	for (slot = TAILQ_FIRST(&rt->awake); slot; slot = next) {
 		next = TAILQ_NEXT(slot, awake);
 		if (slot->is_woken || !slot->is_queued || slot_may_begin_start(rt))
@@ -373,25 +323,26 @@ static void reconcile_slots(struct runtimed *rt, int64_t now)
 	}
 	if (may_publish(rt, now))
 		publish_status(rt);
-	rt->pause_ms = (int64_t)(rt->n_visits - before) / VISITS_PER_MS;
+	rt->pause_ms = (int64_t)(rt->parts.reconcile->n_visits - before) / VISITS_PER_MS;
 }
 
 /* Release what no slot has used since the last time, which only a full pass can tell. */
 static void reconcile_sweep(struct runtimed *rt, int64_t now)
 {
 	/* If Docker cannot record a removal, it hides the network and keeps its subnet. */
-	rt->sweep_ms = net_sweep(rt, situation_is_sure(rt) && !disk_is_exhausted(rt), now);
-	old_proxy_sweep(rt);
-	image_sweep(rt);
+	rt->parts.reconcile->sweep_ms =
+		net_sweep(rt, situation_is_sure(rt) && !disk_is_exhausted(rt), now);
 	spec_sweep(&rt->specs);
-	quote_sweep(rt);
-	rt->n_sweeps_due -= rt->n_sweeps_due > 0;
+	parts_release(rt);
+	rt->parts.reconcile->n_sweeps_due -= rt->parts.reconcile->n_sweeps_due > 0;
 }
 
 void reconcile(struct runtimed *rt)
 {
-	int64_t now = runtimed_now(rt), wake, due;
 	jaco_auto(jaco_changes) struct jaco_changes changes = {.n = 0};
+	struct reconcile *state = rt->parts.reconcile;
+	int64_t now = runtimed_now(rt);
+	struct pass pass = {.now_ms = now, .changes = &changes};
 
 	if (!rt->view->is_loaded || !rt->cluster_id[0])
 		return;
@@ -408,36 +359,13 @@ void reconcile(struct runtimed *rt)
 	changes = agenda_begin(rt, now);
 	read_wanted(rt, &changes);
 	survey_follow(rt, &changes);
-	wake = oom_check(rt, now);
+	pass.wake_ms = oom_check(rt, now);
 	reconcile_slots(rt, now);
-	due = volumes_sweep(rt, now);
-	wake = JACO_MIN(wake, due);
-	due = sent_keep_copies(rt, !jaco_changes_is_empty(&changes));
-	wake = JACO_MIN(wake, due);
-	due = kept_sweep(rt, now);
-	wake = JACO_MIN(wake, due);
-	due = retained_sweep(rt);
-	wake = JACO_MIN(wake, due);
-	seed_sweep(rt, false);
-	unpack_sweep(rt);
-	files_sweep(rt);
-	edits_sweep(rt);
-	feed_sweep(rt, false);
-	questions_sweep(rt, false);
-	grant_sweep(rt);
-	change_sweep(rt, false);
-	operation_sweep(rt);
-	loss_sweep(rt);
-	move_send_sweep(rt);
-	resume_sweep(rt);
-	standby_sweep(rt);
-	logs_follow_slots(rt);
-	archive_sweep(rt);
-	if (changes.is_all || rt->log_export)
-		log_export_update(rt);
+	parts_sweep(rt, &pass);
 	if (changes.is_all)
 		reconcile_sweep(rt, now);
-	if (rt->n_sweeps_due > 0)
-		rt->sweep_ms = JACO_MIN(rt->sweep_ms, now + (int64_t)rt->n_slots * SWEEP_SLOT_MS);
-	reconcile_arm(&rt->wake, JACO_MIN(wake, rt->sweep_ms), now);
+	if (state->n_sweeps_due > 0)
+		state->sweep_ms =
+			JACO_MIN(state->sweep_ms, now + (int64_t)rt->n_slots * SWEEP_SLOT_MS);
+	reconcile_arm(&state->wake, JACO_MIN(pass.wake_ms, state->sweep_ms), now);
 }

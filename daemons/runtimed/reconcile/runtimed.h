@@ -5,6 +5,7 @@
  *   reconcile/ reconciles the node with the cluster's desired state:
  *               observe.c    the engine: connection, events, listing         -> slots
  *               reconcile.c  view + slots -> facts -> plan_next() -> a step
+ *               parts.c      calls the parts that slot/parts.def lists
  *               steps.c      carries out one step; container.c creates containers
  *               publish.c    observed records
  *   session/, volume/, oneoff/, telemetry/   user operations: commands, copies, logs
@@ -12,8 +13,7 @@
  *   image/    the images that replicas need
  *   slot/     the replicas of this node, the runs of their containers, and the shared state
  *   decide/   decisions, as pure functions
- *   create/   translates a compose service into engine requests
- *   engine/   the API client for Docker and Podman */
+ *   create/   translates a compose service into engine requests */
 #pragma once
 
 #include "daemons/runtimed/slot/state.h"

@@ -16,6 +16,7 @@
 #include "daemons/runtimed/reconcile/checkup.h"
 #include "daemons/runtimed/reconcile/expected.h"
 #include "daemons/runtimed/reconcile/pause.h"
+#include "daemons/runtimed/reconcile/state.h"
 #include "daemons/runtimed/slot/attended.h"
 #include "daemons/runtimed/slot/cgroup.h"
 #include "daemons/runtimed/slot/stopped.h"
@@ -198,7 +199,7 @@ void situation_gather(struct slot *slot, const struct gate_state *gate, int64_t 
 		.is_paused = slot->fence.is_paused,
 		.is_confirming = !slot->fence.has_failed,
 		.is_fenced_out = slot->fence.was_killed,
-		.may_engine_end = rt->may_engine_end,
+		.may_engine_end = rt->parts.reconcile->may_engine_end,
 		.view_is_current = situation_is_sure(rt),
 		.engine_is_up = rt->is_engine_up,
 		.is_gone = cgroup_proves_stopped(slot),

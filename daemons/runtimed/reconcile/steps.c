@@ -22,6 +22,7 @@
 #include "daemons/runtimed/reconcile/outcome.h"
 #include "daemons/runtimed/reconcile/pause.h"
 #include "daemons/runtimed/reconcile/publish.h"
+#include "daemons/runtimed/reconcile/state.h"
 #include "daemons/runtimed/slot/hooks.h"
 #include "daemons/runtimed/slot/memory.h"
 #include "daemons/runtimed/slot/probe.h"
@@ -113,8 +114,8 @@ static void step_lease(struct slot *slot)
 	}
 	req.networks.v = networks;
 	req.networks.n = service->n_attachments;
-	slot->rpc = jaco_client_call(&slot->rt->ipamd, &wire_ipamd_lease, &req, LEASE_DEADLINE_MS,
-				     step_on_leases, slot);
+	slot->rpc = jaco_client_call(&slot->rt->parts.reconcile->ipamd, &wire_ipamd_lease, &req,
+				     LEASE_DEADLINE_MS, step_on_leases, slot);
 }
 
 /* --- networks --- */
@@ -185,10 +186,10 @@ static void step_on_started(void *ctx, const struct jaco_err *err)
 		return;
 	}
 	if (slot->was_exited) {
-		slot->rt->n_restarts++;
+		slot->rt->parts.reconcile->n_restarts++;
 		slot->r.restarts++;
 	}
-	slot->rt->n_starts++;
+	slot->rt->parts.reconcile->n_starts++;
 	slot->r.engine = slot->r.start = BACKOFF_INIT;
 	slot->start_error[0] = '\0';
 	c = slot->c;
@@ -391,9 +392,8 @@ static void step_forget(struct slot *slot)
 	struct runtimed *rt = slot->rt;
 	struct wire_lease_ref ref = {.replica = slot->id, .generation = slot->generation};
 
-	if (rt->has_ipamd)
-		jaco_client_call(&rt->ipamd, &wire_ipamd_release, &ref, LEASE_DEADLINE_MS,
-				 step_on_released, NULL);
+	jaco_client_call(&rt->parts.reconcile->ipamd, &wire_ipamd_release, &ref, LEASE_DEADLINE_MS,
+			 step_on_released, NULL);
 	files_remove(slot);
 	watchdog_forget(slot);
 	memory_forget(rt, slot->id, slot->generation);
@@ -401,7 +401,7 @@ static void step_forget(struct slot *slot)
 		      KV_INT(generation, slot->generation));
 	slot_end(slot);
 	publish_replica(rt, slot->id);
-	rt->n_sweeps_due = SWEEPS;
+	rt->parts.reconcile->n_sweeps_due = SWEEPS;
 }
 
 bool steps_begin(struct slot *slot, enum plan_step step)
@@ -476,3 +476,20 @@ bool steps_begin(struct slot *slot, enum plan_step step)
 	}
 	return false;
 }
+
+static void steps_open(struct runtimed *rt)
+{
+	char path[108];
+
+	rt->parts.reconcile->sweep_ms = INT64_MAX;
+	jaco_daemon_peer_path(rt->daemon, "ipamd", path);
+	jaco_client_open(&rt->parts.reconcile->ipamd, rt->loop, path, NULL, NULL);
+}
+
+static void steps_close(struct runtimed *rt)
+{
+	jaco_client_close(&rt->parts.reconcile->ipamd);
+}
+
+const struct part reconcile_part = {
+	.size = sizeof(struct reconcile), .open = steps_open, .close = steps_close};

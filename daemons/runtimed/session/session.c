@@ -10,6 +10,8 @@
 #define WATER_LOW    (64u << 10)
 #define POLL_MS      10
 
+TAILQ_HEAD(sessions, session);
+
 struct session_send { /* in the arena of its call */
 	TAILQ_ENTRY(session_send) entry;
 	struct session *session;
@@ -38,7 +40,7 @@ static void session_end(struct session *session)
 		engine_attach_cancel(session->attach);
 	once_end(session->once);
 	session->kind->release(session);
-	TAILQ_REMOVE(&session->rt->sessions, session, entry);
+	TAILQ_REMOVE(session->rt->parts.session, session, entry);
 	jaco_life_end(&session->life);
 }
 
@@ -116,7 +118,7 @@ static struct session *session_find(struct runtimed *rt, const struct jaco_call 
 {
 	struct session *session;
 
-	TAILQ_FOREACH(session, &rt->sessions, entry)
+	TAILQ_FOREACH(session, rt->parts.session, entry)
 		if (jaco_str_eq(session->name, name) &&
 		    jaco_str_eq(session->identity, call->identity))
 			return session;
@@ -222,7 +224,7 @@ void *session_new(struct runtimed *rt, struct jaco_call *call, const char *name,
 	struct session *session;
 	size_t n = 0;
 
-	TAILQ_FOREACH(session, &rt->sessions, entry)
+	TAILQ_FOREACH(session, rt->parts.session, entry)
 		n++;
 	if (n >= SESSIONS_MAX || session_find(rt, call, name)) {
 		jaco_err_set(err, JACO_TOO_MANY_REQUESTS,
@@ -236,17 +238,25 @@ void *session_new(struct runtimed *rt, struct jaco_call *call, const char *name,
 	jaco_str_copy(session->name, sizeof(session->name), name);
 	jaco_str_copy(session->identity, sizeof(session->identity), call->identity);
 	TAILQ_INIT(&session->sends);
-	TAILQ_INSERT_TAIL(&rt->sessions, session, entry);
+	TAILQ_INSERT_TAIL(rt->parts.session, session, entry);
 	jaco_life_begin(&session->life, rt->loop, jaco_life_free);
 	jaco_life_timer(&session->life, &session->poll, session_on_poll, session);
 	jaco_call_on_cancel(call, session_on_cancel, session);
 	return session;
 }
 
-void session_stop_all(struct runtimed *rt, const struct jaco_err *why)
+static void session_stop_all(struct runtimed *rt, const struct jaco_err *why)
 {
 	struct session *session;
 
-	while ((session = TAILQ_FIRST(&rt->sessions)))
+	while ((session = TAILQ_FIRST(rt->parts.session)))
 		session_reply(session, NULL, why);
 }
+
+static void session_init(struct runtimed *rt)
+{
+	TAILQ_INIT(rt->parts.session);
+}
+
+const struct part session_part = {
+	.size = sizeof(struct sessions), .open = session_init, .stop = session_stop_all};

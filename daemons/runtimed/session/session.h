@@ -58,5 +58,3 @@ void session_send_status(struct session *session, int status);
 
 /* End the session and its call.  @status: the exit status of a command, else NULL. */
 void session_reply(struct session *session, const int *status, const struct jaco_err *err);
-
-void session_stop_all(struct runtimed *rt, const struct jaco_err *why);

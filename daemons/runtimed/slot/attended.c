@@ -8,11 +8,13 @@
 #define TURN_MS  30000 /* at least: the default interval of an image's own check */
 #define SLACK_MS 10000 /* for the last commands of a script, which end the maintenance */
 
+LIST_HEAD(attended_commands, attended);
+
 void attended_begin(struct attended *command, const struct slot *slot)
 {
 	(void)jaco_str_copy(command->container, sizeof(command->container), slot->c.id);
 	command->began_ms = runtimed_now(slot->rt);
-	LIST_INSERT_HEAD(&slot->rt->attended, command, entry);
+	LIST_INSERT_HEAD(slot->rt->parts.attended, command, entry);
 	slot_poke(slot_find_container(slot->rt, command->container));
 }
 
@@ -38,8 +40,10 @@ int64_t attended_until_ms(const struct slot *slot)
 {
 	const struct attended *command;
 
-	LIST_FOREACH(command, &slot->rt->attended, entry)
+	LIST_FOREACH(command, slot->rt->parts.attended, entry)
 		if (jaco_str_eq(command->container, slot->c.id))
 			return INT64_MAX;
 	return slot->attended_ms;
 }
+
+const struct part attended_part = {.size = sizeof(struct attended_commands)};

@@ -155,3 +155,5 @@ bool cgroup_proves_stopped(const struct slot *slot)
 		return cgroup_is_empty(cgroup_root(), slot->group);
 	return rt->was_engine_up && !slot->is_begun && !slot->has_container && !slot->is_listed;
 }
+
+const struct part cgroup_part = {.check = cgroup_locate};

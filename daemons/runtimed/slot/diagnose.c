@@ -211,7 +211,7 @@ static void diagnose_run(struct slot *slot, struct diagnose *d, bool has_failed_
 			      diagnose_on_log_end, slot);
 }
 
-int64_t diagnose_check(struct slot *slot, int64_t now_ms)
+static int64_t diagnose_check(struct slot *slot, int64_t now_ms)
 {
 	bool is_up = slot->service && !slot->is_once && slot->has_container &&
 		     engine_container_is_up(&slot->c);
@@ -245,3 +245,5 @@ void diagnose_end(struct slot *slot)
 	jaco_free(slot->diagnose);
 	slot->diagnose = NULL;
 }
+
+const struct part diagnose_part = {.visit = diagnose_check};

@@ -8,10 +8,7 @@
 
 #include "daemons/runtimed/slot/slot.h"
 
-/* Call in every pass.  Returns when to call again at the latest, or INT64_MAX. */
-int64_t diagnose_check(struct slot *slot, int64_t now_ms);
-
-/* The findings for the slot's record, or NULL.  Borrowed until the next diagnose_check(). */
+/* The findings for the slot's record, or NULL.  Borrowed until the next visit. */
 struct wire_diagnosis *diagnose_findings(const struct slot *slot);
 
 /* False if the engine numbers processes in another namespace, or the process has ended. */

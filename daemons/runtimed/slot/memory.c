@@ -238,7 +238,7 @@ static bool memory_append(struct memory *memory)
 
 static void memory_replace(struct runtimed *rt)
 {
-	struct memory *memory = rt->memory;
+	struct memory *memory = rt->parts.memory;
 	jaco_auto(jaco_buf) struct jaco_buf text = JACO_BUF_INIT;
 	struct jaco_err err = JACO_ERR_INIT;
 	json_t *root = json_array();
@@ -260,17 +260,17 @@ static void memory_replace(struct runtimed *rt)
 
 static void save(struct runtimed *rt)
 {
-	jaco_timer_disarm(&rt->memory->save);
-	if (!memory_append(rt->memory))
+	jaco_timer_disarm(&rt->parts.memory->save);
+	if (!memory_append(rt->parts.memory))
 		memory_replace(rt);
-	jaco_buf_fini(&rt->memory->lines);
+	jaco_buf_fini(&rt->parts.memory->lines);
 }
 
 /* Before the first listing there is nothing to say, and saying it would lose what is known. */
 static void memory_poke(struct runtimed *rt)
 {
 	if (rt->is_engine_up)
-		jaco_timer_arm_if_idle(&rt->memory->save, SAVE_MS);
+		jaco_timer_arm_if_idle(&rt->parts.memory->save, SAVE_MS);
 }
 
 static void on_save(struct jaco_timer *timer, void *ctx)
@@ -280,24 +280,24 @@ static void on_save(struct jaco_timer *timer, void *ctx)
 
 void memory_open(struct runtimed *rt)
 {
-	rt->memory = jaco_alloc(sizeof(*rt->memory));
-	jaco_str_format(rt->memory->path, sizeof(rt->memory->path), "%.490s/replicas.json",
-			rt->daemon->cache_dir);
-	jaco_str_format(rt->memory->log_path, sizeof(rt->memory->log_path), "%.490s/replicas.log",
-			rt->daemon->cache_dir);
-	jaco_timer_init(rt->loop, &rt->memory->save, on_save, rt);
-	load(rt->memory);
+	rt->parts.memory = jaco_alloc(sizeof(*rt->parts.memory));
+	jaco_str_format(rt->parts.memory->path, sizeof(rt->parts.memory->path),
+			"%.490s/replicas.json", rt->daemon->cache_dir);
+	jaco_str_format(rt->parts.memory->log_path, sizeof(rt->parts.memory->log_path),
+			"%.490s/replicas.log", rt->daemon->cache_dir);
+	jaco_timer_init(rt->loop, &rt->parts.memory->save, on_save, rt);
+	load(rt->parts.memory);
 }
 
 const struct memory_item *memory_find(const struct runtimed *rt, const char *id,
 				      uint32_t generation)
 {
-	return memory_search(rt->memory, id, generation);
+	return memory_search(rt->parts.memory, id, generation);
 }
 
 void memory_forget(struct runtimed *rt, const char *id, uint32_t generation)
 {
-	struct memory *memory = rt->memory;
+	struct memory *memory = rt->parts.memory;
 	struct memory_item *item = memory_search(memory, id, generation);
 
 	if (item)
@@ -309,14 +309,14 @@ void memory_forget(struct runtimed *rt, const char *id, uint32_t generation)
 
 void memory_clear(struct runtimed *rt)
 {
-	rt->memory->n = 0;
-	rt->memory->list_bytes = 0;
+	rt->parts.memory->n = 0;
+	rt->parts.memory->list_bytes = 0;
 	memory_poke(rt);
 }
 
 void memory_note(struct slot *slot)
 {
-	struct memory *memory = slot->rt->memory;
+	struct memory *memory = slot->rt->parts.memory;
 	struct memory_item item;
 
 	if (!memory || jaco_life_is_over(&slot->life))
@@ -347,7 +347,7 @@ void memory_detach(struct slot *slot)
 /* The next to read the list may be an earlier version, which ignores the log. */
 void memory_close(struct runtimed *rt)
 {
-	struct memory *memory = rt->memory;
+	struct memory *memory = rt->parts.memory;
 
 	if (memory->save.is_armed || memory->log_bytes > 0)
 		memory_replace(rt);
@@ -357,5 +357,7 @@ void memory_close(struct runtimed *rt)
 	jaco_buf_fini(&memory->lines);
 	jaco_free(memory->items);
 	jaco_free(memory);
-	rt->memory = NULL;
+	rt->parts.memory = NULL;
 }
+
+const struct part memory_part = {.open = memory_open};

@@ -9,6 +9,10 @@
 #define POLL_MS  5000
 #define FILE_MAX 65536
 
+struct oom {
+	int64_t due_ms; /* monotonic: when the containers' counters are read next */
+};
+
 /* Match "oom_kill 3" as a whole line: the file also has oom_kill_disable or oom_group_kill. */
 static bool oom_parse_kills(const char *text, uint64_t *out_kills)
 {
@@ -83,11 +87,13 @@ int64_t oom_check(struct runtimed *rt, int64_t now_ms)
 
 	if (rt->n_slots == 0)
 		return INT64_MAX;
-	if (now_ms < rt->oom_ms)
-		return rt->oom_ms;
+	if (now_ms < rt->parts.oom->due_ms)
+		return rt->parts.oom->due_ms;
 	machine = oom_read_machine();
 	TAILQ_FOREACH(slot, &rt->slots, entry)
 		oom_check_slot(slot, machine);
-	rt->oom_ms = now_ms + POLL_MS;
-	return rt->oom_ms;
+	rt->parts.oom->due_ms = now_ms + POLL_MS;
+	return rt->parts.oom->due_ms;
 }
+
+const struct part oom_part = {.size = sizeof(struct oom)};

@@ -194,3 +194,11 @@ void port_watch_end(struct slot *slot)
 	jaco_free(slot->port_watch);
 	slot->port_watch = NULL;
 }
+
+static int64_t port_watch_visit(struct slot *slot, int64_t now_ms)
+{
+	port_watch_check(slot);
+	return INT64_MAX;
+}
+
+const struct part port_watch_part = {.visit = port_watch_visit};

@@ -22,8 +22,8 @@
 #include <sys/socket.h>
 
 #include "daemons/runtimed/slot/diagnose.h"
-#include "daemons/runtimed/slot/pressure.h"
 #include "daemons/runtimed/slot/memory.h"
+#include "daemons/runtimed/slot/pressure.h"
 #include "daemons/runtimed/slot/quote.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
@@ -39,6 +39,10 @@
 #define BATCH_MS   250  /* probes of healthy containers are sent together, to wake up less often */
 #define ACCEPT_MS  15000 /* a program that never hangs up is delayed by this */
 #define STALL_MS   100  /* a reading of the stall time serves all probes that begin this soon */
+
+struct probe_stall {
+	int64_t ms, read_ms; /* pressure_waited_ms(), and when it was read */
+};
 
 struct probe {
 	struct jaco_life life;
@@ -104,11 +108,11 @@ void probe_schedule(struct slot *slot)
 
 static int64_t probe_read_stall_ms(struct runtimed *rt, int64_t now_ms)
 {
-	if (now_ms - rt->stalled_read_ms >= STALL_MS) {
-		rt->stalled_ms = pressure_waited_ms();
-		rt->stalled_read_ms = now_ms;
+	if (now_ms - rt->parts.probe->read_ms >= STALL_MS) {
+		rt->parts.probe->ms = pressure_waited_ms();
+		rt->parts.probe->read_ms = now_ms;
 	}
-	return rt->stalled_ms;
+	return rt->parts.probe->ms;
 }
 
 /* Nobody needs to know why a healthy container leaves the ports of its image closed. */
@@ -438,3 +442,5 @@ void probe_on_due(struct jaco_timer *timer, void *ctx)
 	else
 		slot_poke(slot);
 }
+
+const struct part probe_part = {.size = sizeof(struct probe_stall)};

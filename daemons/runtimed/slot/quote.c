@@ -9,6 +9,8 @@
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/keys.h"
 
+LIST_HEAD(quotes, quote);
+
 /* The secrets of one deployment.  Earlier ones stay: an old container may still print them. */
 struct quote {
 	LIST_ENTRY(quote) entry;
@@ -20,12 +22,12 @@ static struct mask *quote_get_mask(struct runtimed *rt, const char *deployment)
 {
 	struct quote *quote;
 
-	LIST_FOREACH(quote, &rt->quotes, entry)
+	LIST_FOREACH(quote, rt->parts.quote, entry)
 		if (jaco_str_eq(quote->deployment, deployment))
 			return &quote->mask;
 	quote = jaco_alloc(sizeof(*quote));
 	(void)jaco_str_copy(quote->deployment, sizeof(quote->deployment), deployment);
-	LIST_INSERT_HEAD(&rt->quotes, quote, entry);
+	LIST_INSERT_HEAD(rt->parts.quote, quote, entry);
 	return &quote->mask;
 }
 
@@ -52,7 +54,7 @@ void quote_mask(struct runtimed *rt, const char *deployment, char *text)
 	size_t n = 0;
 
 	quote_read_specs(rt, deployment);
-	LIST_FOREACH(quote, &rt->quotes, entry)
+	LIST_FOREACH(quote, rt->parts.quote, entry)
 		if (!deployment || jaco_str_eq(quote->deployment, deployment))
 			*JACO_ARENA_APPEND(&arena, masks, n) = &quote->mask;
 	mask_apply(masks, n, text);
@@ -99,7 +101,8 @@ static void quote_on_engine_text(void *ctx, const char *deployment, char *text)
 	quote_mask(ctx, deployment, text);
 }
 
-void quote_open(struct runtimed *rt)
+/* Let the engine's client mask its errors and the output of its health checks. */
+static void quote_open(struct runtimed *rt)
 {
 	engine_set_filter(rt->engine, (struct engine_filter){quote_on_engine_text, rt});
 }
@@ -121,9 +124,10 @@ static bool quote_has_spec(const struct runtimed *rt, const char *deployment)
 	return false;
 }
 
-void quote_sweep(struct runtimed *rt)
+/* Forget the deployments that have left the cluster. */
+static void quote_sweep(struct runtimed *rt)
 {
-	for (struct quote *quote = LIST_FIRST(&rt->quotes), *next; quote; quote = next) {
+	for (struct quote *quote = LIST_FIRST(rt->parts.quote), *next; quote; quote = next) {
 		next = LIST_NEXT(quote, entry);
 		if (!jaco_keys_find_deployment(rt->view, quote->deployment) &&
 		    !quote_has_spec(rt, quote->deployment))
@@ -131,8 +135,13 @@ void quote_sweep(struct runtimed *rt)
 	}
 }
 
-void quote_close(struct runtimed *rt)
+static void quote_close(struct runtimed *rt)
 {
-	while (!LIST_EMPTY(&rt->quotes))
-		quote_free(LIST_FIRST(&rt->quotes));
+	while (!LIST_EMPTY(rt->parts.quote))
+		quote_free(LIST_FIRST(rt->parts.quote));
 }
+
+const struct part quote_part = {.size = sizeof(struct quotes),
+				.open = quote_open,
+				.release = quote_sweep,
+				.close = quote_close};

@@ -27,10 +27,3 @@ void quote_take(struct runtimed *rt, const char *deployment, struct last_output 
 /* No revision has the content of a secret, so it is remembered when it is written. */
 void quote_remember_secret(struct runtimed *rt, const char *deployment, const void *content,
 			   size_t n);
-
-/* Let the engine's client mask its errors and the output of its health checks. */
-void quote_open(struct runtimed *rt);
-
-/* Forget the deployments that have left the cluster. */
-void quote_sweep(struct runtimed *rt);
-void quote_close(struct runtimed *rt);

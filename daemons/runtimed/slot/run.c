@@ -38,7 +38,7 @@ static bool slot_is_start_step(enum plan_step step)
 
 bool slot_may_begin_start(const struct runtimed *rt)
 {
-	return rt->n_starting < STARTS_MAX;
+	return rt->parts.slot->n_starting < STARTS_MAX;
 }
 
 bool slot_step_begins(struct slot *slot, enum plan_step step)
@@ -47,7 +47,7 @@ bool slot_step_begins(struct slot *slot, enum plan_step step)
 		slot->is_queued = !slot_may_begin_start(slot->rt);
 		if (slot->is_queued)
 			return false;
-		slot->rt->n_starting++;
+		slot->rt->parts.slot->n_starting++;
 	}
 	slot->busy = step;
 	if (step == PLAN_START || step == PLAN_RESTART)
@@ -58,7 +58,7 @@ bool slot_step_begins(struct slot *slot, enum plan_step step)
 void slot_step_over(struct slot *slot)
 {
 	if (slot_is_start_step(slot->busy))
-		slot->rt->n_starting--;
+		slot->rt->parts.slot->n_starting--;
 	slot->busy = PLAN_NOTHING;
 }
 
@@ -110,7 +110,7 @@ static void slot_link(struct slot *slot)
 	if (last)
 		last->sibling = slot;
 	else
-		jaco_strmap_put(&rt->slots_by_id, slot->id, slot);
+		jaco_strmap_put(&rt->parts.slot->by_id, slot->id, slot);
 	TAILQ_INSERT_TAIL(&rt->slots, slot, entry);
 	rt->n_slots++;
 }
@@ -118,13 +118,13 @@ static void slot_link(struct slot *slot)
 static void slot_unlink(struct slot *slot)
 {
 	struct runtimed *rt = slot->rt;
-	struct slot *first = jaco_strmap_remove(&rt->slots_by_id, slot->id), **at = &first;
+	struct slot *first = jaco_strmap_remove(&rt->parts.slot->by_id, slot->id), **at = &first;
 
 	while (*at != slot)
 		at = &(*at)->sibling;
 	*at = slot->sibling;
 	if (first)
-		jaco_strmap_put(&rt->slots_by_id, first->id, first);
+		jaco_strmap_put(&rt->parts.slot->by_id, first->id, first);
 	if (slot->is_awake)
 		TAILQ_REMOVE(&rt->awake, slot, awake);
 	slot->is_awake = false;
@@ -450,3 +450,12 @@ void slot_inspect(struct slot *slot)
 	slot->inspect =
 		engine_container_inspect(slot->rt->engine, slot->c.id, slot_on_inspected, slot);
 }
+
+static void slot_end_all(struct runtimed *rt, const struct jaco_err *why)
+{
+	while (!TAILQ_EMPTY(&rt->slots))
+		slot_end(TAILQ_FIRST(&rt->slots));
+	jaco_strmap_fini(&rt->parts.slot->by_id);
+}
+
+const struct part slot_part = {.size = sizeof(struct slots), .stop = slot_end_all};

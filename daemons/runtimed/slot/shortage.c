@@ -4,8 +4,8 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "daemons/runtimed/slot/state.h"
 #include "daemons/runtimed/slot/pressure.h"
+#include "daemons/runtimed/slot/state.h"
 #include "libjaco/io/fs.h"
 
 /* Thresholds in percent.  The disk's is high: one busy writer already causes long I/O stalls. */
@@ -53,7 +53,7 @@ void shortage_check(struct runtimed *rt)
 	struct shortage_seen seen[SHORTAGE_END] = {{.minute = 0}};
 	struct wire_obs_pressure record = {.kernel = jaco_fs_boot_id(),
 					   .disks = {rt->space.report, rt->space.n_report}};
-	struct shortage *current = &rt->shortage;
+	struct shortage *current = rt->parts.shortage;
 	struct jaco_err err = JACO_ERR_INIT;
 	enum shortage_kind kind;
 
@@ -76,3 +76,5 @@ void shortage_check(struct runtimed *rt)
 				      &err) < 0)
 		JACO_LOG_FAILURE(JACO_LOG_ERR, "cannot publish record", &err);
 }
+
+const struct part shortage_part = {.size = sizeof(struct shortage)};

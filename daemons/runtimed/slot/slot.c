@@ -29,7 +29,7 @@ void slot_poke(struct slot *slot)
 
 struct slot *slot_first(const struct runtimed *rt, const char *id)
 {
-	return jaco_strmap_find(&rt->slots_by_id, id);
+	return jaco_strmap_find(&rt->parts.slot->by_id, id);
 }
 
 struct slot *slot_find(struct runtimed *rt, const char *id, uint32_t generation)

@@ -93,6 +93,12 @@ struct slot_watcher {
 	void (*end)(struct slot *slot);
 };
 
+/* What slot.c and run.c keep about all slots. */
+struct slots {
+	struct jaco_strmap by_id; /* the first slot of each replica */
+	unsigned n_starting;
+};
+
 struct slot {
 	struct jaco_life life;
 	TAILQ_ENTRY(slot) entry;

@@ -25,7 +25,8 @@ static void stray_record_former(struct slot *slot)
 		}
 }
 
-int64_t stray_check(struct slot *slot, int64_t now_ms)
+/* Sets slot->stray.is_found. */
+static int64_t stray_check(struct slot *slot, int64_t now_ms)
 {
 	struct procfs_listeners listeners;
 	enum procfs_move move;
@@ -51,3 +52,5 @@ void stray_end(struct slot *slot)
 	jaco_free(slot->stray.former);
 	slot->stray.former = NULL;
 }
+
+const struct part stray_part = {.visit = stray_check};

@@ -8,7 +8,4 @@
 
 #include "daemons/runtimed/slot/slot.h"
 
-/* Call at every visit.  Sets slot->stray.is_found.  Returns the next due time, or INT64_MAX. */
-int64_t stray_check(struct slot *slot, int64_t now_ms);
-
 void stray_end(struct slot *slot);

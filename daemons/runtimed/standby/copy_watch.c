@@ -46,7 +46,7 @@ const char *copy_watch_find_obstacle(const struct runtimed *rt)
 
 	if (engine_info(rt->engine)->first_uid != 0)
 		return "userns-remap";
-	TAILQ_FOREACH(standby, &rt->standbys.list, entry)
+	TAILQ_FOREACH(standby, &rt->parts.standby->list, entry)
 		if (standby->unwatched[0])
 			return standby->unwatched;
 	return statfs(disk_get_engine_dir(rt), &fs) == 0 ? filesystem_find_unreliable(&fs) : NULL;
@@ -56,7 +56,7 @@ void copy_watch_fault(const struct runtimed *rt, struct jaco_err *out)
 {
 	const struct standby *standby;
 
-	TAILQ_FOREACH(standby, &rt->standbys.list, entry)
+	TAILQ_FOREACH(standby, &rt->parts.standby->list, entry)
 		if (standby->missed.code != JACO_OK &&
 		    runtimed_now(rt) - standby->missed_ms < SHOWN_MS)
 			*out = standby->missed;

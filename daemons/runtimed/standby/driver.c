@@ -9,15 +9,15 @@
 
 void standby_changed(struct standby *standby)
 {
-	standby->rt->standbys.is_dirty = true;
-	jaco_timer_arm(&standby->rt->standbys.step, SOON_MS);
+	standby->rt->parts.standby->is_dirty = true;
+	jaco_timer_arm(&standby->rt->parts.standby->step, SOON_MS);
 }
 
 struct standby *standby_find(const struct runtimed *rt, const char *deployment, uint64_t id)
 {
 	struct standby *standby;
 
-	TAILQ_FOREACH(standby, &rt->standbys.list, entry)
+	TAILQ_FOREACH(standby, &rt->parts.standby->list, entry)
 		if (standby->record->id == id &&
 		    jaco_str_eq(standby->record->deployment, deployment))
 			return standby;

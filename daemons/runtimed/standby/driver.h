@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * driver.h - the interface between the executor of standbys (standby.h) and their two kinds.
+ * driver.h - the interface between the executor of standbys (standby.c) and their two kinds.
  *
  * The executor has one struct standby for each record that names this node, as from_node or as
  * node.  It works only from a current view.  A driver keeps on disk all that must survive a restart
@@ -12,6 +12,15 @@
 #include "daemons/runtimed/slot/state.h"
 
 #define STANDBY_DIR "standbys" /* in the state directory */
+
+/* The state of the executor. */
+struct standbys {
+	TAILQ_HEAD(, standby) list;
+	struct jaco_timer step;
+	bool is_dirty;     /* the report may have changed */
+	bool is_published; /* by this process */
+	bool is_swept;     /* no files of former standbys are left */
+};
 
 struct standby {
 	TAILQ_ENTRY(standby) entry;

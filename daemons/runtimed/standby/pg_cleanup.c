@@ -13,6 +13,8 @@
 
 #define PAUSE_MAX_MS 60000
 
+LIST_HEAD(pg_cleanups, pg_cleanup);
+
 /* One run of a container. */
 struct pg_cleanup {
 	LIST_ENTRY(pg_cleanup) entry;
@@ -62,7 +64,7 @@ static struct pg_cleanup *pg_cleanup_find(const struct slot *slot)
 {
 	struct pg_cleanup *cleanup;
 
-	LIST_FOREACH(cleanup, &slot->rt->standbys.cleanups, entry)
+	LIST_FOREACH(cleanup, slot->rt->parts.pg_cleanup, entry)
 		if (jaco_str_eq(cleanup->container, slot->c.id) &&
 		    cleanup->up_since_ms == slot->up_since_ms)
 			return cleanup;
@@ -74,7 +76,7 @@ static struct pg_cleanup *pg_cleanup_new(const struct slot *slot)
 	struct runtimed *rt = slot->rt;
 	struct pg_cleanup *cleanup = jaco_alloc(sizeof(*cleanup));
 
-	for (struct pg_cleanup *old = LIST_FIRST(&rt->standbys.cleanups), *next; old; old = next) {
+	for (struct pg_cleanup *old = LIST_FIRST(rt->parts.pg_cleanup), *next; old; old = next) {
 		const struct slot *owner = slot_find_container(rt, old->container);
 
 		next = LIST_NEXT(old, entry);
@@ -85,7 +87,7 @@ static struct pg_cleanup *pg_cleanup_new(const struct slot *slot)
 	cleanup->up_since_ms = slot->up_since_ms;
 	(void)jaco_str_copy(cleanup->container, sizeof(cleanup->container), slot->c.id);
 	jaco_timer_init(rt->loop, &cleanup->retry, pg_cleanup_on_retry, cleanup);
-	LIST_INSERT_HEAD(&rt->standbys.cleanups, cleanup, entry);
+	LIST_INSERT_HEAD(rt->parts.pg_cleanup, cleanup, entry);
 	return cleanup;
 }
 
@@ -193,10 +195,13 @@ bool pg_cleanup_is_done(const struct slot *slot, const char **out_problem)
 	return cleanup && cleanup->is_done && jaco_str_eq(kept, cleanup->kept);
 }
 
-void pg_cleanup_stop_all(struct runtimed *rt)
+static void pg_cleanup_stop_all(struct runtimed *rt, const struct jaco_err *why)
 {
-	for (struct pg_cleanup *one = LIST_FIRST(&rt->standbys.cleanups), *next; one; one = next) {
+	for (struct pg_cleanup *one = LIST_FIRST(rt->parts.pg_cleanup), *next; one; one = next) {
 		next = LIST_NEXT(one, entry);
 		pg_cleanup_free(one);
 	}
 }
+
+const struct part pg_cleanup_part = {
+	.size = sizeof(struct pg_cleanups), .check = pg_cleanup_check, .stop = pg_cleanup_stop_all};

@@ -16,5 +16,3 @@ void pg_cleanup_check(struct slot *slot);
 /* True if the current run of @slot has only the standby that its record names, or none.  If the
  * last attempt has failed, @out_problem says why; else it is "". */
 bool pg_cleanup_is_done(const struct slot *slot, const char **out_problem);
-
-void pg_cleanup_stop_all(struct runtimed *rt);

@@ -104,10 +104,10 @@ bool pg_helper_spares(const struct slot *slot)
 
 	if (!pg_helper_is_left(slot))
 		return false;
-	TAILQ_FOREACH(standby, &slot->rt->standbys.list, entry)
+	TAILQ_FOREACH(standby, &slot->rt->parts.standby->list, entry)
 		if (pg_helper_find_left(standby) == slot)
 			return true;
-	return !slot->rt->standbys.is_swept; /* the list is not complete yet */
+	return !slot->rt->parts.standby->is_swept; /* the list is not complete yet */
 }
 
 /* Without @primary, it gets the service as it is in the current revision. */

@@ -1,6 +1,10 @@
-/* SPDX-License-Identifier: Apache-2.0 */
-#include "daemons/runtimed/standby/standby.h"
-
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * standby.c - does this node's share of standbys, and publishes their state.
+ *
+ * It follows the records that name this node.  It creates and removes the volumes of a copy, gets
+ * the images that a promotion will need, and puts promoted directories in place.  A driver
+ * (driver.h) does the rest. */
 #include <dirent.h>
 #include <string.h>
 #include <unistd.h>
@@ -323,7 +327,7 @@ static void standby_retire(struct tracked *one)
 		standby_stop_driver(one);
 		one->standby.report = (struct wire_obs_standby){.checked = false};
 		one->standby.problem[0] = one->problem[0] = one->images_problem[0] = '\0';
-		one->is_released = rt->standbys.is_dirty = true;
+		one->is_released = rt->parts.standby->is_dirty = true;
 		one->is_cleaned = !jaco_str_eq(one->standby.record->node, rt->daemon->host);
 		one->due_ms = 0;
 	}
@@ -495,7 +499,7 @@ static void standby_step(struct tracked *one)
 
 static void standby_end(struct tracked *one)
 {
-	struct standbys *all = &one->standby.rt->standbys;
+	struct standbys *all = one->standby.rt->parts.standby;
 
 	standby_stop_task(one);
 	standby_stop_driver(one);
@@ -539,8 +543,8 @@ static void standby_track(struct runtimed *rt, const struct jaco_view_entry *ent
 		one->standby.asked_ms = runtimed_now(rt);
 		one->standby.is_unfilled = standby_is_new(rt, record);
 		one->driver = drivers[record->kind];
-		TAILQ_INSERT_TAIL(&rt->standbys.list, &one->standby, entry);
-		rt->standbys.is_dirty = true;
+		TAILQ_INSERT_TAIL(&rt->parts.standby->list, &one->standby, entry);
+		rt->parts.standby->is_dirty = true;
 	}
 	if (!one->standby.record || one->revision != entry->revision)
 		standby_copy_record(one, entry);
@@ -558,7 +562,7 @@ static bool standby_owns_file(const struct runtimed *rt, const char *name)
 	const struct standby *standby;
 	char path[PATH_MAX];
 
-	TAILQ_FOREACH(standby, &rt->standbys.list, entry) {
+	TAILQ_FOREACH(standby, &rt->parts.standby->list, entry) {
 		standby_path(standby, "", path);
 		if (jaco_str_starts(name, strrchr(path, '/') + 1))
 			return true;
@@ -572,7 +576,7 @@ static void standby_sweep_files(struct runtimed *rt)
 	char path[PATH_MAX];
 	DIR *dir;
 
-	rt->standbys.is_swept = true;
+	rt->parts.standby->is_swept = true;
 	(void)jaco_str_format(path, sizeof(path), "%s/" STANDBY_DIR, rt->daemon->state_dir);
 	dir = opendir(path);
 	if (!dir)
@@ -610,7 +614,7 @@ static void standby_publish(struct runtimed *rt)
 	const char *key = jaco_arena_printf(&arena, "/obs/node/%s/" TOPIC, rt->daemon->host);
 	struct wire_obs_standbys report = {.has = 0};
 	struct jaco_err err = JACO_ERR_INIT;
-	struct standbys *all = &rt->standbys;
+	struct standbys *all = rt->parts.standby;
 	struct standby *standby;
 
 	all->is_dirty = false;
@@ -632,9 +636,9 @@ static void standby_publish(struct runtimed *rt)
 }
 
 /* A saved view may show a standby that was promoted long ago. */
-void standby_sweep(struct runtimed *rt)
+static void standby_advance_all(struct runtimed *rt)
 {
-	struct standbys *all = &rt->standbys;
+	struct standbys *all = rt->parts.standby;
 	const struct jaco_view_entry *entry;
 
 	if (!rt->view->is_current)
@@ -667,27 +671,39 @@ static void standby_on_step(struct jaco_timer *timer, void *ctx)
 {
 	struct runtimed *rt = ctx;
 
-	rt->standbys.is_dirty = true;
-	standby_sweep(rt);
+	rt->parts.standby->is_dirty = true;
+	standby_advance_all(rt);
 }
 
-void standby_open(struct runtimed *rt)
+static void standby_open(struct runtimed *rt)
 {
-	TAILQ_INIT(&rt->standbys.list);
-	jaco_timer_init(rt->loop, &rt->standbys.step, standby_on_step, rt);
-	rt->standbys.is_dirty = true;
+	TAILQ_INIT(&rt->parts.standby->list);
+	jaco_timer_init(rt->loop, &rt->parts.standby->step, standby_on_step, rt);
+	rt->parts.standby->is_dirty = true;
 }
 
-void standby_stop_all(struct runtimed *rt)
+/* Stop all work; the copies stay. */
+static void standby_stop_all(struct runtimed *rt, const struct jaco_err *why)
 {
-	for (struct standby *standby = TAILQ_FIRST(&rt->standbys.list), *next; standby;
+	for (struct standby *standby = TAILQ_FIRST(&rt->parts.standby->list), *next; standby;
 	     standby = next) {
 		next = TAILQ_NEXT(standby, entry);
 		standby_end(standby_tracked(standby));
 	}
 }
 
-void standby_close(struct runtimed *rt)
+static void standby_close(struct runtimed *rt)
 {
-	jaco_timer_fini(&rt->standbys.step);
+	jaco_timer_fini(&rt->parts.standby->step);
 }
+
+static void standby_sweep(struct runtimed *rt, struct pass *pass)
+{
+	standby_advance_all(rt);
+}
+
+const struct part standby_part = {.size = sizeof(struct standbys),
+				  .open = standby_open,
+				  .sweep = standby_sweep,
+				  .stop = standby_stop_all,
+				  .close = standby_close};

@@ -14,15 +14,20 @@
 
 #define SAMPLES_MAX ((size_t)4096) /* the limit of load_samples */
 
+struct load_sample {
+	int64_t ms;    /* monotonic: the last one; 0: none */
+	double busy_s; /* of the node, at that time */
+};
+
 static struct wire_load_sample load_sample_node(struct runtimed *rt)
 {
 	struct wire_load_sample out = {.service = NULL};
 	double busy_s = usage_read_busy(), total, used;
 
-	if (rt->load_busy_s > 0 && busy_s > rt->load_busy_s)
-		out.cpu_us = (uint64_t)((busy_s - rt->load_busy_s) * 1e6 /
+	if (rt->parts.load->busy_s > 0 && busy_s > rt->parts.load->busy_s)
+		out.cpu_us = (uint64_t)((busy_s - rt->parts.load->busy_s) * 1e6 /
 					(double)JACO_MAX(sysconf(_SC_NPROCESSORS_ONLN), 1L));
-	rt->load_busy_s = busy_s;
+	rt->parts.load->busy_s = busy_s;
 	if (pressure_memory(&total, &used))
 		out.memory_bytes = (uint64_t)used;
 	return out;
@@ -66,12 +71,12 @@ int runtimed_on_load_containers(struct runtimed *rt, struct jaco_call *call,
 				const struct wire_nothing *req, struct jaco_err *err)
 {
 	struct wire_load_samples out = {
-		.ms = rt->load_ms ? (uint64_t)(runtimed_now(rt) - rt->load_ms) : 0,
-		.samples.v = jaco_arena_alloc_n(call->arena, rt->n_slots + 1,
-						sizeof(*out.samples.v))};
+		.ms = rt->parts.load->ms ? (uint64_t)(runtimed_now(rt) - rt->parts.load->ms) : 0,
+		.samples.v =
+			jaco_arena_alloc_n(call->arena, rt->n_slots + 1, sizeof(*out.samples.v))};
 	struct slot *slot;
 
-	rt->load_ms = runtimed_now(rt);
+	rt->parts.load->ms = runtimed_now(rt);
 	out.samples.v[out.samples.n++] = load_sample_node(rt);
 	TAILQ_FOREACH(slot, &rt->slots, entry)
 		out.samples.n += load_sample_slot(slot, call->arena, &out.samples.v[out.samples.n]);
@@ -80,3 +85,5 @@ int runtimed_on_load_containers(struct runtimed *rt, struct jaco_call *call,
 	jaco_call_reply(call, runtimed_load_containers, &out);
 	return 0;
 }
+
+const struct part load_part = {.size = sizeof(struct load_sample)};

@@ -23,6 +23,11 @@
 #define LATE_MS    1000
 #define LATE_BYTES (256u << 10)
 
+struct log_exports {
+	struct log_export *current; /* NULL: log lines are not sent */
+	uint64_t n_sent, n_dropped;
+};
+
 /* The log of one container. */
 struct export_source {
 	TAILQ_ENTRY(export_source) entry;
@@ -123,15 +128,19 @@ static void export_fail(struct log_export *export, const char *why)
 
 const struct jaco_err *log_export_problem(const struct runtimed *rt)
 {
-	return rt->log_export && rt->log_export->is_reported ? &rt->log_export->problem : NULL;
+	return rt->parts.log_export->current && rt->parts.log_export->current->is_reported
+		       ? &rt->parts.log_export->current->problem
+		       : NULL;
 }
 
 void log_export_metrics(const struct runtimed *rt, struct jaco_buf *out)
 {
 	jaco_metrics_value(out, "jaco_runtimed_log_lines_total", "counter",
-			   "Log lines delivered to otlp_endpoint.", (double)rt->n_logs_sent);
+			   "Log lines delivered to otlp_endpoint.",
+			   (double)rt->parts.log_export->n_sent);
 	jaco_metrics_value(out, "jaco_runtimed_dropped_log_lines_total", "counter",
-			   "Log lines that otlp_endpoint rejected.", (double)rt->n_logs_dropped);
+			   "Log lines that otlp_endpoint rejected.",
+			   (double)rt->parts.log_export->n_dropped);
 }
 
 /* --- sending --- */
@@ -228,11 +237,11 @@ static void export_on_posted(void *ctx, const struct jaco_http_reply *reply,
 	}
 	if (why) {
 		rejected = rejected ? JACO_MIN(rejected, export->n_posted) : export->n_posted;
-		rt->n_logs_dropped += rejected;
+		rt->parts.log_export->n_dropped += rejected;
 		export->n_lost += rejected;
 		export_fail(export, why);
 	}
-	rt->n_logs_sent += export->n_posted - rejected;
+	rt->parts.log_export->n_sent += export->n_posted - rejected;
 	export_settle(export);
 }
 
@@ -333,6 +342,8 @@ static void on_export_end(void *ctx, const struct jaco_err *err)
 	}
 	source->is_late = !source->is_followed && source->late_bytes >= LATE_BYTES;
 }
+
+static void log_export_update(struct runtimed *rt);
 
 static void export_on_poll(struct jaco_timer *timer, void *ctx)
 {
@@ -437,7 +448,8 @@ static struct log_export *export_new(struct runtimed *rt)
 	return export;
 }
 
-void log_export_update(struct runtimed *rt)
+/* Follow new containers, and apply the configuration. */
+static void log_export_update(struct runtimed *rt)
 {
 	struct export_source *source, *next;
 	struct slot *slot;
@@ -452,14 +464,14 @@ void log_export_update(struct runtimed *rt)
 	}
 	if (!rt->is_engine_up)
 		return;
-	if (!rt->log_export)
-		rt->log_export = export_new(rt);
-	TAILQ_FOREACH(source, &rt->log_export->sources, entry)
+	if (!rt->parts.log_export->current)
+		rt->parts.log_export->current = export_new(rt);
+	TAILQ_FOREACH(source, &rt->parts.log_export->current->sources, entry)
 		source->has_slot = false;
 	TAILQ_FOREACH(slot, &rt->slots, entry)
 		if (slot->has_container && slot->c.is_inspected && !slot->is_once)
-			source_follow(source_for_slot(rt->log_export, slot), slot);
-	for (source = TAILQ_FIRST(&rt->log_export->sources); source; source = next) {
+			source_follow(source_for_slot(rt->parts.log_export->current, slot), slot);
+	for (source = TAILQ_FIRST(&rt->parts.log_export->current->sources); source; source = next) {
 		next = TAILQ_NEXT(source, entry);
 		if (!source->has_slot && !source->call && !source->records.n)
 			source_free(source);
@@ -468,11 +480,11 @@ void log_export_update(struct runtimed *rt)
 
 void log_export_stop(struct runtimed *rt)
 {
-	struct log_export *export = rt->log_export;
+	struct log_export *export = rt->parts.log_export->current;
 
 	if (!export)
 		return;
-	rt->log_export = NULL;
+	rt->parts.log_export->current = NULL;
 	rt->is_engine_dirty |= export->is_reported;
 	jaco_http_cancel(export->post);
 	while (!TAILQ_EMPTY(&export->sources))
@@ -484,3 +496,17 @@ void log_export_stop(struct runtimed *rt)
 	jaco_buf_fini(&export->request);
 	jaco_free(export);
 }
+
+static void log_export_sweep(struct runtimed *rt, struct pass *pass)
+{
+	if (pass->changes->is_all || rt->parts.log_export->current)
+		log_export_update(rt);
+}
+
+static void log_export_on_stop(struct runtimed *rt, const struct jaco_err *why)
+{
+	log_export_stop(rt);
+}
+
+const struct part log_export_part = {
+	.size = sizeof(struct log_exports), .sweep = log_export_sweep, .stop = log_export_on_stop};

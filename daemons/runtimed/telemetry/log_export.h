@@ -9,9 +9,6 @@
 struct jaco_buf;
 struct runtimed;
 
-/* Follow new containers, and apply the configuration.  Call it in every pass. */
-void log_export_update(struct runtimed *rt);
-
 /* Drop lines that were not accepted yet.  The next pass reads them again. */
 void log_export_stop(struct runtimed *rt);
 

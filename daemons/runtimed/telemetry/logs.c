@@ -1,11 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * logs.c - logs.stream: what containers of this node wrote.
+ * logs.c - streams the logs of this node's containers to clients.
  *
  * A slow reader slows the engine down, not us: a stream whose caller has WATER_HIGH bytes queued is
  * paused and looked at again every POLL_MS. */
-#include "daemons/runtimed/telemetry/logs.h"
-
 #include "daemons/runtimed/slot/quote.h"
 #include "daemons/runtimed/slot/slot.h"
 #include "daemons/runtimed/telemetry/log_archive.h"
@@ -18,6 +16,8 @@
 #define WATER_LOW   (256u << 10)
 #define POLL_MS     50
 #define STREAMS_MAX 64 /* callers at once on one node */
+
+TAILQ_HEAD(log_streams, log_stream);
 
 struct log_source {
 	TAILQ_ENTRY(log_source) entry;
@@ -64,7 +64,7 @@ static void stream_end(struct log_stream *stream)
 
 	TAILQ_FOREACH(source, &stream->sources, entry)
 		engine_cancel(source->call);
-	TAILQ_REMOVE(&stream->rt->streams, stream, entry);
+	TAILQ_REMOVE(stream->rt->parts.logs, stream, entry);
 	jaco_life_end(&stream->life);
 }
 
@@ -275,7 +275,7 @@ static size_t count_streams(const struct runtimed *rt)
 	const struct log_stream *stream;
 	size_t n = 0;
 
-	TAILQ_FOREACH(stream, &rt->streams, entry)
+	TAILQ_FOREACH(stream, rt->parts.logs, entry)
 		n++;
 	return n;
 }
@@ -298,28 +298,40 @@ int runtimed_on_logs_stream(struct runtimed *rt, struct jaco_call *call,
 	TAILQ_INIT(&stream->sources);
 	jaco_life_begin(&stream->life, rt->loop, on_stream_over);
 	jaco_life_timer(&stream->life, &stream->timer, on_poll, stream);
-	TAILQ_INSERT_TAIL(&rt->streams, stream, entry);
+	TAILQ_INSERT_TAIL(rt->parts.logs, stream, entry);
 	jaco_call_on_cancel(call, on_cancel, stream);
 	/* A node without such a replica answers with nothing at once: the asker merges nodes. */
 	jaco_timer_arm_if_idle(&stream->timer, 0);
 	return 0;
 }
 
-void logs_follow_slots(struct runtimed *rt)
+/* Let the streams that wait for later containers look for them. */
+static void logs_follow_slots(struct runtimed *rt, struct pass *pass)
 {
 	struct log_stream *stream;
 
-	TAILQ_FOREACH(stream, &rt->streams, entry)
+	TAILQ_FOREACH(stream, rt->parts.logs, entry)
 		if (stream->req.later)
 			jaco_timer_arm_if_idle(&stream->timer, 0);
 }
 
-void logs_stop_all(struct runtimed *rt, const struct jaco_err *why)
+/* End all log streams with the error @why. */
+static void logs_stop_all(struct runtimed *rt, const struct jaco_err *why)
 {
 	struct log_stream *stream;
 
-	while ((stream = TAILQ_FIRST(&rt->streams))) {
+	while ((stream = TAILQ_FIRST(rt->parts.logs))) {
 		jaco_call_fail(stream->call, why);
 		stream_end(stream);
 	}
 }
+
+static void logs_open(struct runtimed *rt)
+{
+	TAILQ_INIT(rt->parts.logs);
+}
+
+const struct part logs_part = {.size = sizeof(struct log_streams),
+			       .open = logs_open,
+			       .sweep = logs_follow_slots,
+			       .stop = logs_stop_all};

@@ -29,10 +29,10 @@ static void usage_sample_next(struct runtimed *rt, struct slot *slot);
 static void usage_on_sample(void *ctx, const struct engine_usage *seen, const struct jaco_err *err)
 {
 	struct runtimed *rt = ctx;
-	struct slot *slot = slot_first(rt, rt->usage->replica);
+	struct slot *slot = slot_first(rt, rt->parts.usage->replica);
 
-	rt->usage->call = NULL;
-	while (slot && !(slot->has_container && jaco_str_eq(slot->c.id, rt->usage->id)))
+	rt->parts.usage->call = NULL;
+	while (slot && !(slot->has_container && jaco_str_eq(slot->c.id, rt->parts.usage->id)))
 		slot = slot->sibling;
 	if (slot)
 		slot->usage.is_known = !err;
@@ -47,15 +47,15 @@ static void usage_on_sample(void *ctx, const struct engine_usage *seen, const st
 /* Sample the first running container from @slot on that this round has not had. */
 static void usage_sample_next(struct runtimed *rt, struct slot *slot)
 {
-	while (slot && (slot->usage.round == rt->usage->round || !slot->has_container ||
+	while (slot && (slot->usage.round == rt->parts.usage->round || !slot->has_container ||
 			slot->c.state != ENGINE_RUNNING))
 		slot = TAILQ_NEXT(slot, entry);
 	if (!slot)
 		return;
-	slot->usage.round = rt->usage->round;
-	jaco_str_copy(rt->usage->id, sizeof(rt->usage->id), slot->c.id);
-	jaco_str_copy(rt->usage->replica, sizeof(rt->usage->replica), slot->id);
-	rt->usage->call = engine_container_usage(rt->engine, slot->c.id, usage_on_sample, rt);
+	slot->usage.round = rt->parts.usage->round;
+	jaco_str_copy(rt->parts.usage->id, sizeof(rt->parts.usage->id), slot->c.id);
+	jaco_str_copy(rt->parts.usage->replica, sizeof(rt->parts.usage->replica), slot->id);
+	rt->parts.usage->call = engine_container_usage(rt->engine, slot->c.id, usage_on_sample, rt);
 }
 
 static void usage_read_cgroups(struct runtimed *rt)
@@ -68,7 +68,7 @@ static void usage_read_cgroups(struct runtimed *rt)
 			slot->usage.is_known = false;
 		else if (slot->group[0] && cgroup_usage_read(slot->group, &seen) &&
 			 seen.memory_bytes)
-			slot->usage = (struct slot_usage){.round = rt->usage->round,
+			slot->usage = (struct slot_usage){.round = rt->parts.usage->round,
 							  .cpu_ns = seen.cpu_us * 1000,
 							  .memory_bytes = seen.memory_bytes,
 							  .seen_ms = runtimed_now(rt),
@@ -81,23 +81,24 @@ static void usage_sample(struct runtimed *rt)
 	int64_t now = runtimed_now(rt);
 	bool is_due;
 
-	if (!rt->usage)
-		rt->usage = jaco_alloc(sizeof(*rt->usage));
-	is_due = !rt->usage->call && rt->is_engine_up && now - rt->usage->begun_ms >= PAUSE_MS;
-	rt->usage->round += is_due;
+	if (!rt->parts.usage)
+		rt->parts.usage = jaco_alloc(sizeof(*rt->parts.usage));
+	is_due = !rt->parts.usage->call && rt->is_engine_up &&
+		 now - rt->parts.usage->begun_ms >= PAUSE_MS;
+	rt->parts.usage->round += is_due;
 	usage_read_cgroups(rt);
 	if (!is_due)
 		return;
-	rt->usage->begun_ms = now;
+	rt->parts.usage->begun_ms = now;
 	usage_sample_next(rt, TAILQ_FIRST(&rt->slots));
 }
 
-void usage_fini(struct runtimed *rt)
+static void usage_fini(struct runtimed *rt)
 {
-	if (rt->usage)
-		engine_cancel(rt->usage->call);
-	jaco_free(rt->usage);
-	rt->usage = NULL;
+	if (rt->parts.usage)
+		engine_cancel(rt->parts.usage->call);
+	jaco_free(rt->parts.usage);
+	rt->parts.usage = NULL;
 }
 
 /* --- the node --- */
@@ -167,3 +168,5 @@ void usage_render(struct runtimed *rt, struct jaco_buf *out)
 	for (size_t i = 0; i < JACO_ARRAY_SIZE(families); i++)
 		usage_render_family(rt, out, i);
 }
+
+const struct part usage_part = {.close = usage_fini};

@@ -12,7 +12,6 @@ struct runtimed;
 
 /* Sample the containers, and append the results so far. */
 void usage_render(struct runtimed *rt, struct jaco_buf *out);
-void usage_fini(struct runtimed *rt);
 
 /* Busy seconds of all processors since boot, from proc_stat(5); 0: not known. */
 double usage_read_busy(void);

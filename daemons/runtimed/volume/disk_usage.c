@@ -1,6 +1,7 @@
-/* SPDX-License-Identifier: Apache-2.0 */
-#include "daemons/runtimed/volume/disk_usage.h"
-
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * disk_usage.c - answers node.disk with the engine's account of its disk, and the sizes of logs.
+ * Callers share one measurement. */
 #include <dirent.h>
 #include <fcntl.h>
 #include <stdlib.h>
@@ -110,10 +111,10 @@ static void disk_usage_fill(struct runtimed *rt, const struct engine_disk *seen,
 static void disk_usage_finish(struct runtimed *rt, const struct wire_disk_usage *result,
 			      const struct jaco_err *why)
 {
-	struct disk_usage *usage = rt->disk_usage;
+	struct disk_usage *usage = rt->parts.disk_usage;
 	struct disk_usage_caller *caller;
 
-	rt->disk_usage = NULL;
+	rt->parts.disk_usage = NULL;
 	engine_cancel(usage->call);
 	while ((caller = LIST_FIRST(&usage->callers))) {
 		struct jaco_err err = JACO_ERR_INIT;
@@ -135,15 +136,16 @@ static void disk_usage_on_measured(void *ctx, const struct engine_disk *seen,
 	struct wire_disk_usage result = {.problem = err ? err->text : NULL};
 	struct runtimed *rt = ctx;
 
-	rt->disk_usage->call = NULL;
+	rt->parts.disk_usage->call = NULL;
 	disk_check(rt);
 	disk_usage_fill(rt, seen, &result, &arena);
 	disk_usage_finish(rt, &result, NULL);
 }
 
-void disk_usage_end(struct runtimed *rt, const struct jaco_err *why)
+/* End the measurement, and fail its calls. */
+static void disk_usage_end(struct runtimed *rt, const struct jaco_err *why)
 {
-	if (rt->disk_usage)
+	if (rt->parts.disk_usage)
 		disk_usage_finish(rt, NULL, why);
 }
 
@@ -162,12 +164,15 @@ int runtimed_on_node_disk(struct runtimed *rt, struct jaco_call *call,
 
 	if (runtimed_need_engine(rt, err) < 0)
 		return jaco_err_pass(err);
-	if (!rt->disk_usage) {
-		rt->disk_usage = jaco_alloc(sizeof(*rt->disk_usage));
-		rt->disk_usage->call = engine_measure_disk(rt->engine, disk_usage_on_measured, rt);
+	if (!rt->parts.disk_usage) {
+		rt->parts.disk_usage = jaco_alloc(sizeof(*rt->parts.disk_usage));
+		rt->parts.disk_usage->call =
+			engine_measure_disk(rt->engine, disk_usage_on_measured, rt);
 	}
 	caller->call = call;
-	LIST_INSERT_HEAD(&rt->disk_usage->callers, caller, link);
+	LIST_INSERT_HEAD(&rt->parts.disk_usage->callers, caller, link);
 	jaco_call_on_cancel(call, disk_usage_on_cancel, caller);
 	return 0;
 }
+
+const struct part disk_usage_part = {.stop = disk_usage_end};

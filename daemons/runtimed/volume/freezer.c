@@ -8,6 +8,8 @@
 
 #define TURN_MS 20
 
+TAILQ_HEAD(freezers, freezer);
+
 void freezer_blame_writers(struct freezer *freezer)
 {
 	jaco_err_set(&freezer->flaw, JACO_TIMEOUT,
@@ -101,7 +103,7 @@ static bool freezer_is_any_frozen(const struct runtimed *rt, const char *ids)
 	const struct freezer *other;
 
 	for (size_t n; (n = strcspn(ids, " ")) > 0; ids += n + (ids[n] == ' '))
-		TAILQ_FOREACH(other, &rt->freezers, entry)
+		TAILQ_FOREACH(other, rt->parts.freezer, entry)
 			if (memmem(jaco_buf_str(&other->frozen), other->frozen.n, ids, n))
 				return true;
 	return false;
@@ -179,12 +181,19 @@ void freezer_init(struct freezer *freezer, struct runtimed *rt, struct jaco_life
 	freezer->ops = ops;
 	freezer->ctx = ctx;
 	jaco_life_timer(life, &freezer->turn, freezer_on_turn, freezer);
-	TAILQ_INSERT_TAIL(&rt->freezers, freezer, entry);
+	TAILQ_INSERT_TAIL(rt->parts.freezer, freezer, entry);
 }
 
 void freezer_fini(struct freezer *freezer)
 {
-	TAILQ_REMOVE(&freezer->rt->freezers, freezer, entry);
+	TAILQ_REMOVE(freezer->rt->parts.freezer, freezer, entry);
 	copier_end(freezer->copier);
 	jaco_buf_fini(&freezer->frozen);
 }
+
+static void freezer_open(struct runtimed *rt)
+{
+	TAILQ_INIT(rt->parts.freezer);
+}
+
+const struct part freezer_part = {.size = sizeof(struct freezers), .open = freezer_open};

@@ -20,6 +20,8 @@
 #include "libjaco/model/imageref.h"
 #include "libjaco/model/manifest/compose/compose.h"
 
+TAILQ_HEAD(seeds, seed);
+
 struct seed {
 	TAILQ_ENTRY(seed) entry;
 	struct runtimed *rt;
@@ -80,7 +82,7 @@ static struct seed *seed_get(struct runtimed *rt, const char *path,
 	const char *image = directory ? directory->seed : "";
 	struct seed *seed;
 
-	TAILQ_FOREACH(seed, &rt->seeds, entry)
+	TAILQ_FOREACH(seed, rt->parts.seed, entry)
 		if (jaco_str_eq(seed->path, path) && jaco_str_eq(seed->image, image))
 			return seed;
 	seed = jaco_alloc(sizeof(*seed));
@@ -88,7 +90,7 @@ static struct seed *seed_get(struct runtimed *rt, const char *path,
 	seed->is_done = directory ? seed_sees_files(directory) : seed_sees_source(path);
 	(void)jaco_str_copy(seed->path, sizeof(seed->path), path);
 	(void)jaco_str_copy(seed->image, sizeof(seed->image), image);
-	TAILQ_INSERT_TAIL(&rt->seeds, seed, entry);
+	TAILQ_INSERT_TAIL(rt->parts.seed, seed, entry);
 	return seed;
 }
 
@@ -242,14 +244,33 @@ static bool seed_is_awaited(const struct seed *seed)
 	return false;
 }
 
-void seed_sweep(struct runtimed *rt, bool is_all)
+/* Forget the directories that no replica waits for: all of them if @is_all. */
+static void seed_end_unused(struct runtimed *rt, bool is_all)
 {
-	for (struct seed *seed = TAILQ_FIRST(&rt->seeds), *next; seed; seed = next) {
+	for (struct seed *seed = TAILQ_FIRST(rt->parts.seed), *next; seed; seed = next) {
 		next = TAILQ_NEXT(seed, entry);
 		if (!is_all && (seed->copier || seed_is_awaited(seed)))
 			continue;
 		copier_end(seed->copier);
-		TAILQ_REMOVE(&rt->seeds, seed, entry);
+		TAILQ_REMOVE(rt->parts.seed, seed, entry);
 		jaco_free(seed);
 	}
 }
+
+static void seed_sweep(struct runtimed *rt, struct pass *pass)
+{
+	seed_end_unused(rt, false);
+}
+
+static void seed_close(struct runtimed *rt)
+{
+	seed_end_unused(rt, true);
+}
+
+static void seed_open(struct runtimed *rt)
+{
+	TAILQ_INIT(rt->parts.seed);
+}
+
+const struct part seed_part = {
+	.size = sizeof(struct seeds), .open = seed_open, .sweep = seed_sweep, .close = seed_close};

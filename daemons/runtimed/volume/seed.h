@@ -10,6 +10,3 @@
 /* True if no directory of @slot's service lacks its files.  Otherwise fill @out and, if @may_start,
  * do the next step.  Call this in every pass until the container is created. */
 bool seed_is_ready(struct slot *slot, bool may_start, struct sent_wait *out);
-
-/* Forget the directories that no replica waits for: all of them if @is_all. */
-void seed_sweep(struct runtimed *rt, bool is_all);

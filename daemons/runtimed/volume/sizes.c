@@ -27,6 +27,11 @@
 #define PAUSE_FACTOR  200              /* and at least so many times the duration of the last */
 #define KNOWN_MAX     500              /* the record must stay small */
 
+struct sizes_state {
+	struct sizes *running; /* NULL: volumes are not being measured */
+	struct sizes_known *known;
+};
+
 struct sizes_caller {
 	LIST_ENTRY(sizes_caller) link;
 	struct sizes *sizes;
@@ -58,12 +63,12 @@ struct sizes_known {
 
 static struct sizes_known *sizes_get_known(struct runtimed *rt)
 {
-	if (!rt->sizes_known) {
-		rt->sizes_known = jaco_alloc(sizeof(*rt->sizes_known));
-		rt->sizes_known->new_data_ms = rt->sizes_known->due_ms =
+	if (!rt->parts.sizes->known) {
+		rt->parts.sizes->known = jaco_alloc(sizeof(*rt->parts.sizes->known));
+		rt->parts.sizes->known->new_data_ms = rt->parts.sizes->known->due_ms =
 			runtimed_now(rt) + CHAOS_NUMBER(first_sizes_ms, NEW_DATA_MS);
 	}
-	return rt->sizes_known;
+	return rt->parts.sizes->known;
 }
 
 /* The data that it has not reached keeps its size, as on a disk too full for the copier. */
@@ -114,7 +119,7 @@ static void sizes_reply(const struct sizes *sizes, struct jaco_call *call)
 
 static void sizes_finish(struct sizes *sizes, const struct jaco_err *why)
 {
-	struct sizes **link = &sizes->rt->sizes;
+	struct sizes **link = &sizes->rt->parts.sizes->running;
 	struct sizes_caller *caller;
 
 	while (*link != sizes)
@@ -135,14 +140,15 @@ static void sizes_finish(struct sizes *sizes, const struct jaco_err *why)
 	jaco_free(sizes);
 }
 
-void sizes_end(struct runtimed *rt, const struct jaco_err *why)
+/* End all measurements, fail their calls, and forget the sizes. */
+static void sizes_end(struct runtimed *rt, const struct jaco_err *why)
 {
-	while (rt->sizes)
-		sizes_finish(rt->sizes, why);
-	if (rt->sizes_known)
-		jaco_arena_fini(&rt->sizes_known->arena);
-	jaco_free(rt->sizes_known);
-	rt->sizes_known = NULL;
+	while (rt->parts.sizes->running)
+		sizes_finish(rt->parts.sizes->running, why);
+	if (rt->parts.sizes->known)
+		jaco_arena_fini(&rt->parts.sizes->known->arena);
+	jaco_free(rt->parts.sizes->known);
+	rt->parts.sizes->known = NULL;
 }
 
 /* --- what is measured --- */
@@ -312,8 +318,9 @@ static struct sizes *sizes_begin(struct runtimed *rt, const struct wire_strs *sc
 					      .on_failure = sizes_on_failure};
 	struct sizes *sizes = jaco_alloc(sizeof(*sizes));
 
-	*sizes = (struct sizes){.next = rt->sizes, .rt = rt, .begun_ms = runtimed_now(rt)};
-	rt->sizes = sizes;
+	*sizes = (struct sizes){
+		.next = rt->parts.sizes->running, .rt = rt, .begun_ms = runtimed_now(rt)};
+	rt->parts.sizes->running = sizes;
 	sizes->scope = jaco_arena_strdup(&sizes->arena, key);
 	sizes_list(sizes, scope);
 	jaco_timer_init(rt->loop, &sizes->deadline, sizes_on_deadline, sizes);
@@ -355,7 +362,7 @@ void sizes_check(struct runtimed *rt)
 	struct sizes_known *known = sizes_get_known(rt);
 	int64_t now_ms = runtimed_now(rt);
 
-	if (now_ms < known->new_data_ms || rt->sizes || !rt->is_engine_up ||
+	if (now_ms < known->new_data_ms || rt->parts.sizes->running || !rt->is_engine_up ||
 	    !rt->view->is_current || !*disk_get_engine_dir(rt))
 		return;
 	known->new_data_ms = now_ms + NEW_DATA_MS;
@@ -378,7 +385,7 @@ int runtimed_on_volume_sizes(struct runtimed *rt, struct jaco_call *call,
 			     const struct wire_sizes_query *req, struct jaco_err *err)
 {
 	struct sizes_caller *caller = jaco_arena_alloc(call->arena, sizeof(*caller));
-	struct sizes *sizes = rt->sizes;
+	struct sizes *sizes = rt->parts.sizes->running;
 	const char *key = "";
 
 	if (req->node && !jaco_str_eq(req->node, rt->daemon->host)) {
@@ -397,3 +404,5 @@ int runtimed_on_volume_sizes(struct runtimed *rt, struct jaco_call *call,
 	jaco_call_on_cancel(call, sizes_on_cancel, caller);
 	return 0;
 }
+
+const struct part sizes_part = {.size = sizeof(struct sizes_state), .stop = sizes_end};

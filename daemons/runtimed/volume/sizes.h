@@ -9,7 +9,6 @@
 struct copier;
 struct copier_ops;
 struct jaco_arena;
-struct jaco_err;
 struct runtimed;
 struct wire_obs_volumes;
 
@@ -18,9 +17,6 @@ void sizes_check(struct runtimed *rt);
 
 /* Add the last sizes to @record.  Their texts are valid until the next event. */
 void sizes_fill(struct runtimed *rt, struct wire_obs_volumes *record, struct jaco_arena *arena);
-
-/* End all measurements, fail their calls, and forget the sizes. */
-void sizes_end(struct runtimed *rt, const struct jaco_err *why);
 
 /* Its one line begins with the bytes of the volume @name, or is empty.  NULL: it cannot start. */
 struct copier *sizes_measure_volume(struct runtimed *rt, const char *name,

@@ -54,13 +54,13 @@ static void survey_on_timer(struct jaco_timer *timer, void *ctx);
 
 static struct survey *survey_get(struct runtimed *rt)
 {
-	if (!rt->survey) {
-		rt->survey = jaco_alloc(sizeof(*rt->survey));
-		TAILQ_INIT(&rt->survey->looks);
-		TAILQ_INIT(&rt->survey->requests);
-		jaco_timer_init(rt->loop, &rt->survey->timer, survey_on_timer, rt);
+	if (!rt->parts.survey) {
+		rt->parts.survey = jaco_alloc(sizeof(*rt->parts.survey));
+		TAILQ_INIT(&rt->parts.survey->looks);
+		TAILQ_INIT(&rt->parts.survey->requests);
+		jaco_timer_init(rt->loop, &rt->parts.survey->timer, survey_on_timer, rt);
 	}
-	return rt->survey;
+	return rt->parts.survey;
 }
 
 /* Have a look at @place that is at most @age_ms old.  NULL: there are too many places. */
@@ -126,13 +126,14 @@ static void survey_collect(struct survey *survey, struct look *look, int64_t now
 static void survey_publish(struct runtimed *rt)
 {
 	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
-	struct wire_obs_places report = {.places.v = jaco_arena_alloc_n(&arena, rt->survey->n + 1,
-									sizeof(*report.places.v))};
+	struct wire_obs_places report = {.places.v =
+						 jaco_arena_alloc_n(&arena, rt->parts.survey->n + 1,
+								    sizeof(*report.places.v))};
 	struct jaco_err err = JACO_ERR_INIT;
 	const struct look *look;
 
-	rt->survey->is_dirty = false;
-	TAILQ_FOREACH(look, &rt->survey->looks, entry)
+	rt->parts.survey->is_dirty = false;
+	TAILQ_FOREACH(look, &rt->parts.survey->looks, entry)
 		if (look->seen_ms)
 			report.places.v[report.places.n++] = look->seen;
 	JACO_SORT(report.places.v, report.places.n, place);
@@ -143,7 +144,7 @@ static void survey_publish(struct runtimed *rt)
 
 static void survey_end_request(struct survey_request *request)
 {
-	TAILQ_REMOVE(&request->rt->survey->requests, request, entry);
+	TAILQ_REMOVE(&request->rt->parts.survey->requests, request, entry);
 	peek_end(request->peek);
 }
 
@@ -154,7 +155,7 @@ static void survey_answer_peek(struct survey_request *request)
 
 	if (!peek_read(request->peek, &seen) &&
 	    runtimed_now(request->rt) < request->since_ms + PATIENCE_MS) {
-		jaco_timer_arm(&request->rt->survey->timer, POLL_MS);
+		jaco_timer_arm(&request->rt->parts.survey->timer, POLL_MS);
 		return;
 	}
 	survey_end_request(request);
@@ -195,7 +196,7 @@ static void survey_answer(struct survey_request *request)
 static void survey_on_timer(struct jaco_timer *timer, void *ctx)
 {
 	struct runtimed *rt = ctx;
-	struct survey *survey = rt->survey;
+	struct survey *survey = rt->parts.survey;
 	int64_t now_ms = runtimed_now(rt), next_ms = INT64_MAX;
 	struct survey_request *request, *later;
 	struct look *look;
@@ -263,7 +264,7 @@ static void survey_follow_deployment(struct runtimed *rt, const struct wire_depl
 			if (need->kind != JACO_NEED_VOLUME || !rt->is_engine_up ||
 			    changed <= survey_get(rt)->listed_for)
 				continue;
-			rt->survey->listed_for = changed;
+			rt->parts.survey->listed_for = changed;
 			volumes_refresh(rt);
 		}
 }
@@ -277,14 +278,15 @@ void survey_follow(struct runtimed *rt, const struct jaco_changes *changes)
 	JACO_VIEW_FOREACH_RECORD(rt->view, "/deployment/", wire_deployment, deployment)
 		if (jaco_changes_has(changes, deployment->name))
 			survey_follow_deployment(rt, deployment);
-	for (look = changes->is_all && rt->survey ? TAILQ_FIRST(&rt->survey->looks) : NULL; look;
-	     look = next) {
+	for (look = changes->is_all && rt->parts.survey ? TAILQ_FIRST(&rt->parts.survey->looks)
+							: NULL;
+	     look; look = next) {
 		next = TAILQ_NEXT(look, entry);
 		if (!look->peek && runtimed_now(rt) > look->wanted_ms + KEPT_MS)
-			survey_drop(rt->survey, look);
+			survey_drop(rt->parts.survey, look);
 	}
-	if (rt->survey && rt->survey->is_dirty)
-		jaco_timer_arm(&rt->survey->timer, 0);
+	if (rt->parts.survey && rt->parts.survey->is_dirty)
+		jaco_timer_arm(&rt->parts.survey->timer, 0);
 }
 
 static void survey_watch_one(struct slot *slot, const char *place, const char *path, bool is_new)
@@ -334,7 +336,7 @@ static struct survey_request *survey_begin_request(struct runtimed *rt, struct j
 	*request = (struct survey_request){.rt = rt, .call = call, .since_ms = runtimed_now(rt)};
 	TAILQ_INSERT_TAIL(&survey_get(rt)->requests, request, entry);
 	jaco_call_on_cancel(call, survey_on_cancel, request);
-	jaco_timer_arm(&rt->survey->timer, 0);
+	jaco_timer_arm(&rt->parts.survey->timer, 0);
 	return request;
 }
 
@@ -361,9 +363,9 @@ int runtimed_on_volume_peek(struct runtimed *rt, struct jaco_call *call,
 	return 0;
 }
 
-void survey_close(struct runtimed *rt, const struct jaco_err *why)
+static void survey_close(struct runtimed *rt, const struct jaco_err *why)
 {
-	struct survey *survey = rt->survey;
+	struct survey *survey = rt->parts.survey;
 	struct survey_request *request;
 
 	if (!survey)
@@ -377,5 +379,7 @@ void survey_close(struct runtimed *rt, const struct jaco_err *why)
 	jaco_strmap_fini(&survey->by_place);
 	jaco_timer_fini(&survey->timer);
 	jaco_free(survey);
-	rt->survey = NULL;
+	rt->parts.survey = NULL;
 }
+
+const struct part survey_part = {.stop = survey_close};

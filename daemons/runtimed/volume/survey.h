@@ -16,5 +16,3 @@ void survey_watch(struct slot *slot);
 /* The result of a look at @path that began at the monotonic time @since_ms or later.  While there
  * is none, it is pending: ask again. */
 struct jaco_copies_found survey_look(struct runtimed *rt, const char *path, int64_t since_ms);
-
-void survey_close(struct runtimed *rt, const struct jaco_err *why);

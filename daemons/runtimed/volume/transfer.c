@@ -20,6 +20,11 @@
 #define RETRY_MS    1000 /* while waiting for a current view, or to remove the volume */
 #define RETRIES_MAX 30   /* attempts */
 
+struct transfers {
+	TAILQ_HEAD(transfer_list, transfer) active;
+	struct transfer_list filled; /* completed, and their volumes must be kept */
+};
+
 struct transfer {
 	struct jaco_life life;
 	TAILQ_ENTRY(transfer) entry;
@@ -49,7 +54,7 @@ bool transfer_blocks(const struct slot *slot)
 {
 	const struct transfer *transfer;
 
-	TAILQ_FOREACH(transfer, &slot->rt->transfers, entry)
+	TAILQ_FOREACH(transfer, &slot->rt->parts.transfer->active, entry)
 		if (!transfer->is_live && !transfer->is_new && !transfer->is_leaving &&
 		    slot_writes(slot, transfer->deployment, transfer->volume) == JACO_WRITER_YES)
 			return true;
@@ -208,7 +213,7 @@ static struct transfer *transfer_new(struct runtimed *rt, const char *volume, bo
 	(void)jaco_str_copy(transfer->volume, sizeof(transfer->volume), volume);
 	(void)jaco_str_format(transfer->helper.name, sizeof(transfer->helper.name), "%s%s",
 			      is_new ? FILLING : READING, volume);
-	TAILQ_INSERT_TAIL(&rt->transfers, transfer, entry);
+	TAILQ_INSERT_TAIL(&rt->parts.transfer->active, transfer, entry);
 	jaco_life_begin(&transfer->life, rt->loop, jaco_life_free);
 	jaco_life_timer(&transfer->life, &transfer->poll, transfer_on_timer, transfer);
 	return transfer;
@@ -236,7 +241,7 @@ bool transfer_is_active(const struct runtimed *rt, const char *volume)
 {
 	const struct transfer *transfer;
 
-	TAILQ_FOREACH(transfer, &rt->transfers, entry)
+	TAILQ_FOREACH(transfer, &rt->parts.transfer->active, entry)
 		if (jaco_str_eq(transfer->volume, volume))
 			return true;
 	return false;
@@ -255,7 +260,7 @@ static void transfer_forget(struct transfer_list *list, struct transfer *transfe
  * name would then make the completed volume look unfinished. */
 static void transfer_remember(struct transfer *transfer)
 {
-	struct transfer_list *filled = &transfer->rt->filled;
+	struct transfer_list *filled = &transfer->rt->parts.transfer->filled;
 	size_t n = 0;
 
 	TAILQ_INSERT_TAIL(filled, transfer, entry);
@@ -270,7 +275,7 @@ static void transfer_finish(struct transfer *transfer)
 	struct runtimed *rt = transfer->rt;
 	void (*gone)(void *ctx) = transfer->gone;
 
-	TAILQ_REMOVE(&rt->transfers, transfer, entry);
+	TAILQ_REMOVE(&rt->parts.transfer->active, transfer, entry);
 	transfer->gone = NULL;
 	if (gone)
 		gone(transfer->ctx);
@@ -379,14 +384,14 @@ void transfer_on_listed(struct runtimed *rt, const struct engine_container *c)
 	bool is_new = jaco_str_starts(c->name, FILLING);
 	struct transfer *transfer;
 
-	TAILQ_FOREACH(transfer, &rt->transfers, entry)
+	TAILQ_FOREACH(transfer, &rt->parts.transfer->active, entry)
 		if (jaco_str_eq(transfer->helper.name, c->name))
 			return;
-	TAILQ_FOREACH(transfer, &rt->filled, entry) {
+	TAILQ_FOREACH(transfer, &rt->parts.transfer->filled, entry) {
 		if (!jaco_str_eq(transfer->helper.name, c->name))
 			continue;
-		TAILQ_REMOVE(&rt->filled, transfer, entry);
-		TAILQ_INSERT_TAIL(&rt->transfers, transfer, entry);
+		TAILQ_REMOVE(&rt->parts.transfer->filled, transfer, entry);
+		TAILQ_INSERT_TAIL(&rt->parts.transfer->active, transfer, entry);
 		helper_remove(&transfer->helper, transfer_on_helper_removed, transfer);
 		return;
 	}
@@ -397,12 +402,26 @@ void transfer_on_listed(struct runtimed *rt, const struct engine_container *c)
 	transfer_end(transfer, transfer_is_volume_used(rt, transfer->volume), NULL, NULL);
 }
 
-void transfer_fini(struct runtimed *rt)
+static void transfer_fini(struct runtimed *rt)
 {
 	struct transfer *transfer;
 
-	while ((transfer = TAILQ_FIRST(&rt->transfers)))
-		transfer_forget(&rt->transfers, transfer);
-	while ((transfer = TAILQ_FIRST(&rt->filled)))
-		transfer_forget(&rt->filled, transfer);
+	while ((transfer = TAILQ_FIRST(&rt->parts.transfer->active)))
+		transfer_forget(&rt->parts.transfer->active, transfer);
+	while ((transfer = TAILQ_FIRST(&rt->parts.transfer->filled)))
+		transfer_forget(&rt->parts.transfer->filled, transfer);
 }
+
+bool transfer_is_any_active(const struct runtimed *rt)
+{
+	return !TAILQ_EMPTY(&rt->parts.transfer->active);
+}
+
+static void transfer_open(struct runtimed *rt)
+{
+	TAILQ_INIT(&rt->parts.transfer->active);
+	TAILQ_INIT(&rt->parts.transfer->filled);
+}
+
+const struct part transfer_part = {
+	.size = sizeof(struct transfers), .open = transfer_open, .close = transfer_fini};

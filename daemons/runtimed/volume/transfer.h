@@ -44,6 +44,7 @@ void transfer_end(struct transfer *transfer, bool is_whole, void (*gone)(void *c
 
 /* True if @volume is being transferred; only one transfer per volume is allowed. */
 bool transfer_is_active(const struct runtimed *rt, const char *volume);
+bool transfer_is_any_active(const struct runtimed *rt);
 
 /* True if a one-off command (once.h) writes to @volume.  It could be stopped but not restarted. */
 bool transfer_would_end_command(const struct runtimed *rt, const char *deployment,
@@ -55,5 +56,3 @@ bool transfer_blocks(const struct slot *slot);
 /* Handle a listed container of this cluster that belongs to no replica.  A helper container left by
  * a previous runtimed is removed, along with the volume that it was filling. */
 void transfer_on_listed(struct runtimed *rt, const struct engine_container *c);
-
-void transfer_fini(struct runtimed *rt);

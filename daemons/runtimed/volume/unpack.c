@@ -19,6 +19,8 @@
 #define ROOT    "/" JACO_SENT_ROOT
 #define POLL_MS 1
 
+TAILQ_HEAD(unpacks, unpack);
+
 /* In this order.  The writer comes first and goes last, so the volume reveals all leftovers. */
 enum unpack_step {
 	UNPACK_UNKNOWN,
@@ -66,7 +68,7 @@ static struct unpack *unpack_find(const struct runtimed *rt, const char *volume)
 {
 	struct unpack *unpack;
 
-	TAILQ_FOREACH(unpack, &rt->unpacks, entry)
+	TAILQ_FOREACH(unpack, rt->parts.unpack, entry)
 		if (jaco_str_eq(unpack->volume, volume))
 			return unpack;
 	return NULL;
@@ -84,7 +86,7 @@ static void unpack_stop(struct unpack *unpack)
 static void unpack_forget(struct unpack *unpack)
 {
 	unpack_stop(unpack);
-	TAILQ_REMOVE(&unpack->rt->unpacks, unpack, entry);
+	TAILQ_REMOVE(unpack->rt->parts.unpack, unpack, entry);
 	jaco_life_end(&unpack->life);
 }
 
@@ -303,7 +305,7 @@ static struct unpack *unpack_get(struct runtimed *rt, const char *volume)
 	(void)jaco_str_copy(unpack->volume, sizeof(unpack->volume), volume);
 	jaco_life_begin(&unpack->life, rt->loop, jaco_life_free);
 	jaco_life_timer(&unpack->life, &unpack->poll, unpack_on_poll, unpack);
-	TAILQ_INSERT_TAIL(&rt->unpacks, unpack, entry);
+	TAILQ_INSERT_TAIL(rt->parts.unpack, unpack, entry);
 	return unpack;
 }
 
@@ -393,7 +395,7 @@ void unpack_doubt(struct runtimed *rt)
 {
 	struct unpack *unpack;
 
-	TAILQ_FOREACH(unpack, &rt->unpacks, entry)
+	TAILQ_FOREACH(unpack, rt->parts.unpack, entry)
 		if (unpack->step == UNPACK_READY)
 			unpack_enter(unpack, UNPACK_LOCATE);
 }
@@ -446,13 +448,14 @@ static bool unpack_is_needed(const struct unpack *unpack)
 	return false;
 }
 
-void unpack_sweep(struct runtimed *rt)
+/* Remove the volumes that neither a replica nor a current revision needs. */
+static void unpack_sweep(struct runtimed *rt, struct pass *pass)
 {
 	struct unpack *unpack;
 
 	if (!rt->view->is_current || !rt->is_engine_up)
 		return;
-	TAILQ_FOREACH(unpack, &rt->unpacks, entry) {
+	TAILQ_FOREACH(unpack, rt->parts.unpack, entry) {
 		if (!unpack_is_idle(unpack) || unpack_is_needed(unpack))
 			continue;
 		unpack->is_obsolete = true;
@@ -460,8 +463,18 @@ void unpack_sweep(struct runtimed *rt)
 	}
 }
 
-void unpack_fini(struct runtimed *rt)
+static void unpack_fini(struct runtimed *rt)
 {
-	while (!TAILQ_EMPTY(&rt->unpacks))
-		unpack_forget(TAILQ_FIRST(&rt->unpacks));
+	while (!TAILQ_EMPTY(rt->parts.unpack))
+		unpack_forget(TAILQ_FIRST(rt->parts.unpack));
 }
+
+static void unpack_open(struct runtimed *rt)
+{
+	TAILQ_INIT(rt->parts.unpack);
+}
+
+const struct part unpack_part = {.size = sizeof(struct unpacks),
+				 .open = unpack_open,
+				 .sweep = unpack_sweep,
+				 .close = unpack_fini};

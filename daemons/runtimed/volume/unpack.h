@@ -31,8 +31,3 @@ void unpack_doubt(struct runtimed *rt);
 
 /* The engine has the volume @name, which begins with UNPACK_PREFIX. */
 void unpack_on_listed(struct runtimed *rt, const char *name);
-
-/* Remove the volumes that neither a replica nor a current revision needs. */
-void unpack_sweep(struct runtimed *rt);
-
-void unpack_fini(struct runtimed *rt);

@@ -6,6 +6,8 @@
 
 #define CLAIM_MS 30000 /* for the command to begin sending its archive */
 
+LIST_HEAD(volume_imports, volume_import);
+
 void volume_import_cancel(struct volume_import *import)
 {
 	if (!import->fill)
@@ -38,7 +40,7 @@ void volume_import_expect(struct volume_import *import, struct fill *fill,
 			  void (*done)(struct fill *fill, const struct jaco_err *err))
 {
 	*import = (struct volume_import){.fill = fill, .done = done};
-	LIST_INSERT_HEAD(&fill->rt->imports, import, entry);
+	LIST_INSERT_HEAD(fill->rt->parts.volume_import, import, entry);
 	jaco_timer_init(fill->rt->loop, &import->unclaimed, volume_import_on_unclaimed, import);
 	jaco_timer_arm(&import->unclaimed, CLAIM_MS);
 }
@@ -50,7 +52,7 @@ struct volume_import *volume_import_claim(struct runtimed *rt, const struct wire
 	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
 	struct volume_import *import;
 
-	LIST_FOREACH(import, &rt->imports, entry) {
+	LIST_FOREACH(import, rt->parts.volume_import, entry) {
 		const struct wire_operation *record = import->fill->record;
 
 		if (record->id != req->operation || import->on_end || !req->into ||
@@ -66,3 +68,5 @@ struct volume_import *volume_import_claim(struct runtimed *rt, const struct wire
 	jaco_err_set(err, JACO_CONFLICT, "no import of %s waits for this archive", identity);
 	return NULL;
 }
+
+const struct part volume_import_part = {.size = sizeof(struct volume_imports)};

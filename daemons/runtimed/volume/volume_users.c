@@ -12,6 +12,8 @@
 
 #define NAMES_MAX 100 /* limit in runtimed.def */
 
+TAILQ_HEAD(volume_users_list, volume_users);
+
 struct volume_users {
 	struct jaco_life life;
 	TAILQ_ENTRY(volume_users) entry;
@@ -46,7 +48,7 @@ static void users_finish(struct volume_users *users, const struct jaco_err *err)
 				      NULL); /* far below the queue limit */
 		jaco_call_end(users->call);
 	}
-	TAILQ_REMOVE(&users->rt->volume_users, users, entry);
+	TAILQ_REMOVE(users->rt->parts.volume_users, users, entry);
 	jaco_life_end(&users->life);
 	volumes_refresh(users->rt);
 }
@@ -56,7 +58,7 @@ static void users_on_cancel(struct jaco_call *call, void *ctx)
 	struct volume_users *users = ctx;
 
 	engine_cancel(users->engine);
-	TAILQ_REMOVE(&users->rt->volume_users, users, entry);
+	TAILQ_REMOVE(users->rt->parts.volume_users, users, entry);
 	jaco_life_end(&users->life);
 }
 
@@ -149,7 +151,7 @@ int runtimed_on_volume_users(struct runtimed *rt, struct jaco_call *call,
 	users->call = call;
 	users->is_stopping = req->stop;
 	users->volume = jaco_arena_strdup(&users->arena, req->volume);
-	TAILQ_INSERT_TAIL(&rt->volume_users, users, entry);
+	TAILQ_INSERT_TAIL(rt->parts.volume_users, users, entry);
 	jaco_life_begin(&users->life, rt->loop, users_on_over);
 	jaco_call_on_cancel(call, users_on_cancel, users);
 	users->engine = engine_volume_users(rt->engine, rt->cluster_id, req->volume,
@@ -176,14 +178,23 @@ bool volume_users_block(const struct slot *slot)
 	return false;
 }
 
-void volume_users_fini(struct runtimed *rt, const struct jaco_err *why)
+static void volume_users_fini(struct runtimed *rt, const struct jaco_err *why)
 {
 	struct volume_users *users;
 
-	while ((users = TAILQ_FIRST(&rt->volume_users))) {
+	while ((users = TAILQ_FIRST(rt->parts.volume_users))) {
 		engine_cancel(users->engine);
 		jaco_call_fail(users->call, why);
-		TAILQ_REMOVE(&rt->volume_users, users, entry);
+		TAILQ_REMOVE(rt->parts.volume_users, users, entry);
 		jaco_life_end(&users->life);
 	}
 }
+
+static void volume_users_init(struct runtimed *rt)
+{
+	TAILQ_INIT(rt->parts.volume_users);
+}
+
+const struct part volume_users_part = {.size = sizeof(struct volume_users_list),
+				       .open = volume_users_init,
+				       .stop = volume_users_fini};

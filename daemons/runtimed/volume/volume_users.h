@@ -8,11 +8,7 @@
 
 #include <stdbool.h>
 
-struct jaco_err;
-struct runtimed;
 struct slot;
 
 /* True if a non-JACO container uses a volume that @slot took over, or if that is not known yet. */
 bool volume_users_block(const struct slot *slot);
-
-void volume_users_fini(struct runtimed *rt, const struct jaco_err *why);

@@ -35,7 +35,7 @@ struct volumes {
 static void volumes_on_volume(void *ctx, const char *name, const char *deployment,
 			      int64_t created_ms, bool is_preview)
 {
-	struct volumes *volumes = ((struct runtimed *)ctx)->volumes;
+	struct volumes *volumes = ((struct runtimed *)ctx)->parts.volumes;
 
 	if (volumes->found.volumes.n == REPORTED_MAX)
 		return;
@@ -68,7 +68,7 @@ static bool volumes_is_reported(const struct runtimed *rt, const char *name)
 static void volumes_on_compose_volume(void *ctx, const char *name, const char *project,
 				      const char *volume, bool is_stack, const char *device)
 {
-	struct volumes *volumes = ((struct runtimed *)ctx)->volumes;
+	struct volumes *volumes = ((struct runtimed *)ctx)->parts.volumes;
 	struct wire_obs_volumes *found = &volumes->found;
 
 	if (jaco_str_starts(name, UNPACK_PREFIX)) {
@@ -103,7 +103,7 @@ static void volumes_clear_busy(struct volumes *volumes)
 
 static void volumes_on_user(void *ctx, const char *volume, const char *container)
 {
-	struct volumes *volumes = ((struct runtimed *)ctx)->volumes;
+	struct volumes *volumes = ((struct runtimed *)ctx)->parts.volumes;
 
 	*JACO_APPEND(volumes->busy, volumes->n_busy, volumes->cap_busy) = jaco_strdup(volume);
 }
@@ -118,17 +118,17 @@ struct volumes_request {
 
 static void volumes_reply_all(struct runtimed *rt, const struct jaco_err *err)
 {
-	struct wire_volume_seen row = {.node = rt->daemon->host, .seen = &rt->volumes->found};
+	struct wire_volume_seen row = {.node = rt->daemon->host, .seen = &rt->parts.volumes->found};
 	struct volumes_request *request, *next;
 	struct jaco_err failure = JACO_ERR_INIT;
 
-	for (request = TAILQ_FIRST(&rt->volumes->requests); request; request = next) {
+	for (request = TAILQ_FIRST(&rt->parts.volumes->requests); request; request = next) {
 		next = TAILQ_NEXT(request, entry);
 		if (request->is_late && !err) {
 			request->is_late = false;
 			continue;
 		}
-		TAILQ_REMOVE(&rt->volumes->requests, request, entry);
+		TAILQ_REMOVE(&rt->parts.volumes->requests, request, entry);
 		if (err || jaco_call_event(request->call, runtimed_volume_list, &row, &failure) < 0)
 			jaco_call_fail(request->call, err ? err : &failure);
 		else
@@ -139,16 +139,16 @@ static void volumes_reply_all(struct runtimed *rt, const struct jaco_err *err)
 static void volumes_on_users_listed(void *ctx, const struct jaco_err *err)
 {
 	struct runtimed *rt = ctx;
-	struct wire_obs_volumes *found = &rt->volumes->found;
+	struct wire_obs_volumes *found = &rt->parts.volumes->found;
 	struct jaco_err failure = JACO_ERR_INIT;
 
-	rt->volumes->call = NULL;
-	rt->volumes->is_known |= !err;
+	rt->parts.volumes->call = NULL;
+	rt->parts.volumes->is_known |= !err;
 	JACO_SORT(found->volumes.v, found->volumes.n, name);
 	JACO_SORT(found->others.v, found->others.n, name);
 	JACO_SORT(found->bound.v, found->bound.n, key);
 	jaco_sort_by_text(found->named.v, found->named.n, sizeof(*found->named.v), 0);
-	sizes_fill(rt, found, &rt->volumes->arena);
+	sizes_fill(rt, found, &rt->parts.volumes->arena);
 	runtimed_poke_awake(rt); /* a replica may be waiting for a volume */
 	if (err)
 		JACO_LOG_FAILURE(JACO_LOG_WARNING, "cannot list volumes", err);
@@ -159,7 +159,7 @@ static void volumes_on_users_listed(void *ctx, const struct jaco_err *err)
 	volumes_reply_all(rt, err);
 	if (!err)
 		sizes_check(rt);
-	if (rt->volumes->needs_relist && !err)
+	if (rt->parts.volumes->needs_relist && !err)
 		volumes_refresh(rt);
 }
 
@@ -167,14 +167,14 @@ static void volumes_on_compose_listed(void *ctx, const struct jaco_err *err)
 {
 	struct runtimed *rt = ctx;
 
-	rt->volumes->call = NULL;
+	rt->parts.volumes->call = NULL;
 	if (err) {
 		volumes_on_users_listed(rt, err);
 		return;
 	}
-	volumes_clear_busy(rt->volumes);
-	if (rt->volumes->found.others.n > 0)
-		rt->volumes->call =
+	volumes_clear_busy(rt->parts.volumes);
+	if (rt->parts.volumes->found.others.n > 0)
+		rt->parts.volumes->call =
 			engine_volume_users(rt->engine, rt->cluster_id, NULL, volumes_on_user,
 					    volumes_on_users_listed, rt);
 	else
@@ -185,23 +185,23 @@ static void volumes_on_listed(void *ctx, const struct jaco_err *err)
 {
 	struct runtimed *rt = ctx;
 
-	rt->volumes->call = NULL;
+	rt->parts.volumes->call = NULL;
 	if (err)
 		volumes_on_users_listed(rt, err);
 	else
-		rt->volumes->call = engine_compose_volumes(rt->engine, volumes_on_compose_volume,
-							   volumes_on_compose_listed, rt);
+		rt->parts.volumes->call = engine_compose_volumes(
+			rt->engine, volumes_on_compose_volume, volumes_on_compose_listed, rt);
 }
 
 void volumes_refresh(struct runtimed *rt)
 {
-	rt->volumes->needs_relist = rt->volumes->call;
-	if (rt->volumes->call)
+	rt->parts.volumes->needs_relist = rt->parts.volumes->call;
+	if (rt->parts.volumes->call)
 		return;
-	jaco_arena_reset(&rt->volumes->arena);
-	rt->volumes->found = (struct wire_obs_volumes){.has = 0};
-	rt->volumes->call = engine_volumes_list(rt->engine, rt->cluster_id, volumes_on_volume,
-						volumes_on_listed, rt);
+	jaco_arena_reset(&rt->parts.volumes->arena);
+	rt->parts.volumes->found = (struct wire_obs_volumes){.has = 0};
+	rt->parts.volumes->call = engine_volumes_list(rt->engine, rt->cluster_id, volumes_on_volume,
+						      volumes_on_listed, rt);
 }
 
 /* --- volume.list --- */
@@ -210,7 +210,7 @@ static void volumes_on_request_cancel(struct jaco_call *call, void *ctx)
 {
 	struct volumes_request *request = ctx;
 
-	TAILQ_REMOVE(&request->rt->volumes->requests, request, entry);
+	TAILQ_REMOVE(&request->rt->parts.volumes->requests, request, entry);
 }
 
 int runtimed_on_volume_list(struct runtimed *rt, struct jaco_call *call,
@@ -221,8 +221,9 @@ int runtimed_on_volume_list(struct runtimed *rt, struct jaco_call *call,
 	if (runtimed_need_engine(rt, err) < 0)
 		return -(int)err->code;
 	request = jaco_arena_alloc(call->arena, sizeof(*request));
-	*request = (struct volumes_request){.rt = rt, .call = call, .is_late = rt->volumes->call};
-	TAILQ_INSERT_TAIL(&rt->volumes->requests, request, entry);
+	*request = (struct volumes_request){
+		.rt = rt, .call = call, .is_late = rt->parts.volumes->call};
+	TAILQ_INSERT_TAIL(&rt->parts.volumes->requests, request, entry);
 	jaco_call_on_cancel(call, volumes_on_request_cancel, request);
 	volumes_refresh(rt);
 	return 0;
@@ -268,7 +269,7 @@ static void removal_end(struct removal *removal)
 	else if (removal->call)
 		jaco_call_reply(removal->call, runtimed_volumes_remove, &nothing);
 	engine_cancel(removal->engine);
-	TAILQ_REMOVE(&removal->rt->volumes->removals, removal, entry);
+	TAILQ_REMOVE(&removal->rt->parts.volumes->removals, removal, entry);
 	jaco_life_end(&removal->life);
 }
 
@@ -462,7 +463,7 @@ static int removal_begin(struct runtimed *rt, struct jaco_call *call, const char
 	removal->call = call;
 	removal->rt = rt;
 	removal->only = only ? jaco_strdup(only) : NULL;
-	TAILQ_INSERT_TAIL(&rt->volumes->removals, removal, entry);
+	TAILQ_INSERT_TAIL(&rt->parts.volumes->removals, removal, entry);
 	if (call)
 		jaco_call_on_cancel(call, on_removal_cancel, removal);
 	jaco_log_notice("removing volumes",
@@ -509,9 +510,10 @@ int runtimed_on_volumes_remove(struct runtimed *rt, struct jaco_call *call,
 	return removal_begin(rt, call, req->deployment, NULL, err);
 }
 
-int64_t volumes_sweep(struct runtimed *rt, int64_t now)
+/* Remove the volumes of previews that were deleted.  Returns when to call again, monotonic ms. */
+static int64_t volumes_remove_orphans(struct runtimed *rt, int64_t now)
 {
-	struct volumes *volumes = rt->volumes;
+	struct volumes *volumes = rt->parts.volumes;
 	struct jaco_err ignored = JACO_ERR_INIT;
 
 	if (!rt->view->is_current || volumes->call || !TAILQ_EMPTY(&volumes->removals))
@@ -532,41 +534,44 @@ int64_t volumes_sweep(struct runtimed *rt, int64_t now)
 
 bool volumes_may_be_used(const struct runtimed *rt, const char *name)
 {
-	const struct volumes *volumes = rt->volumes;
+	const struct volumes *volumes = rt->parts.volumes;
 
 	return !volumes->is_known || JACO_FIND(volumes->busy, volumes->n_busy, , name);
 }
 
-void volumes_open(struct runtimed *rt)
+static void volumes_open(struct runtimed *rt)
 {
-	rt->volumes = jaco_alloc(sizeof(*rt->volumes));
-	TAILQ_INIT(&rt->volumes->removals);
-	TAILQ_INIT(&rt->volumes->requests);
+	TAILQ_INIT(&rt->parts.volumes->removals);
+	TAILQ_INIT(&rt->parts.volumes->requests);
 }
 
-void volumes_forget(struct runtimed *rt, const struct jaco_err *why)
+/* Drop the last listing and all pending requests; volumes_refresh() starts over. */
+static void volumes_forget(struct runtimed *rt, const struct jaco_err *why)
 {
 	struct removal *removal;
 
 	volumes_reply_all(rt, why);
-	while ((removal = TAILQ_FIRST(&rt->volumes->removals))) {
+	while ((removal = TAILQ_FIRST(&rt->parts.volumes->removals))) {
 		removal->err = *why;
 		removal_end(removal);
 	}
-	engine_cancel(rt->volumes->call);
-	rt->volumes->call = NULL;
-	volumes_clear_busy(rt->volumes);
-	jaco_free(rt->volumes->busy);
-	rt->volumes->busy = NULL;
-	rt->volumes->cap_busy = 0;
-	rt->volumes->is_known = false;
-	rt->volumes->found = (struct wire_obs_volumes){.has = 0};
-	jaco_arena_fini(&rt->volumes->arena);
+	engine_cancel(rt->parts.volumes->call);
+	rt->parts.volumes->call = NULL;
+	volumes_clear_busy(rt->parts.volumes);
+	jaco_free(rt->parts.volumes->busy);
+	rt->parts.volumes->busy = NULL;
+	rt->parts.volumes->cap_busy = 0;
+	rt->parts.volumes->is_known = false;
+	rt->parts.volumes->found = (struct wire_obs_volumes){.has = 0};
+	jaco_arena_fini(&rt->parts.volumes->arena);
 }
 
-void volumes_close(struct runtimed *rt, const struct jaco_err *why)
+static void volumes_sweep(struct runtimed *rt, struct pass *pass)
 {
-	volumes_forget(rt, why);
-	jaco_free(rt->volumes);
-	rt->volumes = NULL;
+	part_wake_at(pass, volumes_remove_orphans(rt, pass->now_ms));
 }
+
+const struct part volumes_part = {.size = sizeof(struct volumes),
+				  .open = volumes_open,
+				  .sweep = volumes_sweep,
+				  .stop = volumes_forget};

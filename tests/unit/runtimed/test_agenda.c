@@ -2,6 +2,7 @@
  *
  * On a node with many replicas: which slots an event wakes, and what is written for it. */
 #include "daemons/runtimed/reconcile/agenda.h"
+#include "daemons/runtimed/reconcile/state.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -10,6 +11,7 @@
 
 #include "daemons/runtimed/slot/memory.h"
 #include "daemons/runtimed/slot/run.h"
+#include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
 #include "tests/lib/test.h"
 
@@ -72,11 +74,15 @@ static void set_up(void)
 	host.view.sift = agenda_sift;
 	host.view.trim = agenda_trim;
 	host.view.is_current = true;
-	rt = (struct runtimed){.daemon = &host,
+	rt = (struct runtimed){.parts = {.reconcile = jaco_alloc(reconcile_part.size),
+					 .slot = jaco_alloc(slot_part.size),
+					 .transfer = jaco_alloc(transfer_part.size)},
+			       .daemon = &host,
 			       .loop = &host.loop,
 			       .view = &host.view,
-			       .is_engine_up = true,
-			       .sweep_ms = INT64_MAX};
+			       .is_engine_up = true};
+	rt.parts.reconcile->sweep_ms = INT64_MAX;
+	transfer_part.open(&rt);
 	TAILQ_INIT(&rt.slots);
 	TAILQ_INIT(&rt.awake);
 	memory_open(&rt);
@@ -97,10 +103,11 @@ static void set_up(void)
 static void tear_down(void)
 {
 	memory_close(&rt);
-	while (!TAILQ_EMPTY(&rt.slots))
-		slot_end(TAILQ_FIRST(&rt.slots));
+	slot_part.stop(&rt, NULL);
 	jaco_life_settle(rt.loop);
-	jaco_strmap_fini(&rt.slots_by_id);
+	jaco_free(rt.parts.reconcile);
+	jaco_free(rt.parts.slot);
+	jaco_free(rt.parts.transfer);
 	jaco_view_close(&host.view);
 	jaco_loop_close(&host.loop);
 	(void)unlink(path_of("replicas.json"));

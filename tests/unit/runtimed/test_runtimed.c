@@ -3,6 +3,7 @@
  * What runtimed does before a pass.  Neither the pass nor the engine's observer runs. */
 #define reconcile     record_pass
 #define observe_start skip_observer
+#define parts_stop    skip_stop
 #include "daemons/runtimed/reconcile/runtimed.c"
 
 #include "tests/lib/test.h"
@@ -12,6 +13,10 @@ static const char *cluster_of_pass;
 void record_pass(struct runtimed *rt)
 {
 	cluster_of_pass = rt->cluster_id;
+}
+
+void skip_stop(struct runtimed *rt, const struct jaco_err *why)
+{
 }
 
 void skip_observer(struct runtimed *rt)
@@ -34,10 +39,8 @@ JT_CASE(pass_from_a_timer_takes_the_cluster_id_from_the_view)
 	jaco_view_open(&host.view, &host.loop, &host.raftd, prefixes, 20, "", NULL, NULL);
 	JT_OK(jaco_pack(&raw, &wire_cluster_meta_desc, &meta, &err), &err);
 	JT_OK(jaco_view_put(&host.view, "/cluster/meta", 1, raw.data, raw.n, &err), &err);
-	volumes_open(&rt);
 	on_pass(NULL, &rt);
 	JT_STR(cluster_of_pass, meta.id);
-	volumes_close(&rt, &err);
 	jaco_view_close(&host.view);
 	jaco_loop_close(&host.loop);
 }
