@@ -13,7 +13,7 @@
  *   starts   jaco-files, to read the schema of an SQLite database
  *   keeps    verdicts and restart counts in its cache: an adopted container stays in service
  *            the files of removed containers, in its state directory
- *   decides  in decide/, and create/ says it to the engine      start reading at decide/plan.h
+ *   decides  in decide/                                         start reading at decide/plan.h
  */
 #include "daemons/runtimed/fence/watchdog.h"
 #include "daemons/runtimed/reconcile/agenda.h"

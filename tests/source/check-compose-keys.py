@@ -17,7 +17,7 @@ verdict = source.Verdict()
 keys = dict(re.findall(r'\t\{"(\w+)", JACO_(\w+),',
                        source.text("libjaco/model/manifest/compose/compose_service.c").split("service_rows[]")[1]))
 requests = "".join(source.text(n) for n in source.tracked(".c")
-                   if n.startswith(("daemons/runtimed/create/", "libjaco/engine/docker")))
+                   if n.startswith(("libjaco/engine/create/", "libjaco/engine/docker")))
 parity = source.text("tests/e2e/compose/test_compose_parity.py")
 seen = set()
 for number, line in enumerate(source.text(TABLE).split("\n"), 1):

@@ -9,7 +9,6 @@
 #include <sys/auxv.h>
 #include <unistd.h>
 
-#include "daemons/runtimed/create/tar.h"
 #include "daemons/runtimed/helper/helper.h"
 #include "daemons/runtimed/slot/state.h"
 #include "libjaco/base/mem.h"
@@ -17,6 +16,7 @@
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/keys.h"
 #include "libjaco/engine/attach.h"
+#include "libjaco/engine/create/tar.h"
 #include "libjaco/io/fs.h"
 #include "libjaco/io/life.h"
 #include "libjaco/io/proc.h"

@@ -10,13 +10,13 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "daemons/runtimed/create/resolv.h"
-#include "daemons/runtimed/create/tar.h"
 #include "daemons/runtimed/prepare/namespace.h"
 #include "daemons/runtimed/slot/quote.h"
 #include "libjaco/base/digest.h"
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/keys.h"
+#include "libjaco/engine/create/resolv.h"
+#include "libjaco/engine/create/tar.h"
 #include "libjaco/io/fs.h"
 #include "libjaco/io/sock.h"
 #include "libjaco/wire/records.h"

@@ -6,8 +6,6 @@
 #include <sys/stat.h>
 
 #include "daemons/runtimed/backup/backup.h"
-#include "daemons/runtimed/create/create.h"
-#include "daemons/runtimed/create/tar.h"
 #include "daemons/runtimed/image/content.h"
 #include "daemons/runtimed/image/image.h"
 #include "daemons/runtimed/oneoff/once.h"
@@ -21,8 +19,10 @@
 #include "daemons/runtimed/volume/unpack.h"
 #include "daemons/runtimed/volume/volumes.h"
 #include "libjaco/base/str.h"
-#include "libjaco/model/manifest/yaml/read.h"
+#include "libjaco/engine/create/create.h"
+#include "libjaco/engine/create/tar.h"
 #include "libjaco/model/manifest/data/pieces.h"
+#include "libjaco/model/manifest/yaml/read.h"
 #include "libjaco/model/recipe/major.h"
 #include "libjaco/model/recipe/recipe.h"
 

@@ -12,8 +12,7 @@
  *   prepare/  prerequisites of a start: networks, firewall and DNS, files
  *   image/    the images that replicas need
  *   slot/     the replicas of this node, the runs of their containers, and the shared state
- *   decide/   decisions, as pure functions
- *   create/   translates a compose service into engine requests */
+ *   decide/   decisions, as pure functions */
 #pragma once
 
 #include "daemons/runtimed/slot/state.h"

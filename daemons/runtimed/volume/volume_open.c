@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * volume_open.c - serves volume.open: a session that reads or fills a volume as a tar archive. */
-#include "daemons/runtimed/create/tar.h"
 #include "daemons/runtimed/session/session.h"
 #include "daemons/runtimed/volume/transfer.h"
 #include "daemons/runtimed/volume/volume_import.h"
 #include "libjaco/base/log.h"
 #include "libjaco/base/str.h"
+#include "libjaco/engine/create/tar.h"
 
 struct volume_session {
 	struct session session;

@@ -8,8 +8,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "daemons/runtimed/create/create.h"
 #include "libjaco/base/str.h"
+#include "libjaco/engine/create/create.h"
 #include "libjaco/engine/engine.h"
 #include "libjaco/model/ids.h"
 

@@ -2,7 +2,7 @@
  *
  * What each key becomes is in tests/golden/engine; here: that none is forgotten, and the
  * network. */
-#include "daemons/runtimed/create/create.h"
+#include "libjaco/engine/create/create.h"
 
 #include "libjaco/base/str.h"
 #include "libjaco/engine/engine.h"

@@ -3,8 +3,8 @@
 
 #include <string.h>
 
-#include "daemons/runtimed/create/tar.h"
 #include "libjaco/base/str.h"
+#include "libjaco/engine/create/tar.h"
 #include "tests/lib/test.h"
 
 #define FIRST 500000u

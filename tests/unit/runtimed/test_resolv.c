@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "daemons/runtimed/create/resolv.h"
+#include "libjaco/engine/create/resolv.h"
 
 #include "tests/lib/test.h"
 

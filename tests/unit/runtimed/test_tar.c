@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "daemons/runtimed/create/tar.h"
+#include "libjaco/engine/create/tar.h"
 
 #include <stdio.h>
 

@@ -3,13 +3,13 @@
  * create.c - the tables of compose keys put together, and the rows that tell what runs: image,
  * command, environment, identity, labels, health.  Each row's function sets what its keys mean and
  * nothing when they were not written, so that images and engines keep their own defaults. */
-#include "daemons/runtimed/create/create.h"
+#include "libjaco/engine/create/create.h"
 
 #include <string.h>
 
-#include "daemons/runtimed/create/row.h"
 #include "libjaco/base/assert.h"
 #include "libjaco/base/str.h"
+#include "libjaco/engine/create/row.h"
 #include "libjaco/engine/json_out.h"
 
 #define NS_PER_MS     1000000
@@ -54,8 +54,8 @@ static void put_environment(struct create_out *o)
 	list = json_out_strings(
 		&o->service->environment_unset); /* a bare name takes the image's away */
 	for (size_t i = 0; i < env->n; i++)
-		json_array_append_new(list, json_sprintf("%s=%s", env->items[i].key,
-							 env->items[i].value));
+		json_array_append_new(
+			list, json_sprintf("%s=%s", env->items[i].key, env->items[i].value));
 	json_object_set_new(o->root, "Env", list);
 }
 
@@ -239,10 +239,10 @@ int create_container_json(const struct create_input *in, bool is_pretty, struct 
 			  struct jaco_err *err)
 {
 	struct create_out o = {.in = in,
-			.service = in->service,
-			.root = json_object(),
-			.host = json_object(),
-			.err = err};
+			       .service = in->service,
+			       .root = json_object(),
+			       .host = json_object(),
+			       .err = err};
 
 	for (size_t t = 0; t < JACO_ARRAY_SIZE(tables); t++)
 		for (const struct create_row *row = tables[t]; row->key; row++)

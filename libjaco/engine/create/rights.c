@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * rights.c - rows of what the container may do: privileges, namespaces, devices. */
-#include "daemons/runtimed/create/row.h"
+#include "libjaco/engine/create/row.h"
 
 #include <string.h>
 
@@ -77,9 +77,9 @@ static void put_ulimits(struct create_out *o)
 	for (size_t i = 0; i < o->service->n_ulimits; i++) {
 		const struct jaco_ulimit *u = &o->service->ulimits[i];
 
-		json_array_append_new(list, json_pack("{s:s, s:I, s:I}", "Name", u->name, "Soft",
-						      (json_int_t)u->soft, "Hard",
-						      (json_int_t)u->hard));
+		json_array_append_new(list,
+				      json_pack("{s:s, s:I, s:I}", "Name", u->name, "Soft",
+						(json_int_t)u->soft, "Hard", (json_int_t)u->hard));
 	}
 	json_out_list(o->host, "Ulimits", list);
 }

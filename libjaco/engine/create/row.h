@@ -6,7 +6,7 @@
 
 #include <jansson.h>
 
-#include "daemons/runtimed/create/create.h"
+#include "libjaco/engine/create/create.h"
 #include "libjaco/model/engine_api.h"
 
 #define CREATE_KEYS_MAX 128

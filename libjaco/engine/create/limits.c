@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * limits.c - rows of how much the container may use: memory, processors, disks, log. */
-#include "daemons/runtimed/create/row.h"
+#include "libjaco/engine/create/row.h"
 
 #include "libjaco/engine/json_out.h"
 
@@ -36,9 +36,9 @@ static void set_blkio(json_t *host, const char *key, const char *value_key,
 	json_t *devices = json_array();
 
 	for (size_t i = 0; i < list->n; i++)
-		json_array_append_new(devices, json_pack("{s:s, s:I}", "Path", list->items[i].path,
-							 value_key,
-							 (json_int_t)list->items[i].value));
+		json_array_append_new(devices,
+				      json_pack("{s:s, s:I}", "Path", list->items[i].path,
+						value_key, (json_int_t)list->items[i].value));
 	json_out_list(host, key, devices);
 }
 

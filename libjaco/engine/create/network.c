@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * network.c - rows of how the container is reached, and the engine networks it is in. */
-#include "daemons/runtimed/create/row.h"
+#include "libjaco/engine/create/row.h"
 
 #include <string.h>
 
@@ -116,9 +116,9 @@ static void put_networks(struct create_out *o)
 	}
 	JACO_ASSERT(o->in->n_networks > 0);
 	json_out_str(o->host, "NetworkMode", first->engine_name);
-	json_object_set_new(o->root, "NetworkingConfig",
-			    json_pack("{s:{s:o}}", "EndpointsConfig", first->engine_name,
-				      endpoint(o->in, 0)));
+	json_object_set_new(
+		o->root, "NetworkingConfig",
+		json_pack("{s:{s:o}}", "EndpointsConfig", first->engine_name, endpoint(o->in, 0)));
 }
 
 static void put_mac_address(struct create_out *o)

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * files.c - rows of what the container sees as files: volumes, tmpfs, its root. */
-#include "daemons/runtimed/create/row.h"
+#include "libjaco/engine/create/row.h"
 
 #include <string.h>
 
-#include "daemons/runtimed/create/tar.h"
 #include "libjaco/base/str.h"
+#include "libjaco/engine/create/tar.h"
 #include "libjaco/engine/json_out.h"
 #include "libjaco/model/manifest/data/edits.h"
 #include "libjaco/model/manifest/data/mounts.h"
@@ -210,9 +210,9 @@ static void put_volumes(struct create_out *o)
 			bind_file(o, i, binds, mounts);
 	/* Writable, for an image that runs a resolver writes its own address into it. */
 	if (o->in->resolv_conf)
-		json_array_append_new(binds, json_sprintf("%s:/etc/resolv.conf:%sz",
-							  o->in->resolv_conf,
-							  o->service->read_only ? "ro," : ""));
+		json_array_append_new(binds,
+				      json_sprintf("%s:/etc/resolv.conf:%sz", o->in->resolv_conf,
+						   o->service->read_only ? "ro," : ""));
 	json_out_list(o->host, "Binds", binds);
 	json_out_list(o->host, "Mounts", mounts);
 }
@@ -237,11 +237,7 @@ static void put_root(struct create_out *o)
 }
 
 const struct create_row create_files_rows[] = {
-	{"volumes", put_volumes},
-	{"configs", NULL}, /* those that are bound */
-	{"secrets", NULL},
-	{"tmpfs", put_tmpfs},
-	{"read_only", put_root},
-	{"storage_opt", NULL},
-	{NULL, NULL},
+	{"volumes", put_volumes}, {"configs", NULL}, /* those that are bound */
+	{"secrets", NULL},        {"tmpfs", put_tmpfs}, {"read_only", put_root},
+	{"storage_opt", NULL},    {NULL, NULL},
 };
