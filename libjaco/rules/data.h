@@ -10,7 +10,7 @@
  * 4. Each container belongs to an epoch, and mounts the copies of that epoch.  schedd replaces one
  *    that is older than its service's, and runtimed does not start it.
  *
- * raftd writes the records (data/switch.h).  copies.h adds what containers and nodes have shown. */
+ * raftd writes the records, with switch.h.  copies.h adds what containers and nodes have shown. */
 #pragma once
 
 #include "libjaco/daemon/view.h"

@@ -56,96 +56,19 @@ const char *expected_find_node(const struct jaco_view *view, const char *deploym
 	return NULL;
 }
 
-static void expected_add_copy(struct jaco_copies *copies, const struct wire_piece *piece,
-			      const struct wire_node *node)
-{
-	struct wire_copy copy = {.place = piece->place,
-				 .node = node->host,
-				 .node_id = node->raft_id,
-				 .written = true};
-	const struct wire_service *user;
-
-	copy.users.v = jaco_arena_alloc_n(copies->arena, piece->writers.n + piece->readers.n + 1,
-					  sizeof(*copy.users.v));
-	for (size_t i = 0; (user = jaco_records_get_user(copies->deployment, piece, i)); i++)
-		if (!user->job && !user->disposable && !jaco_records_has_copies(user) &&
-		    (piece->writers.n > 0 || !jaco_copies_is_bound(copies, user->name)))
-			copy.users.v[copy.users.n++] = user->name;
-	(void)jaco_copies_add(copies, copy);
-}
-
-static bool expected_uses_any(const struct wire_deployment *deployment, const char *service,
-			      const struct wire_strs *places)
-{
-	for (size_t i = 0; i < places->n; i++)
-		if (jaco_records_is_user(jaco_records_piece(deployment, places->v[i]), service))
-			return true;
-	return false;
-}
-
-/* Does the switch take data away from @host?  The users on other nodes stay where they are. */
-static bool expected_is_source(const struct jaco_copies *copies, const char *host,
-			       const struct data_switch *change)
-{
-	for (const struct wire_copy *copy = copies->v; copy < copies->v + copies->n; copy++)
-		if (jaco_str_eq(copy->node, host) && wire_dict_get(&change->places, copy->place))
-			return true;
-	return false;
-}
-
-static void expected_leave_rest(const struct jaco_copies *copies, struct wire_copy *copy,
-				const struct wire_strs *places, const struct data_switch *change)
-{
-	struct wire_strs staying = {
-		.v = jaco_arena_alloc_n(copies->arena, copy->users.n + 1, sizeof(*staying.v))};
-
-	if (jaco_str_eq(copy->node, change->node) || jaco_copies_find_backup(copies, copy->place))
-		return;
-	if (jaco_copies_is_anonymous(copies, copy) &&
-	    !expected_is_source(copies, copy->node, change))
-		return;
-	for (size_t i = 0; i < copy->users.n; i++)
-		if (!expected_uses_any(copies->deployment, copy->users.v[i], places))
-			staying.v[staying.n++] = copy->users.v[i];
-	copy->users = staying;
-}
-
 int expected_switch(struct draft *txn, const struct api_facts *facts,
-		    const struct wire_deployment *deployment, const struct data_switch *change,
+		    const struct wire_deployment *deployment, const struct jaco_switch *change,
 		    struct jaco_err *err)
 {
-	struct wire_strs places = {.n = 0}, replaced = {.n = 0};
-	const struct jaco_copies_member *member;
 	struct jaco_copies copies;
-	size_t n = 0;
+	struct wire_strs places;
 
-	for (size_t i = 0; i < change->places.n; i++) {
-		const struct wire_pair *one = &change->places.v[i];
-
-		wire_strs_add(&places, one->value, txn->arena);
-		if (!change->keeps_old && !jaco_str_eq(one->key, one->value))
-			wire_strs_add(&replaced, one->key, txn->arena);
-	}
-	if (places.n == 0)
+	if (change->places.n == 0)
 		return 0;
 	copies = api_facts_get_copies(facts, deployment);
-	member = jaco_copies_member(&copies, change->node);
-	if (change->node && !member)
+	if (change->node && !jaco_copies_member(&copies, change->node))
 		return jaco_err_set(err, JACO_NODE_NOT_FOUND, "there is no node %s", change->node);
-	for (size_t i = 0; change->leaves_rest && i < copies.n; i++)
-		expected_leave_rest(&copies, &copies.v[i], &places, change);
-	for (size_t i = 0; i < copies.n; i++) {
-		struct wire_copy copy = copies.v[i];
-
-		if (!jaco_path_is_below_any(copy.place, replaced.v, replaced.n) &&
-		    !(member && jaco_path_is_below_any(copy.place, places.v, places.n)))
-			copies.v[n++] = copy;
-	}
-	copies.n = n;
-	for (size_t i = 0; member && i < deployment->pieces.n; i++)
-		if (!deployment->pieces.v[i].disposable &&
-		    wire_strs_has(&places, deployment->pieces.v[i].place))
-			expected_add_copy(&copies, &deployment->pieces.v[i], member->node);
+	places = jaco_switch_copies(&copies, change);
 	expected_accept(txn, &copies, &places, facts->now_ms);
 	return 0;
 }
@@ -191,8 +114,9 @@ static void expected_drop_stranded(struct draft *txn, const struct jaco_copies *
 
 	JACO_VIEW_FOREACH(copies->view, prefix, entry) {
 		const struct wire_replica *replica = entry->msg;
-		bool is_stranded = replica->generations.n > 0 &&
-				   expected_uses_any(copies->deployment, replica->service, places);
+		bool is_stranded =
+			replica->generations.n > 0 &&
+			jaco_switch_uses_any(copies->deployment, replica->service, places);
 
 		for (size_t i = 0; i < replica->generations.n; i++)
 			is_stranded &= !jaco_copies_member(copies, replica->generations.v[i].host);

@@ -11,7 +11,7 @@
 /* Record @change for the new record @deployment; only once in a transaction.  The parts with those
  * places no longer offer the backups of deleted volumes.  Errors: NODE_NOT_FOUND. */
 int expected_switch(struct draft *txn, const struct api_facts *facts,
-		    const struct wire_deployment *deployment, const struct data_switch *change,
+		    const struct wire_deployment *deployment, const struct jaco_switch *change,
 		    struct jaco_err *err);
 
 /* The volumes of @deployment are deleted: it may start empty, and their backups are offered. */

@@ -8,18 +8,17 @@
 #include "libjaco/base/digest.h"
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/keys.h"
+#include "libjaco/rules/switch.h"
 
 #define ID_DIGITS 16 /* data.id in state.def */
 
-/* The time keeps epochs above the numbers of revisions, and rising after a restore of the state. */
 struct ledger ledger_open(struct draft *txn, const struct api_facts *facts)
 {
-	struct ledger ledger = {txn, facts, .epoch = facts->now_ms};
+	struct ledger ledger = {txn, facts,
+				.epoch = jaco_switch_make_epoch(facts->view, facts->now_ms)};
 
-	JACO_VIEW_FOREACH_RECORD(facts->view, "/data/", wire_data, record) {
+	JACO_VIEW_FOREACH_RECORD(facts->view, "/data/", wire_data, record)
 		*JACO_ARENA_APPEND(txn->arena, ledger.data.v, ledger.data.n) = *record;
-		ledger.epoch = JACO_MAX(ledger.epoch, record->epoch + 1);
-	}
 	return ledger;
 }
 

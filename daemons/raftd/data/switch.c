@@ -15,42 +15,8 @@
 struct switch_guest {
 	struct wire_deployment record;
 	const struct jaco_manifest *manifest;
-	struct data_switch change;
+	struct jaco_switch change;
 };
-
-/* Does @other stay behind when the users that @owner has for @places move? */
-static bool switch_is_outside(const struct api_facts *facts, const struct wire_deployment *owner,
-			      const struct wire_deployment *other, const struct wire_dict *places)
-{
-	struct wire_strs all = {.n = 0};
-	struct jaco_group group;
-
-	for (size_t i = 0; i < places->n; i++) {
-		struct wire_strs users =
-			jaco_group_list_users(owner, places->v[i].key, facts->arena);
-
-		for (size_t k = 0; k < users.n; k++)
-			wire_strs_add(&all, users.v[k], facts->arena);
-	}
-	group = jaco_group_find(facts->view, owner, all, facts->arena);
-	return all.n > 0 && !JACO_FIND(group.v, group.n, .deployment->name, other->name);
-}
-
-/* A move also takes the data that only the other deployments of its group have. */
-static struct wire_dict switch_select(const struct api_facts *facts,
-				      const struct wire_deployment *owner,
-				      const struct wire_deployment *other,
-				      const struct wire_dict *places)
-{
-	struct wire_dict shared = {.n = 0};
-
-	for (size_t i = 0; i < places->n; i++)
-		if (jaco_group_shares(facts->view, owner, other, places->v[i].key) &&
-		    (jaco_records_piece(owner, places->v[i].key) ||
-		     !switch_is_outside(facts, owner, other, places)))
-			wire_dict_add(&shared, places->v[i].key, places->v[i].value, facts->arena);
-	return shared;
-}
 
 int switch_list_guests(const struct api_facts *facts, const struct jaco_call *call,
 		       const struct wire_deployment *owner, const struct wire_dict *places,
@@ -62,7 +28,8 @@ int switch_list_guests(const struct api_facts *facts, const struct jaco_call *ca
 	for (size_t i = 0; i < facts->sharers.n; i++) {
 		const char *name = facts->sharers.v[i];
 		const struct wire_deployment *other = jaco_keys_find_deployment(facts->view, name);
-		struct wire_dict shared = switch_select(facts, owner, other, places);
+		struct wire_dict shared =
+			jaco_switch_select(facts->view, owner, other, places, arena);
 
 		if (shared.n > 0 && call->scope &&
 		    !jaco_name_is_in_scope(call->scope->v, call->scope->n, name))
@@ -155,63 +122,14 @@ static void switch_record(struct ledger *ledger, const struct jaco_manifest *man
 
 /* --- the deployments --- */
 
-static bool switch_reaches(const struct wire_service *service, const struct wire_strs *users)
-{
-	for (size_t i = 0; service && i < service->depends_on.n; i++)
-		if (wire_strs_has(users, service->depends_on.v[i].service))
-			return true;
-	return service && wire_strs_has(users, service->name);
-}
-
-/* Returns whether there is such a job. */
-static bool switch_require_jobs(struct wire_deployment *deployment, const struct wire_strs *users)
-{
-	bool has_job = false;
-
-	for (size_t i = 0; i < deployment->services.n; i++) {
-		struct wire_job *job = deployment->services.v[i].job;
-
-		if (!job || !job->prepares ||
-		    !switch_reaches(deploy_service(deployment, job->prepares), users))
-			continue;
-		job->required = ++job->asked;
-		has_job = true;
-	}
-	return has_job;
-}
-
 void switch_prepare_for_older(struct draft *txn, const struct api_facts *facts,
 			      struct wire_deployment *deployment, const char *service)
 {
 	const char *key = deploy_key(facts->arena, deployment->name);
 
-	if (switch_require_jobs(deployment, &(struct wire_strs){&service, 1}))
+	if (jaco_switch_require_jobs(deployment, &(struct wire_strs){&service, 1}))
 		draft_replace(txn, key, api_facts_get_version(facts, key), &wire_deployment_desc,
 			      deployment);
-}
-
-void switch_services(const struct ledger *ledger, struct wire_deployment *deployment,
-		     const struct jaco_manifest *manifest, const struct data_switch *change)
-{
-	struct wire_strs users = {.n = 0};
-
-	for (size_t i = 0; i < deployment->services.n; i++) {
-		struct wire_service *service = &deployment->services.v[i];
-
-		for (size_t k = 0; k < change->places.n; k++) {
-			const char *place = change->places.v[k].key;
-
-			if (!jaco_pieces_access(jaco_manifest_service(manifest, service->name),
-						place, JACO_REACH_INSIDE) &&
-			    !jaco_records_is_user(jaco_records_piece(deployment, place),
-						  service->name))
-				continue;
-			wire_strs_add(&users, service->name, ledger->txn->arena);
-			service->epoch = change->is_in_place ? service->epoch : ledger->epoch;
-		}
-	}
-	if (change->is_older)
-		(void)switch_require_jobs(deployment, &users);
 }
 
 /* The record of a deployment has the places of its data resolved. */
@@ -236,13 +154,13 @@ static void switch_copy_places(struct wire_deployment *deployment,
 
 /* @manifest still has the replaced copies, and gets the new ones. */
 static int switch_deployment(struct ledger *ledger, struct wire_deployment *deployment,
-			     const struct jaco_manifest *manifest, const struct data_switch *change,
+			     const struct jaco_manifest *manifest, const struct jaco_switch *change,
 			     struct jaco_err *err)
 {
 	const struct api_facts *facts = ledger->facts;
 	const char *key = deploy_key(facts->arena, deployment->name);
 
-	switch_services(ledger, deployment, manifest, change);
+	(void)jaco_switch_services(deployment, manifest, change, ledger->epoch, facts->arena);
 	if (change->places.n > 0 && !change->is_in_place) {
 		jaco_data_resolve(&ledger->data, ledger->epoch, manifest, facts->arena);
 		switch_copy_places(deployment, jaco_records_deployment(manifest, facts->arena));
@@ -257,7 +175,7 @@ static int switch_deployment(struct ledger *ledger, struct wire_deployment *depl
 }
 
 int switch_records(struct ledger *ledger, const struct wire_deployment *owner,
-		   const struct jaco_manifest *manifest, const struct data_switch *change,
+		   const struct jaco_manifest *manifest, const struct jaco_switch *change,
 		   struct jaco_err *err)
 {
 	const struct api_facts *facts = ledger->facts;
@@ -272,11 +190,8 @@ int switch_records(struct ledger *ledger, const struct wire_deployment *owner,
 		guest->manifest = deploy_read_manifest(facts, &guest->record, err);
 		if (!guest->manifest)
 			return jaco_err_pass(err);
-		guest->change = *change;
-		guest->change.places = switch_select(facts, owner, &guest->record, &change->places);
-		if (change->is_alone)
-			guest->change.places.n = 0;
-		guest->change.leaves_rest = false;
+		guest->change =
+			jaco_switch_share(facts->view, owner, &guest->record, change, facts->arena);
 		ledger_enter(ledger, &guest->record, guest->manifest);
 	}
 	for (size_t i = 0; !change->is_in_place && i < change->places.n; i++)
@@ -289,7 +204,7 @@ int switch_records(struct ledger *ledger, const struct wire_deployment *owner,
 }
 
 int switch_put(struct draft *txn, const struct api_facts *facts, struct wire_deployment *owner,
-	       const struct data_switch *change, struct jaco_err *err)
+	       const struct jaco_switch *change, struct jaco_err *err)
 {
 	const struct jaco_manifest *manifest = deploy_read_manifest(facts, owner, err);
 	struct ledger ledger = ledger_open(txn, facts);

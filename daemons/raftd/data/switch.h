@@ -8,18 +8,7 @@
 #pragma once
 
 #include "daemons/raftd/data/ledger.h"
-
-struct data_switch {
-	/* The engine name of each current copy, with that of the new one.  A directory keeps its
-	 * path. */
-	struct wire_dict places;
-	const char *node; /* has the new copies, and their users go there; NULL: they stay */
-	bool is_in_place; /* the node has exchanged directories, with their containers stopped */
-	bool leaves_rest; /* the deployment's services go there without the rest of their data */
-	bool is_alone;    /* other deployments keep the copies so far, as their own data */
-	bool keeps_old;   /* a rollback can return to the copies so far */
-	bool is_older;    /* so jobs with the schedule @older-data run first */
-};
+#include "libjaco/rules/switch.h"
 
 /* The services of other deployments that use @places of @owner, each as <deployment>/<service>.
  * Errors: PERMISSION_DENIED - the token of @call does not cover them; CONFLICT - one cannot
@@ -32,12 +21,8 @@ int switch_list_guests(const struct api_facts *facts, const struct jaco_call *ca
  * deployment @owner with its current @manifest, and writes that one.
  * Errors: NODE_NOT_FOUND; the files of a deployment do not load. */
 int switch_records(struct ledger *ledger, const struct wire_deployment *owner,
-		   const struct jaco_manifest *manifest, const struct data_switch *change,
+		   const struct jaco_manifest *manifest, const struct jaco_switch *change,
 		   struct jaco_err *err);
-
-/* Give the new epoch to the services of @deployment that mount the replaced copies in @manifest. */
-void switch_services(const struct ledger *ledger, struct wire_deployment *deployment,
-		     const struct jaco_manifest *manifest, const struct data_switch *change);
 
 /* @service has older data in the same copies: run the jobs with the schedule @older-data.
  * @deployment is a copy of the stored one, and is written if it has such a job. */
@@ -47,4 +32,4 @@ void switch_prepare_for_older(struct draft *txn, const struct api_facts *facts,
 /* All of a switch.  @owner is a copy of the stored deployment, and is updated and written.  The
  * transaction fails with a conflict if a deployment changes first.  Errors: as above. */
 int switch_put(struct draft *txn, const struct api_facts *facts, struct wire_deployment *owner,
-	       const struct data_switch *change, struct jaco_err *err);
+	       const struct jaco_switch *change, struct jaco_err *err);

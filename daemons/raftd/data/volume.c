@@ -338,7 +338,7 @@ int volume_put(struct draft *txn, const struct api_facts *facts, struct wire_dep
 {
 	struct wire_deployment before = {.name = now->name};
 	struct ledger ledger = ledger_open(txn, facts);
-	struct data_switch data = {.places = volume_list_switched(change->old, change->manifest,
+	struct jaco_switch data = {.places = volume_list_switched(change->old, change->manifest,
 								  &change->volumes, txn->arena),
 				   .node = change->node,
 				   .keeps_old = change->keeps_old};
@@ -356,7 +356,7 @@ int volume_put(struct draft *txn, const struct api_facts *facts, struct wire_dep
 		wire_strs_add(&now->sharers, facts->sharers.v[i], txn->arena);
 	if (switch_records(&ledger, &before, change->old, &data, err) < 0)
 		return jaco_err_pass(err);
-	switch_services(&ledger, now, change->old, &data);
+	(void)jaco_switch_services(now, change->old, &data, ledger.epoch, txn->arena);
 	for (size_t i = 0; i < change->volumes.n; i++) {
 		const struct wire_pair *pair = &change->volumes.v[i];
 

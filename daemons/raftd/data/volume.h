@@ -53,7 +53,7 @@ struct volume_change {
 	bool keeps_old;               /* a rollback returns to the volumes so far */
 };
 
-/* The copies of @old, which may be NULL, that @asked replaces, as for data_switch.places. */
+/* The copies of @old, which may be NULL, that @asked replaces, as for jaco_switch.places. */
 struct wire_dict volume_list_switched(const struct jaco_manifest *old,
 				      const struct jaco_manifest *manifest,
 				      const struct wire_dict *asked, struct jaco_arena *arena);

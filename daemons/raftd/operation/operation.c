@@ -302,13 +302,8 @@ static int operation_switch(struct draft *txn, const struct api_facts *facts,
 			    struct jaco_call *call, struct wire_operation *operation,
 			    struct jaco_err *err)
 {
-	const struct jaco_operation_type *type = jaco_operation_type(operation);
 	bool is_directory = jaco_operation_is_directory(operation);
-	struct data_switch change = {.places = jaco_operation_list_places(operation, call->arena),
-				     .node = operation->node,
-				     .is_in_place = is_directory && operation->from_node,
-				     .is_alone = operation->backup_of != NULL,
-				     .leaves_rest = type->changes_node};
+	struct jaco_switch change = jaco_switch_read(operation, call->arena);
 	const struct jaco_manifest *manifest;
 	struct wire_deployment deployment;
 

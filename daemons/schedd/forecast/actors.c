@@ -1,15 +1,17 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "daemons/schedd/forecast/actors.h"
 
+#include <inttypes.h>
+
 #include "libjaco/base/path.h"
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/keys.h"
 #include "libjaco/model/manifest/yaml/read.h"
 #include "libjaco/rules/depends.h"
-#include "libjaco/rules/group.h"
 #include "libjaco/rules/liveness.h"
 #include "libjaco/rules/operation.h"
 #include "libjaco/rules/standby.h"
+#include "libjaco/rules/switch.h"
 #include "libjaco/wire/records.h"
 
 static bool actors_is_working(const struct future *future, const char *host)
@@ -139,83 +141,99 @@ static void actors_report_data(struct future *future, const char *host, const ch
 	volumes->named = (struct wire_strs){names.items, names.n};
 }
 
-/* The data at @place is on @host now.  It keeps its name, which no decision depends on. */
-static void actors_move_copies(struct future *future, const char *deployment, const char *place,
-			       const char *host)
+/* The id of the record of @place, which @owner may have had before. */
+static const char *actors_put_data(struct future *future, const struct wire_deployment *owner,
+				   const char *place, const struct wire_operation *operation)
 {
-	const struct wire_node *node = jaco_keys_find_node(&future->view, host);
-	const char *key = jaco_keys_expected(
-		future->arena,
-		jaco_arena_printf(future->arena, "%s/" JACO_COPIES_PART, deployment));
-	struct wire_expected *record;
+	struct jaco_data data = jaco_data_read(&future->view, owner, future->arena);
+	const struct wire_data *old = jaco_data_find(&data, place);
+	const char *id = old && old->id ? old->id
+					: jaco_arena_printf(future->arena, "%" PRIu64,
+							    future->view.revision);
+	struct wire_data *record = future_edit(future, jaco_keys_data(future->arena, id));
 
-	actors_report_data(future, host, place);
-	if (!node || !jaco_view_get(&future->view, key))
-		return;
-	record = future_edit(future, key);
-	FUTURE_OWN(future, record->copies);
-	for (size_t i = 0; i < record->copies.n; i++) {
-		struct wire_copy *copy = &record->copies.v[i];
-
-		if (!jaco_path_is_below(copy->place, place))
-			continue;
-		copy->node = host;
-		copy->node_id = node->raft_id;
-		copy->id = 0;
-		actors_report_data(future, host, copy->place);
-	}
+	record->id = id;
+	record->place = place;
+	if (record->epoch < operation->epoch) /* it may be mounted twice */
+		jaco_data_switch(record, place, operation->node, operation->epoch, future->arena);
+	return id;
 }
 
-/* The users that the deployment @name has at @place follow @operation. */
-static void actors_switch_users(struct future *future, struct wire_operation *operation,
-				const char *name, const char *place)
+/* Switch the deployment @name, and return its services that follow.  @ids: of each place. */
+static struct wire_strs actors_put_deployment(struct future *future, const char *name,
+					      const struct jaco_switch *change,
+					      const struct wire_dict *ids, uint64_t epoch)
 {
 	struct jaco_arena *arena = future->arena;
 	struct wire_deployment *deployment = future_edit(future, jaco_keys_deployment(arena, name));
-	struct wire_strs users = jaco_group_list_users(deployment, place, arena), ids = {.n = 0};
-	const char *id =
-		jaco_arena_printf(arena, "%llu", (unsigned long long)future->view.revision);
+	struct wire_strs users, stored = deployment->data;
+	struct jaco_copies copies;
 
-	*(struct wire_data *)future_edit(future, jaco_keys_data(arena, id)) = (struct wire_data){
-		.id = id, .place = place, .node = operation->node, .epoch = operation->epoch};
-	wire_strs_add(&ids, id, arena);
-	for (size_t i = 0; i < deployment->data.n; i++)
-		wire_strs_add(&ids, deployment->data.v[i], arena);
-	deployment->data = ids;
-	deployment->epoch = operation->epoch;
+	deployment->data = (struct wire_strs){.n = 0};
+	for (size_t i = 0; i < change->places.n; i++)
+		wire_strs_add(&deployment->data, wire_dict_get(ids, change->places.v[i].key),
+			      arena);
+	for (size_t i = 0; i < stored.n; i++)
+		wire_strs_add(&deployment->data, stored.v[i], arena);
+	deployment->epoch = epoch;
 	FUTURE_OWN(future, deployment->services);
-	for (size_t i = 0; i < deployment->services.n; i++) {
-		struct wire_service *service = &deployment->services.v[i];
-
-		if (!wire_strs_has(&users, service->name))
-			continue;
-		service->epoch = operation->epoch;
-		wire_strs_add(&operation->guests,
-			      jaco_arena_printf(arena, "%s/%s", name, service->name), arena);
-	}
-	actors_move_copies(future, name, place, operation->node);
+	users = jaco_switch_services(deployment, NULL, change, epoch, arena);
+	copies = jaco_copies_read(&future->view, deployment, arena);
+	jaco_copies_read_members(&copies);
+	(void)jaco_switch_copies(&copies, change);
+	*(struct wire_expected *)future_edit(
+		future,
+		jaco_keys_expected(arena, jaco_arena_printf(arena, "%s/" JACO_COPIES_PART, name))) =
+		jaco_copies_record(&copies);
+	for (size_t i = 0; i < deployment->pieces.n; i++)
+		for (size_t k = 0; k < change->places.n; k++)
+			if (jaco_path_is_below(deployment->pieces.v[i].place,
+					       change->places.v[k].key))
+				actors_report_data(future, change->node,
+						   deployment->pieces.v[i].place);
+	return users;
 }
 
-/* What raftd stores for a switch. */
+/* What raftd stores for a switch.  Without the files, a volume cannot get its new name, on which no
+ * decision depends. */
 static void actors_switch(struct future *future, struct wire_operation *operation)
 {
 	const struct jaco_view *view = &future->view;
+	struct jaco_arena *arena = future->arena;
 	const struct wire_deployment *owner =
 		jaco_keys_find_deployment(view, operation->deployment);
+	struct jaco_switch change = jaco_switch_read(operation, arena);
+	struct jaco_switch *shared =
+		jaco_arena_alloc_n(arena, owner->sharers.n + 1, sizeof(*shared));
+	struct wire_dict ids = {.n = 0};
 
 	operation->switched = owner->revision;
-	operation->epoch = JACO_MAX((uint64_t)future->now_ms, owner->epoch + 1);
+	operation->epoch = jaco_switch_make_epoch(view, (uint64_t)future->now_ms);
 	operation->guests = (struct wire_strs){.n = 0};
-	for (size_t i = 0; i < operation->volumes.n; i++) {
-		const char *place = operation->volumes.v[i].from;
+	for (struct wire_pair *one = change.places.v; one < change.places.v + change.places.n;
+	     one++)
+		one->value = one->key;
+	for (size_t i = 0; i < owner->sharers.n; i++) /* while all are still on the old node */
+		shared[i] = jaco_switch_share(view, owner,
+					      jaco_keys_find_deployment(view, owner->sharers.v[i]),
+					      &change, arena);
+	for (size_t i = 0; i < change.places.n; i++) {
+		const char *place = change.places.v[i].key;
 
-		for (size_t k = 0; k < owner->sharers.n; k++)
-			if (jaco_group_shares(view, owner,
-					      jaco_keys_find_deployment(view, owner->sharers.v[k]),
-					      place))
-				actors_switch_users(future, operation, owner->sharers.v[k], place);
-		actors_switch_users(future, operation, owner->name, place);
+		wire_dict_add(&ids, place, actors_put_data(future, owner, place, operation), arena);
 	}
+	for (size_t i = 0; i < owner->sharers.n; i++) {
+		const char *name = owner->sharers.v[i];
+		struct wire_strs users = {.n = 0};
+
+		if (shared[i].places.n > 0)
+			users = actors_put_deployment(future, name, &shared[i], &ids,
+						      operation->epoch);
+		for (size_t k = 0; k < users.n; k++)
+			wire_strs_add(&operation->guests,
+				      jaco_arena_printf(arena, "%s/%s", name, users.v[k]), arena);
+	}
+	(void)actors_put_deployment(future, owner->name, &change, &ids, operation->epoch);
 }
 
 void actors_submit(struct future *future, const struct wire_operation_submit *request)
