@@ -152,10 +152,12 @@ static void commit_switch_route(struct builder *b, const struct world_route *rou
 
 static void put_counter(struct builder *b, const struct world_counter *counter)
 {
+	const char *key = service_key(b, "/counter/", counter->deployment, counter->service);
+	const struct wire_counter *stored = jaco_view_get(b->view, key);
 	struct wire_counter record = record_from_counter(counter);
 
-	put(b, service_key(b, "/counter/", counter->deployment, counter->service), counter->mod,
-	    &wire_counter_desc, &record);
+	record.home = stored ? stored->home : NULL; /* see expected_convert_counters() */
+	put(b, key, counter->mod, &wire_counter_desc, &record);
 }
 
 struct wire_audit commit_audit(const struct plan_op *op, struct jaco_arena *arena)

@@ -26,7 +26,6 @@ struct plan_pass {
 	size_t n_work, cap_work;
 	struct world_rollout rollout; /* valid when has_rollout */
 	bool has_rollout;
-	const char *home; /* node of the last stateful replica that left; "": none */
 	uint64_t next_index;
 	struct world_migration migration;
 	enum jaco_deadline_symptom symptom; /* of the new containers that it has judged */

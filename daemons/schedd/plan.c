@@ -81,7 +81,6 @@ static void begin_pass(struct plan_pass *pass, const struct world_replica *befor
 	if (rollout)
 		pass->rollout = *rollout;
 	pass->next_index = counter ? counter->next : 0;
-	pass->home = counter ? counter->home : "";
 	if (counter)
 		pass->migration = counter->migration;
 	for (size_t i = 0; i < n; i++) /* a lost counter must not give a number twice */
@@ -96,14 +95,12 @@ static void emit_counter(const struct plan_pass *pass)
 		world_counter(pass->world, pass->deployment, pass->name);
 
 	if (pass->next_index == (counter ? counter->next : 0) &&
-	    plan_is_same_migration(&pass->migration, counter ? &counter->migration : &none) &&
-	    strcmp(pass->home, counter ? counter->home : "") == 0)
+	    plan_is_same_migration(&pass->migration, counter ? &counter->migration : &none))
 		return;
 	plan_op(pass->plan, PLAN_PUT_COUNTER, "next index")->counter =
 		(struct world_counter){.deployment = pass->deployment,
 				       .service = pass->name,
 				       .next = pass->next_index,
-				       .home = pass->home,
 				       .migration = pass->migration,
 				       .mod = counter ? counter->mod : 0};
 }
@@ -148,10 +145,8 @@ static void end_service(struct plan_pass *pass)
 	bool is_stopped = pass->service && pass->service->is_stopped;
 
 	pass->has_rollout = false;
-	if (pass->is_ending) {
+	if (pass->is_ending)
 		pass->next_index = counter ? counter->next : 0;
-		pass->home = counter ? counter->home : "";
-	}
 	/* After a stop, replicas get their names again, and with them their data.  A run of a job
 	 * needs a new name, since the history still has the earlier ones. */
 	for (size_t i = 0; i < pass->n_work && is_stopped && !pass->service->job; i++)
@@ -365,9 +360,8 @@ static void render_op(struct jaco_buf *out, const struct plan_op *op)
 		jaco_buf_printf(out, "drop replica %s", op->replica.id);
 		break;
 	case PLAN_PUT_COUNTER:
-		jaco_buf_printf(out, "put counter %s/%s %" PRIu64 "%s%s", op->counter.deployment,
-				op->counter.service, op->counter.next,
-				op->counter.home[0] ? " home=" : "", op->counter.home);
+		jaco_buf_printf(out, "put counter %s/%s %" PRIu64, op->counter.deployment,
+				op->counter.service, op->counter.next);
 		if (op->counter.migration.ran)
 			jaco_buf_printf(out, " migrated=%" PRIu64, op->counter.migration.ran);
 		jaco_buf_add_char(out, '\n');

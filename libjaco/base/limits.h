@@ -28,6 +28,7 @@
 #define JACO_PLACE_MAX              255  /* engine name or path of tracked data */
 #define JACO_PIECES_MAX             1000 /* volumes and paths that are tracked for a deployment */
 #define JACO_SERVICES_MAX           500
+#define JACO_HOMES_MAX               1000 /* services with a last node, also removed ones */
 #define JACO_REPLICAS_MAX           10000 /* of one service */
 #define JACO_CLUSTER_REPLICAS_MAX   50000
 #define JACO_ROUTES_PER_DEPLOYMENT  200

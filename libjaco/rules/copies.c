@@ -244,6 +244,8 @@ struct jaco_copies jaco_copies_read(const struct jaco_view *view,
 				     jaco_data_read(view, deployment, arena)};
 	bool has_needs = false;
 
+	if (record && record->created == deployment->created)
+		copies.homes = record->homes;
 	for (size_t i = 0; record && i < record->copies.n; i++) {
 		struct wire_copy copy = record->copies.v[i];
 
@@ -271,7 +273,8 @@ struct wire_expected jaco_copies_record(const struct jaco_copies *copies)
 	return (struct wire_expected){.deployment = copies->deployment->name,
 				      .part = JACO_COPIES_PART,
 				      .copies = {copies->v, copies->n},
-				      .created = copies->deployment->created};
+				      .created = copies->deployment->created,
+				      .homes = copies->homes};
 }
 
 bool jaco_copies_is_anonymous(const struct jaco_copies *copies, const struct wire_copy *copy)

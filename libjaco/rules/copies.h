@@ -3,10 +3,10 @@
  * copies.h - knows which node has which data of a deployment, and who may start on what it finds.
  *
  * Pure over a view.  The deployment's record lists its pieces of data, nodes report what they have,
- * and /expected/<deployment>/- remembers each copy and the services that have used it.  The rule:
- * a service never starts without a copy that it has used.  schedd keeps the record current,
- * runtimed enforces the rule, and raftd changes the record when a person replaces or gives up data.
- */
+ * and /expected/<deployment>/- remembers each copy, the services that have used it, and the last
+ * node of each stateful service.  The rule: a service never starts without a copy that it has used.
+ * schedd keeps the record current, runtimed enforces the rule, and raftd changes the record when a
+ * person replaces or gives up data. */
 #pragma once
 
 #include "libjaco/daemon/view.h"
@@ -33,6 +33,7 @@ struct jaco_copies {
 	size_t n;
 	struct jaco_copies_member *members; /* by name; read only if there is any data */
 	size_t n_members;
+	struct wire_dict homes; /* expected.homes */
 };
 
 /* What a node has at a place. */
@@ -159,6 +160,9 @@ void jaco_copies_update(struct jaco_copies *copies);
 /* The node of the first replica of @service, or else of the last one that left data behind; NULL if
  * it was never placed (copies_update.c). */
 const char *jaco_copies_find_last(const struct jaco_copies *copies, const char *service);
+
+/* Bring @copies->homes up to date with the replicas (copies_update.c). */
+void jaco_copies_update_homes(struct jaco_copies *copies);
 
 /* The record that stores @copies. */
 struct wire_expected jaco_copies_record(const struct jaco_copies *copies);

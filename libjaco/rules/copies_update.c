@@ -256,16 +256,71 @@ static void update_settings(struct jaco_copies *copies, const struct user *user)
 
 /* --- data that no container shows --- */
 
-const char *jaco_copies_find_last(const struct jaco_copies *copies, const char *service)
+/* The newest generation of the first replica of @service that has one, or NULL. */
+static const struct wire_replica_gen *update_find_placed(const struct jaco_copies *copies,
+							 const char *service)
 {
 	const char *prefix = jaco_copies_replicas(copies, service);
-	const struct wire_counter *counter =
-		jaco_view_getf(copies->view, "/counter/%s/%s", copies->deployment->name, service);
 
 	JACO_VIEW_FOREACH_RECORD(copies->view, prefix, wire_replica, replica)
 		if (replica->generations.n > 0)
-			return replica->generations.v[replica->generations.n - 1].host;
-	return counter ? counter->home : NULL;
+			return &replica->generations.v[replica->generations.n - 1];
+	return NULL;
+}
+
+/* Earlier releases write only counter.home, so that is the later word until schedd converts it. */
+const char *jaco_copies_find_last(const struct jaco_copies *copies, const char *service)
+{
+	const struct wire_replica_gen *gen = update_find_placed(copies, service);
+	const struct wire_counter *counter;
+
+	if (gen)
+		return gen->host;
+	counter = jaco_view_getf(copies->view, "/counter/%s/%s", copies->deployment->name, service);
+	return counter && counter->home ? counter->home : wire_dict_get(&copies->homes, service);
+}
+
+/* A full list forgets the first service that the files no longer have. */
+static void update_set_home(struct jaco_copies *copies, const char *service, const char *host)
+{
+	struct wire_dict *homes = &copies->homes;
+	struct wire_pair *known = JACO_FIND(homes->v, homes->n, .key, service);
+
+	static_assert(JACO_HOMES_MAX > JACO_SERVICES_MAX);
+	for (size_t i = 0; !known && homes->n >= JACO_HOMES_MAX && i < homes->n; i++)
+		if (!jaco_records_service(copies->deployment, homes->v[i].key))
+			known = &homes->v[i];
+	if (known)
+		*known = (struct wire_pair){service, host};
+	else
+		wire_dict_add(homes, service, host, copies->arena);
+}
+
+void jaco_copies_update_homes(struct jaco_copies *copies)
+{
+	const struct wire_deployment *deployment = copies->deployment;
+	const char *prefix = jaco_keys_counter(
+		copies->arena, jaco_arena_printf(copies->arena, "%s/", deployment->name));
+	const struct jaco_view_entry *entry;
+
+	copies->homes.v = jaco_arena_memdup(copies->arena, copies->homes.v,
+					    copies->homes.n * sizeof(*copies->homes.v));
+	JACO_VIEW_FOREACH(copies->view, prefix, entry) {
+		const struct wire_counter *counter = entry->msg;
+
+		if (counter->home)
+			update_set_home(copies, entry->key + strlen(prefix), counter->home);
+	}
+	for (size_t i = 0; i < deployment->services.n; i++) {
+		const struct wire_service *service = &deployment->services.v[i];
+		bool keeps_data = service->stateful || jaco_copies_is_bound(copies, service->name);
+		const struct wire_replica_gen *gen =
+			keeps_data && !service->job ? update_find_placed(copies, service->name)
+						    : NULL;
+
+		if (gen && gen->revision >= deployment->born)
+			update_set_home(copies, service->name, gen->host);
+	}
 }
 
 /* Is the data of @piece on @host, as far as its reports tell?  Then record it for @writer. */

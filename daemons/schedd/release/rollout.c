@@ -519,17 +519,8 @@ static bool may_go(const struct plan_pass *pass, const struct world_replica *rep
 	return replace_is_drained(pass, replica);
 }
 
-/* For the next replica: not when its deployment was deleted. */
-static bool leaves_data(const struct world_service *service, const struct world_replica *replica)
-{
-	return service && service->is_stateful && !service->is_deleted && replica->now.generation &&
-	       replica->now.revision >= service->born;
-}
-
 void rollout_leaving(struct plan_pass *pass)
 {
-	bool has_home = false;
-
 	for (size_t i = 0; i < pass->n_work; i++) {
 		struct world_replica *replica = &pass->work[i];
 
@@ -542,10 +533,6 @@ void rollout_leaving(struct plan_pass *pass)
 		if (may_go(pass, replica)) {
 			pass->is_dropped[i] = true;
 			pass->why[i] = "drained";
-			if (!has_home && leaves_data(pass->service, replica)) {
-				pass->home = replica->now.host; /* of several the first's */
-				has_home = true;
-			}
 		}
 	}
 }

@@ -322,7 +322,6 @@ struct world_rollout record_rollout(const struct wire_rollout *rollout, uint64_t
 struct world_counter record_counter(const struct wire_counter *counter, uint64_t mod)
 {
 	return (struct world_counter){.next = counter->next,
-				      .home = text(counter->home),
 				      .migration = {.ran = counter->migrated,
 						    .looked = counter->looked,
 						    .changed = counter->changed,
@@ -342,7 +341,6 @@ struct wire_counter record_from_counter(const struct world_counter *counter)
 	const struct world_migration *migration = &counter->migration;
 
 	return (struct wire_counter){.next = counter->next,
-				     .home = counter->home[0] ? counter->home : NULL,
 				     .deployment = migration->change || migration->extension
 							   ? counter->deployment
 							   : NULL,

@@ -412,7 +412,6 @@ struct world_migration {
 struct world_counter {
 	const char *deployment, *service;
 	uint64_t next;
-	const char *home;  /* "": none */
 	struct world_migration migration;
 	uint64_t mod;
 };

@@ -207,18 +207,30 @@ static const char *find_move(const struct world_service *service)
 	return NULL;
 }
 
+/* As jaco_copies_update_homes() and jaco_copies_find_last() do. */
 static const char *find_last_node(const struct world_service *service)
 {
-	const struct world_counter *counter =
-		world_counter(&scene.world, service->deployment, service->name);
+	struct scene_move *home = scene.homes;
 	size_t n;
 	const struct world_replica *replicas =
 		world_replicas(&scene.world, service->deployment, service->name, &n);
 
-	for (size_t i = 0; i < n; i++)
-		if (replicas[i].now.generation)
-			return replicas[i].now.host;
-	return counter ? counter->home : NULL;
+	while (home < scene.homes + scene.n_homes &&
+	       !(jaco_str_eq(home->deployment, service->deployment) &&
+		 jaco_str_eq(home->service, service->name)))
+		home++;
+	if (home == scene.homes + scene.n_homes)
+		scene.homes[scene.n_homes++] =
+			(struct scene_move){service->deployment, service->name};
+	for (size_t i = 0; i < n; i++) {
+		if (!replicas[i].now.generation)
+			continue;
+		if (!service->is_deleted && !service->job &&
+		    replicas[i].now.revision >= service->born)
+			home->node = replicas[i].now.host;
+		return replicas[i].now.host;
+	}
+	return home->node;
 }
 
 static bool has_volume(const struct world_node *node, const struct world_service *service)

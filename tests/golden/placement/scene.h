@@ -28,6 +28,8 @@ struct scene {
 	const char *deleted[SCENE_MAX];
 	struct scene_move moves[SCENE_MAX];
 	size_t n_moves;
+	struct scene_move homes[SCENE_MAX]; /* expected.homes */
+	size_t n_homes;
 	uint64_t revision;
 };
 

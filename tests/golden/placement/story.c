@@ -286,6 +286,9 @@ static void do_delete(char **save)
 	for (size_t i = scene.world.n_counters; born && i-- > 0;) /* as raftd does */
 		if (strcmp(scene.counters[i].deployment, name) == 0)
 			scene.counters[i] = scene.counters[--scene.world.n_counters];
+	for (size_t i = 0; born && i < scene.n_homes; i++)
+		if (strcmp(scene.homes[i].deployment, name) == 0)
+			scene.homes[i].node = NULL;
 	scene.world.n_deleted = !born;
 	scene.deleted[0] = name;
 }

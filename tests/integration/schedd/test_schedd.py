@@ -9,6 +9,7 @@ import pytest
 from fake_raftd import FakeRaftd, Store
 from lab_clock import Clock
 from lab_daemon import Daemon
+from levels import LEVEL
 
 
 ROLLOUT = {"order": "start-first", "parallel": 1, "timeout_ms": 120000, "drain_ms": 1000, "monitor_ms": 50,
@@ -249,3 +250,41 @@ def test_two_schedulers_at_once_do_not_both_win(lab):
         lab.store.wait(lambda: lab.settled(revision * 3), 60, "settled")
     assert sorted(int(i) for i in lab.replicas()) == list(range(15))
     print("conflicts:", lab.store.conflicts)
+
+
+def test_node_of_a_stopped_service_is_kept_in_the_expected_record(lab):
+    for i in (1, 2):
+        lab.node("n%d" % i, i, knows=LEVEL)
+    lab.service(replicas=1, stateful=True, hosts=["n2"], placement="hosts")
+    lab.daemon()
+    lab.store.wait(lambda: lab.reported(1))
+    lab.service(2, 1, replicas=0, stateful=True)
+    lab.store.wait(lambda: lab.settled(0))
+    assert lab.store.get("/expected/shop/-")["homes"] == {"web": "n2"}
+    assert "home" not in lab.store.get("/counter/shop/web")
+    lab.service(3, 2, replicas=1, stateful=True)
+    lab.store.wait(lambda: lab.settled(1))
+    assert hosts(lab.replicas()) == ["n2"]
+    lab.store.put("/deployment/shop", {**lab.store.get("/deployment/shop"), "deleting": True})
+    lab.store.wait(lambda: not lab.store.keys("/expected/"), why="no record without copies")
+
+
+def test_home_in_a_counter_is_converted_once_no_member_needs_it(lab):
+    def homes():
+        record = lab.store.get("/expected/shop/-") or {}
+        return record.get("homes", {}).get("web"), lab.store.get("/counter/shop/web").get("home")
+
+    lab.node("n1", 1, knows=LEVEL - 1)
+    for i in (2, 3):
+        lab.node("n%d" % i, i, knows=LEVEL)
+    lab.store.put("/counter/shop/web", {"next": 1, "home": "n2"})
+    lab.service(replicas=0, stateful=True)
+    lab.daemon()
+    lab.store.wait(lambda: homes() == ("n2", "n2"))
+    lab.store.put("/counter/shop/web", {"next": 2, "home": "n3"})      # by a leader with the previous release
+    lab.store.wait(lambda: homes() == ("n3", "n3"))
+    lab.node("n1", 1, knows=LEVEL)
+    lab.store.wait(lambda: homes() == ("n3", None))
+    lab.service(2, 1, replicas=1, stateful=True)
+    lab.store.wait(lambda: lab.settled(1))
+    assert hosts(lab.replicas()) == ["n3"] and list(lab.replicas()) == ["2"]

@@ -58,8 +58,7 @@ JT_CASE(a_run_is_committed_with_the_record_that_tells_of_it)
 		ops[i] = (struct plan_op){
 			.what = PLAN_PUT_COUNTER,
 			.counter = {.deployment = "shop",
-				    .service = jaco_arena_printf(&arena, "s%zu", i),
-				    .home = ""}};
+				    .service = jaco_arena_printf(&arena, "s%zu", i)}};
 	ops[COMMIT_OPS_MAX - 1] = (struct plan_op){
 		.what = PLAN_PUT_CRON,
 		.cron = {.deployment = "shop", .service = "tidy", .clock = "@daily UTC",
@@ -106,7 +105,7 @@ JT_CASE(every_decision_holds_only_for_the_deployment_and_the_nodes_it_saw)
 		{.what = PLAN_PUT_CRON, .cron = cron},
 		{.what = PLAN_DROP_CRON, .cron = cron},
 		{.what = PLAN_PUT_COUNTER,
-		 .counter = {.deployment = "shop", .service = "web", .home = "", .mod = 5}},
+		 .counter = {.deployment = "shop", .service = "web", .mod = 5}},
 	};
 	struct world world = {.now_ms = 1};
 
