@@ -24,7 +24,7 @@ static struct latest latest_read(struct cli *cli, const struct backup_part *part
 		return (struct latest){.has_shrunk = false};
 	cron = jaco_view_getf(&view, "/cron/%s/" JACO_BACKUP_JOB "%s", part->deployment,
 			      part->name);
-	return (struct latest){jaco_records_find_shrink(cron) != NULL,
+	return (struct latest){jaco_records_find_shrink(cron, NULL) != NULL,
 			       cron && cron->hourly ? cron->hourly->unchanged : 0};
 }
 

@@ -225,9 +225,11 @@ static int put_off_backups(struct restore *restore, struct machine *machine, str
 		cron.next = cron.retry = 0;
 		cron.runs.n = 0;
 		if (cron.hourly)
-			*cron.hourly = (struct wire_hourly){.succeeded = cron.hourly->succeeded,
-							    .unchanged = cron.hourly->unchanged,
-							    .shrank = cron.hourly->shrank};
+			*cron.hourly =
+				(struct wire_hourly){.succeeded = cron.hourly->succeeded,
+						     .unchanged = cron.hourly->unchanged,
+						     .shrank = cron.hourly->shrank,
+						     .shrank_fault = cron.hourly->shrank_fault};
 		draft_put(&restore->txn,
 			  jaco_arena_printf(arena, "/cron/%s/%s", cron.deployment, cron.job),
 			  &wire_cron_desc, &cron);

@@ -9,6 +9,12 @@
 #include "daemons/schedd/release/verdict.h"
 
 /* The service being planned: working copies of its records. */
+/* Why a replica has failed. */
+struct pass_failure {
+	const char *text;
+	const struct wire_fault *fault; /* of the report that @text quotes, or NULL */
+};
+
 struct plan_pass {
 	const struct world *world;
 	struct plan *plan;
@@ -119,11 +125,12 @@ bool progress_is_active(const struct plan_pass *pass);
 
 /* Record that replacing @pass->work[i] failed with @reason.  This may stop the rollout; with
  * @is_migrated it is then paused, never rolled back. */
-void progress_fail(struct plan_pass *pass, size_t i, const char *host, const char *reason,
+void progress_fail(struct plan_pass *pass, size_t i, const char *host, struct pass_failure reason,
 		   bool is_migrated);
 
 /* Pause the rollout for a replica that keeps running, and so does not count as failed. */
-void progress_pause(struct plan_pass *pass, const char *host, const char *reason, bool is_overdue);
+void progress_pause(struct plan_pass *pass, const char *host, struct pass_failure reason,
+		    bool is_overdue);
 
 /* Record why the rollout waits, with the code @held; a NULL @message clears it.  Returns true if
  * the wait has just begun. */
@@ -329,11 +336,13 @@ enum verdict_action facts_decide(struct plan_pass *pass, const struct world_repl
 				 uint64_t revision);
 
 /* Why the new container of @replica has failed; and the same with its name and node. */
-const char *facts_describe(const struct plan_pass *pass, const struct world_replica *replica);
-const char *facts_name_failure(const struct plan_pass *pass, const struct world_replica *replica);
+struct pass_failure facts_describe(const struct plan_pass *pass,
+				   const struct world_replica *replica);
+struct pass_failure facts_name_failure(const struct plan_pass *pass,
+				       const struct world_replica *replica);
 
 /* @reason, and what has changed in the data since the revision that the rollout replaces. */
-const char *facts_add_change(const struct plan_pass *pass, const char *reason);
+struct pass_failure facts_add_change(const struct plan_pass *pass, struct pass_failure reason);
 
 /* replace.c: replaces a replica with its next generation. */
 /* Is the draining container unused on all nodes, or has the drain timed out? */

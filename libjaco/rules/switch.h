@@ -49,8 +49,8 @@ struct wire_strs jaco_switch_services(struct wire_deployment *deployment,
 /* @users have older data: run the jobs with the schedule @older-data.  False: there is none. */
 bool jaco_switch_require_jobs(struct wire_deployment *deployment, const struct wire_strs *users);
 
-/* Record @change in @copies, which has its members, and the deployment with the new places.  Returns
- * those places. */
+/* Record @change in @copies, which has its members, and the deployment with the new places.
+ * Returns those places. */
 struct wire_strs jaco_switch_copies(struct jaco_copies *copies, const struct jaco_switch *change);
 
 /* Does @service of @deployment mount one of @places? */

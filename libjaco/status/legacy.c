@@ -40,7 +40,8 @@ struct jaco_reported jaco_legacy_alarm(const char *text, struct jaco_arena *aren
 	return out;
 }
 
-const char *jaco_legacy_output(const char *text)
+/* The end of @text that quotes a container which exited or is unhealthy, or NULL. */
+static const char *legacy_find_output(const char *text)
 {
 	static const char *const words[] = {"exited with status ", "ended by signal ", "unhealthy"};
 	const char *first = NULL;
@@ -53,6 +54,20 @@ const char *jaco_legacy_output(const char *text)
 	}
 	first = first ? strchrnul(first, ':') : "";
 	return jaco_str_starts(first, ": ") ? first + 2 : NULL;
+}
+
+const char *jaco_legacy_read_output(const struct wire_fault *fault, const char *message)
+{
+	return fault ? fault->output : legacy_find_output(message);
+}
+
+const char *jaco_legacy_read_line(const struct wire_fault *fault, const char *message,
+				  struct jaco_arena *arena)
+{
+	const char *output = jaco_legacy_read_output(
+		fault, message ? jaco_arena_strndup(arena, message, strcspn(message, "\n")) : NULL);
+
+	return output ? jaco_arena_strndup(arena, output, strcspn(output, "\n")) : NULL;
 }
 
 static enum jaco_faults_id legacy_classify(const char *message)
@@ -92,7 +107,7 @@ struct wire_fault *jaco_legacy_replica(const char *message, struct jaco_arena *a
 	const char *name = id ? strstr(message, NETWORK) : NULL;
 	struct wire_pair network = {.key = "network"};
 	struct wire_fault fault = {.code = jaco_faults_rows[id].code,
-				   .output = jaco_legacy_output(message)};
+				   .output = legacy_find_output(message)};
 
 	if (name) {
 		name += strlen(NETWORK);

@@ -2,8 +2,9 @@
  *
  * legacy.h - takes apart the faults that come without values.
  *
- * A wrapped error is only text.  So is the message that a record keeps: of a job's run, a rollout,
- * or the removal of a node.  The patterns are the words of stored records, and never change.
+ * A wrapped error is only text.  So are the removal of a node, and the runs and rollouts that
+ * earlier releases have stored, and the plans of the previous release.  The patterns are their
+ * words, and never change.
  * HACKING.md lists the few other places that read JACO's own output. */
 #pragma once
 
@@ -25,5 +26,9 @@ struct jaco_reported jaco_legacy_split(const char *text, struct jaco_arena *aren
 struct jaco_reported jaco_legacy_alarm(const char *text, struct jaco_arena *arena);
 /* The fault in the @message of a replica, or NULL.  It borrows from @message, which may be NULL. */
 struct wire_fault *jaco_legacy_replica(const char *message, struct jaco_arena *arena);
-/* The end of @text that quotes a container which exited or is unhealthy, or NULL. */
-const char *jaco_legacy_output(const char *text);
+/* What the container of a run or rollout has printed, or NULL: from its @fault, or from the
+ * @message of a record that was stored without one.  Both may be NULL. */
+const char *jaco_legacy_read_output(const struct wire_fault *fault, const char *message);
+/* The first line of that. */
+const char *jaco_legacy_read_line(const struct wire_fault *fault, const char *message,
+				  struct jaco_arena *arena);

@@ -96,8 +96,10 @@ bool jaco_records_is_migration(const struct wire_deployment *deployment, const c
 /* When the last backup of either kind, regular or hourly, ended; 0: never.  @cron may be NULL. */
 uint64_t jaco_records_last_backup(const struct wire_cron *cron);
 
-/* The message of that backup if it has found that the data shrank; else NULL.  Accepts NULL. */
-const char *jaco_records_find_shrink(const struct wire_cron *cron);
+/* The message of that backup if it has found that the data shrank; else NULL.  Its values go
+ * to @out_fault.  Both arguments may be NULL. */
+const char *jaco_records_find_shrink(const struct wire_cron *cron,
+				     const struct wire_fault **out_fault);
 
 /* The latest hourly run, or NULL.  @cron may be NULL. */
 const struct wire_job_run *jaco_records_hourly_run(const struct wire_cron *cron);

@@ -154,18 +154,25 @@ uint64_t jaco_records_last_backup(const struct wire_cron *cron)
 	return cron ? JACO_MAX(cron->succeeded, cron->hourly ? cron->hourly->succeeded : 0) : 0;
 }
 
-const char *jaco_records_find_shrink(const struct wire_cron *cron)
+const char *jaco_records_find_shrink(const struct wire_cron *cron,
+				     const struct wire_fault **out_fault)
 {
 	if (cron && cron->hourly &&
-	    (cron->hourly->shrank || cron->hourly->succeeded > cron->succeeded))
+	    (cron->hourly->shrank || cron->hourly->succeeded > cron->succeeded)) {
+		if (out_fault)
+			*out_fault = cron->hourly->shrank_fault;
 		return cron->hourly->shrank;
+	}
 	for (size_t i = cron ? cron->runs.n : 0; i-- > 0;) {
 		const struct wire_job_run *run = &cron->runs.v[i];
 
-		if (run->state == JACO_RUN_SUCCEEDED)
-			return run->exit_code != JACO_BACKUP_SHRANK ? NULL
-			       : run->message                       ? run->message
-								    : "";
+		if (run->state != JACO_RUN_SUCCEEDED)
+			continue;
+		if (run->exit_code != JACO_BACKUP_SHRANK)
+			return NULL;
+		if (out_fault)
+			*out_fault = run->fault;
+		return run->message ? run->message : "";
 	}
 	return NULL;
 }

@@ -241,6 +241,7 @@ void redact_replica(void *record, struct jaco_arena *arena)
 	if (replica->previous)
 		redact_generation(replica->previous);
 	hide_words(&replica->failure);
+	replica->fault = NULL;
 }
 
 void redact_obs_replica(void *record, struct jaco_arena *arena)
@@ -266,6 +267,7 @@ void redact_rollout(void *record, struct jaco_arena *arena)
 	struct wire_rollout *rollout = record;
 
 	hide_words(&rollout->reason);
+	rollout->fault = NULL;
 }
 
 void redact_counter(void *record, struct jaco_arena *arena)
@@ -283,15 +285,21 @@ void redact_restart(void *record, struct jaco_arena *arena)
 	hide_words(&restart->reason);
 }
 
+static void redact_run(struct wire_job_run *run)
+{
+	hide_words(&run->message);
+	run->fault = NULL;
+}
+
 void redact_cron(void *record, struct jaco_arena *arena)
 {
 	struct wire_cron *cron = record;
 
 	redact_image(&cron->tested);
 	for (size_t i = 0; i < cron->runs.n; i++)
-		hide_words(&cron->runs.v[i].message);
+		redact_run(&cron->runs.v[i]);
 	if (cron->hourly && cron->hourly->run)
-		hide_words(&cron->hourly->run->message);
+		redact_run(cron->hourly->run);
 }
 
 void redact_operation(void *record, struct jaco_arena *arena)

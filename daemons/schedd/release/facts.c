@@ -368,42 +368,51 @@ enum verdict_action facts_decide(struct plan_pass *pass, const struct world_repl
 
 /* --- words --- */
 
-const char *facts_describe(const struct plan_pass *pass, const struct world_replica *replica)
+struct pass_failure facts_describe(const struct plan_pass *pass,
+				   const struct world_replica *replica)
 {
 	const struct world_observed *seen = world_seen(pass->world, replica);
 	bool was_healthy = replica->is_compared || replica->phase == WORLD_YIELDING ||
 			   replica->phase == WORLD_MONITORING || replica->phase == WORLD_SETTLED;
 
 	if (replica->failure)
-		return replica->failure;
+		return (struct pass_failure){replica->failure, replica->fault};
 	if (facts_find_lack(pass, replica))
-		return jaco_arena_printf(pass->plan->arena, "this node lacks %s",
-					 facts_find_lack(pass, replica));
+		return (struct pass_failure){jaco_arena_printf(
+			pass->plan->arena, "this node lacks %s", facts_find_lack(pass, replica))};
 	if (serving_compare(pass, replica) == VERDICT_BAD)
-		return serving_describe(pass, replica);
+		return (struct pass_failure){serving_describe(pass, replica)};
 	if (seen && seen->message[0] && seen->errors && !seen->failures)
-		return jaco_arena_printf(pass->plan->arena, "%s; it logged: %s", seen->message,
-					 seen->errors);
+		return (struct pass_failure){jaco_arena_printf(pass->plan->arena,
+							       "%s; it logged: %s", seen->message,
+							       seen->errors),
+					     seen->fault};
 	if (seen && seen->message[0])
-		return seen->message;
-	return was_healthy ? "it was healthy, but did not keep running" : "not healthy in time";
+		return (struct pass_failure){seen->message, seen->fault};
+	return (struct pass_failure){was_healthy ? "it was healthy, but did not keep running"
+						 : "not healthy in time"};
 }
 
-const char *facts_name_failure(const struct plan_pass *pass, const struct world_replica *replica)
+struct pass_failure facts_name_failure(const struct plan_pass *pass,
+				       const struct world_replica *replica)
 {
-	return jaco_arena_printf(pass->plan->arena, "%s on %s%s: %s", replica->id,
-				 replica->now.host,
-				 migration_is_half_done(pass, replica)
-					 ? " may have changed part of the data before it failed"
-					 : "",
-				 facts_describe(pass, replica));
+	struct pass_failure failure = facts_describe(pass, replica);
+
+	failure.text = jaco_arena_printf(
+		pass->plan->arena, "%s on %s%s: %s", replica->id, replica->now.host,
+		migration_is_half_done(pass, replica)
+			? " may have changed part of the data before it failed"
+			: "",
+		failure.text);
+	return failure;
 }
 
-const char *facts_add_change(const struct plan_pass *pass, const char *reason)
+struct pass_failure facts_add_change(const struct plan_pass *pass, struct pass_failure reason)
 {
 	const char *change = migration_find(pass, pass->rollout.from_revision).change;
 
-	return plan_text(pass->plan,
-			 change ? jaco_arena_printf(pass->plan->arena, "%s; %s", change, reason)
-				: reason);
+	if (change)
+		reason.text = jaco_arena_printf(pass->plan->arena, "%s; %s", change, reason.text);
+	reason.text = plan_text(pass->plan, reason.text);
+	return reason;
 }

@@ -40,10 +40,12 @@ static bool hourly_is_update(const struct world_hourly *hourly)
 
 static void hourly_note_backup(struct world_hourly *hourly, const struct world_run *run)
 {
-	if (run->exit_code == JACO_BACKUP_UNCHANGED)
+	if (run->exit_code == JACO_BACKUP_UNCHANGED) {
 		hourly->unchanged_ms = run->started_ms;
-	else
+	} else {
 		hourly->shrank = run->exit_code == JACO_BACKUP_SHRANK ? run->message : NULL;
+		hourly->shrank_fault = hourly->shrank ? run->fault : NULL;
+	}
 	if (run != &hourly->run)
 		return;
 	hourly->succeeded_ms = run->ended_ms;

@@ -191,8 +191,8 @@ static void job_schedule_retry(struct jobs *jobs, const struct world_run *run)
 }
 
 /* End the run: its container is stopped if necessary, and not restarted. */
-static void job_end_run(struct jobs *jobs, size_t i, enum jaco_run_state state, int exit_code,
-			const char *message)
+static void job_end_with_fault(struct jobs *jobs, size_t i, enum jaco_run_state state,
+			       int exit_code, const char *message, const struct wire_fault *fault)
 {
 	struct world_run *run = job_find_run(jobs, jobs->pass->work[i].id);
 	bool is_hourly = run == &jobs->cron.hourly.run;
@@ -203,6 +203,7 @@ static void job_end_run(struct jobs *jobs, size_t i, enum jaco_run_state state, 
 		run->host = jobs->pass->work[i].now.host;
 		run->exit_code = exit_code;
 		run->message = plan_text(jobs->pass->plan, message);
+		run->fault = fault;
 		if (state == JACO_RUN_SUCCEEDED && !is_hourly)
 			jobs->cron.succeeded_ms = run->ended_ms;
 		if (state == JACO_RUN_SUCCEEDED &&
@@ -217,6 +218,19 @@ static void job_end_run(struct jobs *jobs, size_t i, enum jaco_run_state state, 
 		jobs->pass->work[i].code = jaco_code_name(JACO_CONTAINER_EXITED);
 		jobs->pass->work[i].message = plan_text(jobs->pass->plan, message);
 	}
+}
+
+static void job_end_run(struct jobs *jobs, size_t i, enum jaco_run_state state, int exit_code,
+			const char *message)
+{
+	job_end_with_fault(jobs, i, state, exit_code, message, NULL);
+}
+
+/* The run ends as its node has reported in @seen. */
+static void job_end_as_seen(struct jobs *jobs, size_t i, enum jaco_run_state state,
+			    const struct world_observed *seen)
+{
+	job_end_with_fault(jobs, i, state, seen->exit_code, seen->message, seen->fault);
 }
 
 static bool job_has_timed_out(struct jobs *jobs, const struct world_replica *replica)
@@ -274,11 +288,11 @@ static void job_fail_lost_runs(struct jobs *jobs)
 }
 
 /* The drill goes to the next node.  After the last one it counts as skipped, not as failed. */
-static void job_end_cramped_drill(struct jobs *jobs, size_t i, const char *message)
+static void job_end_cramped_drill(struct jobs *jobs, size_t i, const struct world_observed *seen)
 {
 	struct world_run *run = job_find_run(jobs, jobs->pass->work[i].id);
 
-	job_end_run(jobs, i, JACO_RUN_STOPPED, JACO_BACKUP_NO_ROOM, message);
+	job_end_as_seen(jobs, i, JACO_RUN_STOPPED, seen);
 	if (drill_choose_node(jobs->pass->world, jobs->pass->service, &jobs->cron))
 		jobs->cron.retry_ms = jobs->pass->world->now_ms;
 	else
@@ -324,24 +338,24 @@ static void job_update_run(struct jobs *jobs, size_t i)
 		job_end_run(jobs, i, JACO_RUN_SUCCEEDED, seen->exit_code, "");
 	} else if (seen && seen->state == JACO_REPLICA_FAILED &&
 		   seen->exit_code == JACO_BACKUP_NO_ROOM && drill_is_of_database(pass->service)) {
-		job_end_cramped_drill(jobs, i, seen->message);
+		job_end_cramped_drill(jobs, i, seen);
 	} else if (seen && seen->state == JACO_REPLICA_FAILED &&
 		   seen->exit_code == JACO_BACKUP_SKIPPED && is_hourly) {
-		job_end_run(jobs, i, JACO_RUN_SKIPPED, seen->exit_code, seen->message);
+		job_end_as_seen(jobs, i, JACO_RUN_SKIPPED, seen);
 	} else if (seen && seen->state == JACO_REPLICA_FAILED &&
 		   seen->exit_code == JACO_BACKUP_UNCHANGED && is_hourly) {
 		job_end_run(jobs, i, JACO_RUN_SUCCEEDED, seen->exit_code, "nothing has changed");
 	} else if (seen && seen->state == JACO_REPLICA_FAILED &&
 		   seen->exit_code == JACO_BACKUP_INTERRUPTED && jobs->job->retries > 0 &&
 		   (jobs->job->is_backup || drill_is_of_database(pass->service))) {
-		job_end_run(jobs, i, JACO_RUN_STOPPED, seen->exit_code, seen->message);
+		job_end_as_seen(jobs, i, JACO_RUN_STOPPED, seen);
 		job_repeat_run(jobs, i, RETRY_MS);
 	} else if (seen && seen->state == JACO_REPLICA_FAILED) {
-		job_end_run(jobs, i,
-			    jobs->job->is_backup && seen->exit_code == JACO_BACKUP_SHRANK
-				    ? JACO_RUN_SUCCEEDED
-				    : JACO_RUN_FAILED,
-			    seen->exit_code, seen->message);
+		job_end_as_seen(jobs, i,
+				jobs->job->is_backup && seen->exit_code == JACO_BACKUP_SHRANK
+					? JACO_RUN_SUCCEEDED
+					: JACO_RUN_FAILED,
+				seen);
 	} else if (replica->now.generation && data_is_gone_from(pass->placement, &replica->now)) {
 		job_end_run(jobs, i, JACO_RUN_STOPPED, -1,
 			    "its data was moved: it runs again there");
@@ -366,7 +380,7 @@ static void job_update_run(struct jobs *jobs, size_t i)
 		   hourly_must_yield(pass->plan, pass->world, pass->service, &jobs->cron)) {
 		job_end_run(jobs, i, JACO_RUN_STOPPED, -1, "other work was waiting for it");
 	} else if (job_cannot_start(pass, seen)) {
-		job_end_run(jobs, i, JACO_RUN_FAILED, -1, seen->message);
+		job_end_with_fault(jobs, i, JACO_RUN_FAILED, -1, seen->message, seen->fault);
 	} else if (job_has_timed_out(jobs, replica)) {
 		job_end_run(jobs, i, JACO_RUN_FAILED, -1, "it took longer than its timeout");
 	} else if (replica->now.generation == 0 && !pass->service->lacks_data) {

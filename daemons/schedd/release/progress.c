@@ -12,14 +12,15 @@ bool progress_is_active(const struct plan_pass *pass)
 	       pass->rollout.revision == pass->service->revision;
 }
 
-static void progress_stop(struct plan_pass *pass, const char *reason, bool is_migrated)
+static void progress_stop(struct plan_pass *pass, struct pass_failure reason, bool is_migrated)
 {
 	const struct world_service *service = pass->service;
 	struct world_rollout *rollout = &pass->rollout;
 	bool can_go_back = rollout->from_revision && rollout->from_revision != service->revision;
 
 	rollout->code = "health_gate_failed";
-	rollout->message = reason;
+	rollout->message = reason.text;
+	rollout->fault = reason.fault;
 	if (service->on_failure == JACO_ON_FAILURE_CONTINUE)
 		return;
 	if (service->on_failure == JACO_ON_FAILURE_PAUSE || !can_go_back || is_migrated) {
@@ -28,11 +29,11 @@ static void progress_stop(struct plan_pass *pass, const char *reason, bool is_mi
 		return;
 	}
 	rollout->state = JACO_ROLLOUT_ROLLED_BACK;
-	rollout->message = migration_add_extension(pass, reason);
+	rollout->message = migration_add_extension(pass, reason.text);
 }
 
 /* The failure limit is a share of the replicas, so each replica counts only once. */
-void progress_fail(struct plan_pass *pass, size_t i, const char *host, const char *reason,
+void progress_fail(struct plan_pass *pass, size_t i, const char *host, struct pass_failure reason,
 		   bool is_migrated)
 {
 	struct world_rollout *rollout = &pass->rollout;
@@ -47,7 +48,8 @@ void progress_fail(struct plan_pass *pass, size_t i, const char *host, const cha
 		progress_stop(pass, reason, is_migrated);
 }
 
-void progress_pause(struct plan_pass *pass, const char *host, const char *reason, bool is_overdue)
+void progress_pause(struct plan_pass *pass, const char *host, struct pass_failure reason,
+		    bool is_overdue)
 {
 	if (!progress_is_active(pass))
 		return;
@@ -69,6 +71,7 @@ bool progress_wait(struct plan_pass *pass, const char *held, const char *message
 		return false;
 	rollout->code = message ? held : "";
 	rollout->message = message ? plan_text(pass->plan, message) : "";
+	rollout->fault = NULL;
 	return !was_held;
 }
 

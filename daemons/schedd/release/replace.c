@@ -145,19 +145,21 @@ static bool is_restart(const struct plan_pass *pass, const struct world_replica 
 	       strcmp(replica->old.host, replica->now.host) == 0;
 }
 
-static const char *replace_add_work(const struct plan_pass *pass,
-				    const struct world_replica *replica, const char *reason)
+static struct pass_failure replace_add_work(const struct plan_pass *pass,
+					    const struct world_replica *replica,
+					    struct pass_failure reason)
 {
-	if (!facts_may_write(pass, replica))
-		return reason;
-	return plan_text(pass->plan,
-			 jaco_arena_printf(pass->plan->arena,
-					   "the new container may be changing data; %s", reason));
+	if (facts_may_write(pass, replica))
+		reason.text = plan_text(
+			pass->plan, jaco_arena_printf(pass->plan->arena,
+						      "the new container may be changing data; %s",
+						      reason.text));
+	return reason;
 }
 
 /* Returns true if @action lets the new container continue as if nothing had happened. */
 static bool replace_keep(struct plan_pass *pass, size_t i, enum verdict_action action,
-			 const char *reason)
+			 struct pass_failure reason)
 {
 	struct world_replica *replica = &pass->work[i];
 
@@ -203,10 +205,10 @@ static void fail(struct plan_pass *pass, size_t i)
 	const struct world_service *service = pass->service;
 	struct world_replica *replica = &pass->work[i];
 	/* A look that the decision asks for excuses failed requests until it ends. */
-	const char *failure = facts_describe(pass, replica);
+	struct pass_failure failure = facts_describe(pass, replica);
 	enum verdict_action action = facts_decide(
 		pass, replica, progress_is_active(pass) ? pass->rollout.from_revision : 0);
-	const char *reason = facts_add_change(pass, facts_name_failure(pass, replica));
+	struct pass_failure reason = facts_add_change(pass, facts_name_failure(pass, replica));
 	const char *host = replica->now.host;
 	bool was_restart = is_restart(pass, replica);
 	bool is_old_up = replica->phase == WORLD_STARTING || replica->phase == WORLD_PREPARING;
@@ -214,7 +216,8 @@ static void fail(struct plan_pass *pass, size_t i)
 	bool is_kept = replica_keeps_release(pass, replica); /* no verdict on the new release */
 
 	if (action == VERDICT_LOOK && !replica->failure && !facts_is_starting(pass, replica)) {
-		replica->failure = plan_text(pass->plan, failure);
+		replica->failure = plan_text(pass->plan, failure.text);
+		replica->fault = failure.fault;
 		pass->why[i] = "failed; the nodes look at the data";
 	}
 	if (replace_keep(pass, i, action, reason))

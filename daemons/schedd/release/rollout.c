@@ -230,6 +230,7 @@ static void begin_rollout(struct plan_pass *pass)
 		.started_ms = pass->world->now_ms,
 		.code = is_undo ? pass->rollout.code : "",
 		.message = is_undo ? pass->rollout.message : "",
+		.fault = is_undo ? pass->rollout.fault : NULL,
 		.host = is_undo ? pass->rollout.host : NULL,
 		.baseline = rollout_baseline(pass),
 		.trial = trial_begin(pass, revision_to_return_to(pass)),

@@ -159,36 +159,37 @@ bool routes_keep_removed(const struct plan_pass *pass)
 
 /* --- the rollout --- */
 
-/* Why the first container of @replica has not become healthy in time; NULL: it has, or may. */
-static const char *routes_find_bad_start(struct plan_pass *pass,
-					 const struct world_replica *replica)
+/* Why the first container of @replica has not become healthy in time; no text: it has, or may. */
+static struct pass_failure routes_find_bad_start(struct plan_pass *pass,
+						 const struct world_replica *replica)
 {
 	const struct world_observed *seen = world_seen(pass->world, replica);
 
-	if (seen && jaco_str_eq(seen->code, "depends_on_unmet"))
-		return NULL;
-	return facts_judge(pass, replica, VERDICT_START) == VERDICT_BAD
-		       ? facts_name_failure(pass, replica)
-		       : NULL;
+	if ((seen && jaco_str_eq(seen->code, "depends_on_unmet")) ||
+	    facts_judge(pass, replica, VERDICT_START) != VERDICT_BAD)
+		return (struct pass_failure){NULL};
+	return facts_name_failure(pass, replica);
 }
 
-/* Why a route cannot come to @replica, which has no node or was down before; or NULL. */
-static const char *routes_find_absence(struct plan_pass *pass, const struct world_replica *replica)
+/* Why a route cannot come to @replica, which has no node or was down before; no text: it may. */
+static struct pass_failure routes_find_absence(struct plan_pass *pass,
+					       const struct world_replica *replica)
 {
 	int64_t absent_ms = jaco_deadline_ms(JACO_DEADLINE_ABSENT, pass->service->timeout);
+	struct pass_failure failure = {NULL};
 
 	if (!routes_has_predecessor(pass) ||
 	    !plan_is_due(pass->plan, pass->world, pass->rollout.started_ms + absent_ms))
-		return NULL;
+		return failure;
 	for (size_t i = 0; i < pass->n_work; i++)
 		if (routes_find_healthy(pass, &pass->work[i]))
-			return NULL;
+			return failure;
 	if (replica->now.generation)
 		return routes_find_bad_start(pass, replica);
-	return routes_runs(pass->world, pass->deployment, pass->name)
-		       ? NULL
-		       : jaco_arena_printf(pass->plan->arena, "%s has no node: %s", replica->id,
-					   replica->message);
+	if (!routes_runs(pass->world, pass->deployment, pass->name))
+		failure.text = jaco_arena_printf(pass->plan->arena, "%s has no node: %s",
+						 replica->id, replica->message);
+	return failure;
 }
 
 /* Why the healthy container @seen of @replica will not serve the routes; NULL: it does, or may. */
@@ -212,21 +213,21 @@ static void routes_judge(struct plan_pass *pass)
 			replica->phase == WORLD_SETTLED && pass_is_current(pass, &replica->now);
 		const struct world_observed *seen;
 		enum verdict_action action;
-		const char *reason;
+		struct pass_failure reason = {NULL};
 
 		if (pass->is_dropped[i] || !(is_settled || replica->phase == WORLD_PENDING) ||
 		    replica->failed_revision == pass->service->revision)
 			continue;
 		seen = routes_find_healthy(pass, replica);
 		if (seen)
-			reason = routes_find_closed_port(pass, replica, seen);
+			reason.text = routes_find_closed_port(pass, replica, seen);
 		else if (replica->now.generation &&
 			 replica->now.placed_ms >= pass->rollout.started_ms)
 			reason = routes_find_bad_start(pass, replica);
 		else
 			reason = routes_find_absence(pass, replica);
-		action = reason ? facts_decide(pass, NULL, pass->rollout.from_revision)
-				: VERDICT_LOOK;
+		action = reason.text ? facts_decide(pass, NULL, pass->rollout.from_revision)
+				     : VERDICT_LOOK;
 		if (action == VERDICT_RETURN && !pass_forbids_pause(pass) &&
 		    facts_may_write(pass, replica))
 			action = VERDICT_LEAVE_AND_PAUSE;

@@ -54,16 +54,18 @@ struct world_trial trial_begin(const struct plan_pass *pass, uint64_t from_revis
 }
 
 /* After a run of a minute, a container is restarted so quickly that it is never seen down. */
-static const char *trial_describe(const struct plan_pass *pass, const struct world_replica *replica)
+static struct pass_failure trial_describe(const struct plan_pass *pass,
+					  const struct world_replica *replica)
 {
 	const struct world_observed *seen = world_seen(pass->world, replica);
+	bool is_down = seen->state == JACO_REPLICA_DEGRADED || seen->state == JACO_REPLICA_FAILED;
 
-	return jaco_arena_printf(pass->plan->arena, "%s on %s did not keep running: %s",
-				 replica->id, replica->now.host,
-				 seen->state == JACO_REPLICA_DEGRADED ||
-						 seen->state == JACO_REPLICA_FAILED
-					 ? seen->message
-					 : "it exited or became unhealthy three times");
+	return (struct pass_failure){
+		jaco_arena_printf(pass->plan->arena, "%s on %s did not keep running: %s",
+				  replica->id, replica->now.host,
+				  is_down ? seen->message
+					  : "it exited or became unhealthy three times"),
+		is_down ? seen->fault : NULL};
 }
 
 /* A replica that keeps crashing by the fault of its release; or NULL. */
@@ -124,6 +126,7 @@ void trial_pass(struct plan_pass *pass)
 	const struct world_service *service = pass->service;
 	struct world_rollout *rollout = &pass->rollout;
 	const struct world_replica *witness;
+	struct pass_failure failure;
 
 	if (!pass->has_rollout || rollout->state != JACO_ROLLOUT_COMPLETED ||
 	    !rollout->trial.release)
@@ -144,6 +147,7 @@ void trial_pass(struct plan_pass *pass)
 	rollout->state = JACO_ROLLOUT_ROLLED_BACK;
 	rollout->host = witness->now.host;
 	rollout->code = "health_gate_failed";
-	rollout->message =
-		migration_add_extension(pass, plan_text(pass->plan, trial_describe(pass, witness)));
+	failure = trial_describe(pass, witness);
+	rollout->message = migration_add_extension(pass, plan_text(pass->plan, failure.text));
+	rollout->fault = failure.fault;
 }

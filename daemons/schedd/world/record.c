@@ -269,6 +269,7 @@ struct world_replica record_replica(const struct wire_replica *replica, uint64_t
 		.is_compared = replica->compared,
 		.failed_revision = replica->failed_revision,
 		.failure = replica->failure,
+		.fault = replica->fault,
 		.code = text(replica->code),
 		.message = text(replica->message),
 		.near = text(replica->near),
@@ -306,6 +307,7 @@ struct world_rollout record_rollout(const struct wire_rollout *rollout, uint64_t
 		.n_failed = rollout->failed,
 		.code = text(rollout->code),
 		.message = text(rollout->reason),
+		.fault = rollout->fault,
 		.is_overdue = rollout->overdue,
 		.is_migrated = rollout->migrated,
 		.host = rollout->host,
@@ -404,6 +406,7 @@ struct world_observed record_observed(const struct wire_obs_replica *replica,
 		.is_revived = gen->revived,
 		.code = text(gen->code),
 		.message = text(gen->message),
+		.fault = gen->fault,
 		.keeps_data = gen->keeps_data,
 		.keeps_none = JACO_HAS(gen, obs_gen, keeps_data) && !gen->keeps_data,
 		.content = text(gen->content),
@@ -449,6 +452,7 @@ static struct world_run run_of(const struct wire_job_run *run)
 		.exit_code = JACO_HAS(run, job_run, exit_code) ? (int)run->exit_code : -1,
 		.retry = run->retry,
 		.message = text(run->message),
+		.fault = run->fault,
 	};
 }
 
@@ -462,7 +466,8 @@ static struct world_hourly record_hourly(const struct wire_hourly *hourly)
 				   .update_ms = record_ms(hourly->update),
 				   .saved_ms = record_ms(hourly->saved),
 				   .unchanged_ms = record_ms(hourly->unchanged),
-				   .shrank = hourly->shrank};
+				   .shrank = hourly->shrank,
+				   .shrank_fault = hourly->shrank_fault};
 
 	if (hourly->run)
 		out.run = run_of(hourly->run);
@@ -594,6 +599,7 @@ struct wire_replica record_from_replica(const struct world_replica *replica, int
 		.compared = replica->is_compared,
 		.failed_revision = replica->failed_revision,
 		.failure = replica->failure,
+		.fault = replica->failure ? (struct wire_fault *)replica->fault : NULL,
 		.phase = phase_word(replica),
 		.returning = replica->phase == WORLD_RETURNING,
 		.since = (uint64_t)replica->since_ms,
@@ -636,6 +642,7 @@ struct wire_rollout record_from_rollout(const struct world_rollout *rollout, int
 		.updated = (uint64_t)now_ms,
 		.code = rollout->code[0] ? rollout->code : NULL,
 		.reason = rollout->message[0] ? rollout->message : NULL,
+		.fault = rollout->message[0] ? (struct wire_fault *)rollout->fault : NULL,
 		.host = rollout->message[0] ? rollout->host : NULL,
 		.overdue = rollout->is_overdue,
 		.migrated = rollout->is_migrated,
@@ -675,6 +682,7 @@ static void record_from_run(const struct world_run *run, struct wire_job_run *to
 		.host = given(run->host),
 		.retry = run->retry,
 		.message = given(run->message),
+		.fault = (struct wire_fault *)run->fault,
 	};
 	if (run->exit_code >= 0)
 		JACO_SET(to, job_run, exit_code, run->exit_code);
@@ -691,7 +699,8 @@ static struct wire_hourly *record_from_hourly(const struct world_hourly *hourly,
 				  .update = (uint64_t)hourly->update_ms,
 				  .saved = (uint64_t)hourly->saved_ms,
 				  .unchanged = (uint64_t)hourly->unchanged_ms,
-				  .shrank = hourly->shrank};
+				  .shrank = hourly->shrank,
+				  .shrank_fault = (struct wire_fault *)hourly->shrank_fault};
 
 	if (hourly->run.replica) {
 		out.run = jaco_arena_alloc(arena, sizeof(*out.run));

@@ -30,6 +30,8 @@ enum world_phase {
 	WORLD_LEAVING,    /* drains, then its record goes */
 };
 
+struct wire_fault; /* a message as values; the plans only pass it on */
+
 struct world_node {
 	const char *name;
 	const char *arch;          /* "amd64"; "" unknown */
@@ -222,6 +224,7 @@ struct world_replica {
 	bool is_suspended;        /* only its fence runs, and that can be cancelled */
 	bool is_done;             /* it has completed, and no node has to run it any more */
 	const char *failure;      /* why `now` has failed, until the verdict; or NULL */
+	const struct wire_fault *fault; /* of @failure, or NULL */
 	const char *code, *message; /* PENDING: why */
 	const char *near, *hurdle, *unmet; /* so: placement_nearest(), its rule, the constraint */
 	uint64_t mod;               /* store revision of the record; 0: not stored yet */
@@ -292,6 +295,7 @@ struct world_observed {
 	int64_t ended_ms;  /* of its last run; @since_ms stays while it starts again and again */
 	unsigned restarts; /* without 60 s of running in between */
 	const char *code, *message;
+	const struct wire_fault *fault; /* or NULL */
 	bool keeps_data; /* on its node, in volumes that nobody named */
 	bool keeps_none; /* it is prepared, and known to have no such volume */
 	const char *content; /* its image by digest or id; "" unknown */
@@ -331,6 +335,7 @@ struct world_run {
 	int exit_code; /* -1: there is none */
 	unsigned retry;
 	const char *message;
+	const struct wire_fault *fault; /* or NULL */
 };
 
 #define WORLD_RUNS_MAX 20
@@ -344,6 +349,7 @@ struct world_hourly {
 	bool is_paused;
 	int64_t update_ms, saved_ms, unchanged_ms; /* as in its record */
 	const char *shrank;                        /* or NULL */
+	const struct wire_fault *shrank_fault;
 };
 
 struct world_cron {
@@ -384,6 +390,7 @@ struct world_rollout {
 	int64_t started_ms, since_ms; /* since: last step finished */
 	unsigned n_total, n_done, n_failed;
 	const char *code, *message; /* why it stopped */
+	const struct wire_fault *fault; /* of the container that @message quotes, or NULL */
 	const char *host;           /* where its replica failed; may be NULL */
 	bool is_overdue;            /* paused until a container that is still starting is healthy */
 	bool is_migrated; /* paused because the old release may be unable to use the data */

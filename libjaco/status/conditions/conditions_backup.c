@@ -19,9 +19,11 @@
 
 #define HOURLY_FAILURES 3 /* in a row are an alarm */
 
-/* Returns why the container of @replica is not running, or NULL if it is. */
+/* Returns why the container of @replica is not running, or NULL if it is.  Here and below,
+ * *@out_output is set if the reason quotes a container. */
 static const char *backup_find_obstacle(const struct jaco_conditions *list,
-					const struct wire_cron *cron, const char *replica)
+					const struct wire_cron *cron, const char *replica,
+					const char **out_output)
 {
 	struct chain chain = chain_begin(list->view, list->facts, list->arena);
 	size_t n;
@@ -34,6 +36,7 @@ static const char *backup_find_obstacle(const struct jaco_conditions *list,
 		if (rows[i].state == JACO_REPLICA_RUNNING && !rows[i].code)
 			return NULL;
 		(void)chain_replica(&chain, &rows[i]);
+		*out_output = chain.output;
 		return chain.v[chain.n - 1].what;
 	}
 	return "no node has started it";
@@ -42,7 +45,7 @@ static const char *backup_find_obstacle(const struct jaco_conditions *list,
 /* Returns why @run counts as a missing backup, or NULL.  @is_retried: another run replaces it. */
 static const char *backup_run_failure(const struct jaco_conditions *list,
 				      const struct wire_cron *cron, const struct wire_job_run *run,
-				      bool is_retried)
+				      bool is_retried, const char **out_output)
 {
 	int64_t age_ms = jaco_time_wall_ms() - (int64_t)run->started;
 	const char *text = run->message ? run->message : "it did not succeed";
@@ -53,22 +56,24 @@ static const char *backup_run_failure(const struct jaco_conditions *list,
 	case JACO_RUN_SUCCEEDED:
 		break;
 	case JACO_RUN_RUNNING:
-		return age_ms > LATE_MS ? backup_find_obstacle(list, cron, run->replica) : NULL;
+		return age_ms > LATE_MS ? backup_find_obstacle(list, cron, run->replica, out_output)
+					: NULL;
 	case JACO_RUN_SKIPPED:
 		return age_ms > LATE_MS ? "an earlier run has not finished" : NULL;
 	case JACO_RUN_FAILED:
 	case JACO_RUN_STOPPED:
 	case JACO_RUN_END:
-		return is_retried && age_ms < LONG_MS
-			       ? NULL
-			       : jaco_arena_strndup(list->arena, text, strcspn(text, "\n"));
+		if (is_retried && age_ms < LONG_MS)
+			break;
+		*out_output = jaco_legacy_read_line(run->fault, run->message, list->arena);
+		return jaco_arena_strndup(list->arena, text, strcspn(text, "\n"));
 	}
 	return NULL;
 }
 
 /* Returns the latest failure reason since the last complete backup, or NULL. */
 static const char *backup_find_reason(const struct jaco_conditions *list,
-				      const struct wire_cron *cron)
+				      const struct wire_cron *cron, const char **out_output)
 {
 	bool is_retried = cron->retry != 0;
 	/* a time in the future would hide every later failure */
@@ -86,7 +91,7 @@ static const char *backup_find_reason(const struct jaco_conditions *list,
 			continue;
 		/* the repetition of a stopped run does not count as a retry */
 		is_retried |= run->state == JACO_RUN_STOPPED && i + 1 < cron->runs.n && !run[1].due;
-		reason = backup_run_failure(list, cron, run, is_retried);
+		reason = backup_run_failure(list, cron, run, is_retried, out_output);
 		if (run->state != JACO_RUN_SKIPPED)
 			is_retried = run->retry > 0;
 	}
@@ -95,7 +100,7 @@ static const char *backup_find_reason(const struct jaco_conditions *list,
 
 /* The same for hourly runs.  The reason stays during the next one, so it is a single alarm. */
 static const char *backup_find_hourly_reason(const struct jaco_conditions *list,
-					     const struct wire_cron *cron)
+					     const struct wire_cron *cron, const char **out_output)
 {
 	const struct wire_job_run *run = jaco_records_hourly_run(cron);
 
@@ -106,7 +111,9 @@ static const char *backup_find_hourly_reason(const struct jaco_conditions *list,
 	if (run->state == JACO_RUN_STOPPED && cron->next && run->ended >= cron->next &&
 	    jaco_time_wall_ms() - (int64_t)run->ended > LATE_MS)
 		return "an earlier run has not finished";
-	return run->state == JACO_RUN_RUNNING ? backup_run_failure(list, cron, run, false) : NULL;
+	return run->state == JACO_RUN_RUNNING
+		       ? backup_run_failure(list, cron, run, false, out_output)
+		       : NULL;
 }
 
 static const char *backup_format_since(const struct jaco_conditions *list, uint64_t complete)
@@ -123,8 +130,9 @@ static const char *backup_format_since(const struct jaco_conditions *list, uint6
 static void backup_check_size(struct jaco_conditions *list, const struct wire_cron *cron,
 			      const char *part)
 {
-	const char *message = jaco_records_find_shrink(cron);
-	const char *text = jaco_legacy_output(message); /* "the data shrank by 98%" */
+	const struct wire_fault *fault = NULL;
+	const char *message = jaco_records_find_shrink(cron, &fault);
+	const char *text = jaco_legacy_read_output(fault, message); /* "the data shrank by 98%" */
 
 	if (!message)
 		return;
@@ -136,11 +144,11 @@ static void backup_check_size(struct jaco_conditions *list, const struct wire_cr
 static void backup_check_runs(struct jaco_conditions *list, const struct wire_cron *cron,
 			      const char *part)
 {
-	const char *reason = backup_find_reason(list, cron);
+	const char *output = NULL, *reason = backup_find_reason(list, cron, &output);
 	uint64_t since = reason ? cron->succeeded : jaco_records_last_backup(cron);
 	struct jaco_conditions_item *one;
 
-	reason = reason ? reason : backup_find_hourly_reason(list, cron);
+	reason = reason ? reason : backup_find_hourly_reason(list, cron, &output);
 	if (!reason)
 		return;
 	one = jaco_conditions_item_add(list, JACO_CONDITIONS_BACKUP_MISSING, NULL, part, NULL,
@@ -148,7 +156,7 @@ static void backup_check_runs(struct jaco_conditions *list, const struct wire_cr
 	one->effect = jaco_arena_printf(list->arena, "%s%s", one->effect,
 					backup_format_since(list, since));
 	one->cause = reason;
-	one->output = jaco_legacy_output(reason);
+	one->output = output;
 	one->deployment = cron->deployment;
 }
 

@@ -37,7 +37,7 @@ static struct jaco_conditions_item *job_add_failure(struct jaco_conditions *list
 		list, JACO_CONDITIONS_JOB_FAILED, NULL, name, NULL, run->ended);
 
 	one->cause = jaco_arena_strndup(list->arena, text, strcspn(text, "\n"));
-	one->output = jaco_legacy_output(one->cause);
+	one->output = jaco_legacy_read_line(run->fault, run->message, list->arena);
 	if (run->replica)
 		one->remedy = jaco_conditions_item_remedy(
 			list,
@@ -105,7 +105,7 @@ static struct jaco_conditions_item *job_add_skipped_drill(struct jaco_conditions
 							  const struct wire_cron *cron)
 {
 	const struct wire_job_run *run = cron->runs.n ? &cron->runs.v[cron->runs.n - 1] : NULL;
-	const char *cause = run ? jaco_legacy_output(run->message ? run->message : "") : NULL;
+	const char *cause = run ? jaco_legacy_read_output(run->fault, run->message) : NULL;
 
 	if (!run || run->state != JACO_RUN_SKIPPED || run->exit_code != JACO_BACKUP_NO_ROOM)
 		return NULL;

@@ -23,7 +23,7 @@ static bool chain_failed_rollout(struct chain *chain, const struct wire_deployme
 		return false;
 	text = jaco_report_rollout(chain->view, deployment, rollout, &remedy, chain->arena);
 	chain_add(chain, rollout->updated, "%s", text);
-	chain->output = jaco_legacy_output(text);
+	chain->output = jaco_legacy_read_line(rollout->fault, rollout->reason, chain->arena);
 	chain_remedy(chain,
 		     rollout->code ? rollout->code
 		     : is_undone   ? "rolled_back"

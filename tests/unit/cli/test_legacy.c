@@ -137,6 +137,20 @@ JT_CASE(clients_see_that_a_change_is_uncertain)
 	JT_STR(err.text, "no leader is known; the change may or may not have been made");
 }
 
-JT_MAIN(JT_RUN(the_text_is_enough), JT_RUN(values_count_instead_of_the_text),
+JT_CASE(only_a_record_without_a_fault_is_searched_for_its_output)
+{
+	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
+	const char *message = "web-0 on n1: exited with status 1: no table\nat line 2";
+	struct wire_fault fault = {.code = "exited", .output = "no file\nat line 3"};
+
+	JT_STR(jaco_legacy_read_output(NULL, message), "no table\nat line 2");
+	JT_STR(jaco_legacy_read_line(NULL, message, &arena), "no table");
+	JT_STR(jaco_legacy_read_line(&fault, message, &arena), "no file");
+	JT_NULL(jaco_legacy_read_line(&(struct wire_fault){.code = "exited"}, message, &arena));
+	JT_NULL(jaco_legacy_read_line(NULL, NULL, &arena));
+}
+
+JT_MAIN(JT_RUN(only_a_record_without_a_fault_is_searched_for_its_output),
+	JT_RUN(the_text_is_enough), JT_RUN(values_count_instead_of_the_text),
 	JT_RUN(the_output_of_a_program_is_no_remedy),
 	JT_RUN(clients_see_that_a_change_is_uncertain))
