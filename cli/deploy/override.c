@@ -21,25 +21,44 @@
 #define BCRYPT_COST  10
 #define PASSWORD_MAX 72 /* bcrypt ignores the rest */
 
-/* @value: NULL removes the override.  Afterwards @view has the routes and published ports. */
-static int override_send(struct cli *cli, const char *name, const char *value,
-			 struct jaco_view *view, struct jaco_err *err)
+/* For a server with the previous release, which would ignore the open paths. */
+static int override_send_older(struct cli *cli, const struct wire_route_override *req,
+			       struct wire_applied *out, struct jaco_err *err)
+{
+	const char *name = req->password ? JACO_OVERRIDE_LOGIN : JACO_OVERRIDE_MAINTENANCE;
+	struct wire_env_set older = {.deployment = req->deployment, .confirmed = req->confirmed};
+
+	jaco_err_clear(err);
+	if (req->open.n > 0)
+		return jaco_err_set(err, JACO_UNAVAILABLE,
+				    "--except needs JACO " JACO_VERSION " on all nodes. Run: jaco "
+				    "server upgrade");
+	if (req->user)
+		wire_dict_add(
+			&older.set, name,
+			jaco_arena_printf(&cli->arena, "%s:%s", req->user, req->password_hash),
+			&cli->arena);
+	else if (req->on)
+		wire_dict_add(&older.set, name, "on", &cli->arena);
+	else
+		wire_strs_add(&older.unset, name, &cli->arena);
+	return cli_call(cli, &wire_raftd_env_set, &older, out, err);
+}
+
+/* Afterwards @view has the routes and published ports. */
+static int override_send(struct cli *cli, struct wire_route_override req, struct jaco_view *view,
+			 struct jaco_err *err)
 {
 	static const char *const prefixes[] = {"/route/", "/tcproute/", "/deployment/", NULL};
-	struct wire_env_set req = {.deployment = cli_arg(cli, 0),
-				   .confirmed = cli_opt(cli, "yes") != NULL};
 	struct wire_applied got;
+	int rc;
 
-	if (value)
-		wire_dict_add(&req.set, name, value, &cli->arena);
-	else
-		wire_strs_add(&req.unset, name, &cli->arena);
-	if (value && jaco_str_eq(name, JACO_OVERRIDE_LOGIN)) {
-		struct jaco_strings paths = cli_opts(cli, "except");
-
-		req.open = (struct wire_strs){paths.items, paths.n};
-	}
-	if (cli_call(cli, &wire_raftd_env_set, &req, &got, err) < 0)
+	req.deployment = cli_arg(cli, 0);
+	req.confirmed = cli_opt(cli, "yes") != NULL;
+	rc = cli_call(cli, &wire_raftd_route_override, &req, &got, err);
+	if (rc == -JACO_UNKNOWN_METHOD)
+		rc = override_send_older(cli, &req, &got, err);
+	if (rc < 0)
 		return jaco_err_pass(err);
 	(void)out_message(cli, &wire_changed_desc,
 			  &(struct wire_changed){.revision = got.store_revision});
@@ -105,7 +124,7 @@ int override_maintenance(struct cli *cli, struct jaco_err *err)
 	struct jaco_ways ways;
 
 	if (override_check_maintenance(cli, err) < 0 ||
-	    override_send(cli, JACO_OVERRIDE_MAINTENANCE, is_on ? "on" : NULL, &view, err) < 0)
+	    override_send(cli, (struct wire_route_override){.on = is_on}, &view, err) < 0)
 		return jaco_err_pass(err);
 	ways = jaco_ways_list(&view, NULL, &cli->arena);
 	for (const struct jaco_way *way = ways.v; way < ways.v + ways.n; way++)
@@ -232,6 +251,7 @@ int override_password(struct cli *cli, struct jaco_err *err)
 {
 	jaco_auto(jaco_view) struct jaco_view view = {.n = 0};
 	const char *user = cli_arg(cli, 1), *hash = NULL;
+	struct jaco_strings paths = cli_opts(cli, "except");
 	struct jaco_ways ways;
 
 	if (override_check_password(cli, err) < 0)
@@ -241,9 +261,13 @@ int override_password(struct cli *cli, struct jaco_err *err)
 		if (!hash)
 			return jaco_err_pass(err);
 	}
-	if (override_send(cli, JACO_OVERRIDE_LOGIN,
-			  user ? jaco_arena_printf(&cli->arena, "%s:%s", user, hash) : NULL, &view,
-			  err) < 0)
+	if (override_send(cli,
+			  (struct wire_route_override){.password = true,
+						       .on = user != NULL,
+						       .user = user,
+						       .password_hash = hash,
+						       .open = {paths.items, paths.n}},
+			  &view, err) < 0)
 		return jaco_err_pass(err);
 	ways = jaco_ways_list(&view, NULL, &cli->arena);
 	override_print_logins(cli, &view, &ways, hash);

@@ -81,7 +81,8 @@ bool jaco_variables_is_current(const struct jaco_expansion *expansion,
 #define JACO_SWITCHES "\nroutes\n"
 #define JACO_LOGINS   JACO_SWITCHES "basic_auth\n"
 
-/* With these names, which no variable can have, env.set overrides all routes of a deployment. */
+/* The names of jaco maintenance and jaco password in findings.  Release 0.2.0 also has them in
+ * env.set and in its record, as if they were variables. */
 #define JACO_OVERRIDE_MAINTENANCE "routes.maintenance" /* "on" */
 #define JACO_OVERRIDE_LOGIN       "routes.basic_auth"  /* USER:HASH */
 

@@ -415,7 +415,8 @@ def test_end_of_maintenance_keeps_the_files_own_and_the_service_that_still_answe
 
 def set_password(gen, name, **more):
     """The simulator has no standard input for jaco password."""
-    gen.run("rpc", "env.set", json.dumps({"deployment": name, "set": {"routes.basic_auth": "ops:" + HASH}, **more}))
+    request = {"deployment": name, "password": True, "on": True, "user": "ops", "password_hash": HASH, **more}
+    gen.run("rpc", "route.override", json.dumps(request))
 
 
 def test_preview_takes_a_password_during_its_deletion(gen):

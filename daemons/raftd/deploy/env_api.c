@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * env_api.c - serves env.set and env.get: the variables of a deployment. */
+ * env_api.c - serves env.set, env.get and route.override: the settings outside of revisions. */
 #include <string.h>
 
 #include "daemons/raftd/admission/masked.h"
@@ -79,19 +79,30 @@ static int env_api_store(struct raftd *raftd, struct jaco_call *call, const stru
 	return env_api_commit(&txn, call, facts, req, err);
 }
 
-static int env_api_override(struct raftd *raftd, struct jaco_call *call, struct api_facts *facts,
-			    struct env *env, const struct wire_env_set *req, struct jaco_err *err)
+static int env_api_override(struct raftd *raftd, struct draft *txn, struct jaco_call *call,
+			    struct api_facts *facts, struct env *env,
+			    const struct wire_route_override *req, struct jaco_err *err)
 {
 	struct wire_strs followers = override_list_followers(facts, req->deployment);
 	struct store *store = &raftd->node.store;
-	struct draft txn = api_begin(raftd, call);
 
 	for (size_t i = 0; i < followers.n; i++)
 		if (api_facts_add_revisions(facts, store, followers.v[i], err) < 0 ||
 		    api_facts_add_sealed(facts, store, env_key(followers.v[i], call->arena), err) <
 			    0)
 			return jaco_err_pass(err);
-	if (override_put(&txn, facts, call, env, req, err) < 0)
+	return override_put(txn, facts, call, env, req, err);
+}
+
+/* @req has asked for @change. */
+static int env_api_set_override(struct raftd *raftd, struct jaco_call *call,
+				struct api_facts *facts, struct env *env,
+				const struct wire_env_set *req,
+				const struct wire_route_override *change, struct jaco_err *err)
+{
+	struct draft txn = api_begin(raftd, call);
+
+	if (env_api_override(raftd, &txn, call, facts, env, change, err) < 0)
 		return jaco_err_pass(err);
 	return env_api_commit(&txn, call, facts, req, err);
 }
@@ -127,6 +138,8 @@ int raftd_on_env_set(struct raftd *raftd, struct jaco_call *call, const struct w
 	const struct wire_revision *current;
 	struct env env;
 	struct api_facts *facts = env_api_read(raftd, call, req->deployment, &env, &current, err);
+	struct wire_route_override change;
+	int rc;
 
 	if (!facts)
 		return jaco_err_pass(err);
@@ -137,8 +150,10 @@ int raftd_on_env_set(struct raftd *raftd, struct jaco_call *call, const struct w
 			return jaco_err_pass(err);
 		req = own;
 	}
-	if (override_is_requested(req))
-		return env_api_override(raftd, call, facts, &env, req, err);
+	rc = override_translate(req, call->arena, &change, err);
+	if (rc != 0)
+		return rc < 0 ? rc
+			      : env_api_set_override(raftd, call, facts, &env, req, &change, err);
 	if (req->pushed.data && call->scope)
 		return jaco_err_set(err, JACO_PERMISSION_DENIED,
 				    "the token of %s may not change the .env of a repository",
@@ -155,6 +170,30 @@ int raftd_on_env_set(struct raftd *raftd, struct jaco_call *call, const struct w
 					       .provenance = req->provenance,
 					       .message = env_describe(req, call->arena)},
 			  &cause, err);
+}
+
+/* --- route.override --- */
+
+static void env_api_on_overridden(struct raftd *raftd, struct jaco_call *call, uint64_t revision,
+				  void *ctx)
+{
+	const struct wire_route_override *req = ctx;
+	struct wire_applied answer = {.deployment = req->deployment, .store_revision = revision};
+
+	jaco_call_reply(call, raftd_route_override, &answer);
+}
+
+int raftd_on_route_override(struct raftd *raftd, struct jaco_call *call,
+			    const struct wire_route_override *req, struct jaco_err *err)
+{
+	const struct wire_revision *current;
+	struct env env;
+	struct api_facts *facts = env_api_read(raftd, call, req->deployment, &env, &current, err);
+	struct draft txn = api_begin(raftd, call);
+
+	if (!facts || env_api_override(raftd, &txn, call, facts, &env, req, err) < 0)
+		return jaco_err_pass(err);
+	return api_commit(&txn, call, req, env_api_on_overridden, (void *)req, err);
 }
 
 /* --- env.get --- */

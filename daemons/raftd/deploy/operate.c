@@ -12,7 +12,6 @@
 #include "daemons/raftd/admission/rerun.h"
 #include "daemons/raftd/admission/revision.h"
 #include "daemons/raftd/admission/routes/claim.h"
-#include "daemons/raftd/admission/routes/override.h"
 #include "daemons/raftd/admission/variables/env.h"
 #include "daemons/raftd/data/expected.h"
 #include "daemons/raftd/data/storage.h"
@@ -25,7 +24,6 @@
 #include "libjaco/rules/gate.h"
 #include "libjaco/rules/operation.h"
 #include "libjaco/rules/schedules.h"
-#include "libjaco/rules/variables.h"
 
 #define HISTORY_MAX 100
 
@@ -56,9 +54,11 @@ static void operate_forget_values(struct raftd *raftd, struct draft *txn, struct
 				 &JACO_ERR_INIT) < 0 ||
 	    env_read(facts, deployment, &env, &JACO_ERR_INIT) < 0)
 		return;
-	override_replace(&env, JACO_OVERRIDE_MAINTENANCE, NULL, txn->arena);
-	if (with_data && env.record.list.n + env.record.uses.n > 0) {
-		env.record.list.n = env.record.uses.n = 0;
+	env.is_changed = env.overrides.maintenance;
+	env.overrides.maintenance = false;
+	if (with_data && (env.record.list.n > 0 || env_has_overrides(&env))) {
+		env.record.list.n = 0;
+		env.overrides = (struct wire_overrides){.user = NULL};
 		env.is_changed = true;
 	}
 	if (env.is_changed)

@@ -45,6 +45,7 @@ REQUESTS = {
     "exec_open": dict(AT, replica="mine-web-0", command=["id"]),
     "exec_send": dict(AT, replica="mine-web-0", number=0),
     "env_set": {"deployment": "mine", "set": {"KEY": "x"}},
+    "route_override": {"deployment": "mine"},
     "image_get": {"node": "n1", "image": "x"},
     "image_need": {"image": "x"},
     "image_resolve": {"image": "x"},
@@ -116,7 +117,7 @@ NAMES = {
     **{message + ".deployment": DEPLOYMENTS for message in (
         "backup_open deploy_report deployment_ref exec_open load_query logs_query operation_ref operation_submit "
         "env_set part_ref rollback rollback_data scale secret_set status_query volume_former volume_query "
-        "volume_remove").split()},
+        "route_override volume_remove").split()},
     "delete.deployment": DEPLOYMENTS._replace(own=["pr-1"]),
     "volume_open.deployment": Values(["mine"], ["pr-1", *DEPLOYMENTS.foreign]),
     "apply.secrets_of": DEPLOYMENTS,

@@ -15,26 +15,14 @@
 #define USER_MAX 128 /* of basic_user.user */
 #define HASH_MAX 256 /* of basic_user.password_hash */
 
-/* Further entries beside those of rules/variables.h. */
-#define OPEN  "routes.open"  /* the paths without the password, each after a newline */
-#define GIVER "routes.giver" /* the deployment whose password it has; "": it wants none */
-
-static const char *override_find(const struct env *env, const char *name)
-{
-	const struct wire_variable_use *found =
-		JACO_FIND(env->record.uses.v, env->record.uses.n, .keys, name);
-
-	return found ? found->text : NULL;
-}
-
 bool override_has_login(const struct env *env)
 {
-	return override_find(env, JACO_OVERRIDE_LOGIN) != NULL;
+	return env->overrides.user != NULL;
 }
 
 bool override_has_maintenance(const struct env *env)
 {
-	return override_find(env, JACO_OVERRIDE_MAINTENANCE) != NULL;
+	return env->overrides.maintenance;
 }
 
 void override_add_maintenance(const struct env *env, struct wire_route *route)
@@ -46,20 +34,16 @@ void override_add_maintenance(const struct env *env, struct wire_route *route)
 /* A route with forward_auth has a user too. */
 void override_add_login(const struct env *env, struct wire_route *route, struct jaco_arena *arena)
 {
-	const char *login = override_find(env, JACO_OVERRIDE_LOGIN);
-	struct wire_basic_user user;
+	struct wire_basic_user user = {.user = env->overrides.user,
+				       .password_hash = env->overrides.password_hash};
 
-	if (!login || route->redirect_to || route->basic_auth.n > 0)
+	if (!user.user || route->redirect_to || route->basic_auth.n > 0)
 		return;
-	user = (struct wire_basic_user){
-		.user = jaco_arena_strndup(arena, login, strcspn(login, ":")),
-		.password_hash = strchr(login, ':') + 1};
 	route->basic_auth.v = jaco_arena_memdup(arena, &user, sizeof(user));
 	route->basic_auth.n = 1;
 	route->password = true;
-	for (const char *at = override_find(env, OPEN); at && *at; at += 1 + strcspn(at + 1, "\n"))
-		wire_strs_add(&route->open,
-			      jaco_arena_strndup(arena, at + 1, strcspn(at + 1, "\n")), arena);
+	for (size_t i = 0; i < env->overrides.open.n; i++)
+		wire_strs_add(&route->open, env->overrides.open.v[i], arena);
 }
 
 struct jaco_ways_change override_read_ways(const struct env *env,
@@ -75,43 +59,27 @@ struct jaco_ways_change override_read_ways(const struct env *env,
 	return change;
 }
 
-void override_replace(struct env *env, const char *name, const char *text, struct jaco_arena *arena)
-{
-	struct wire_variable_use *all = NULL;
-	size_t n = 0;
-
-	if (!text && !override_find(env, name))
-		return;
-	for (size_t i = 0; i < env->record.uses.n; i++)
-		if (!jaco_str_eq(env->record.uses.v[i].keys, name))
-			*JACO_ARENA_APPEND(arena, all, n) = env->record.uses.v[i];
-	if (text)
-		*JACO_ARENA_APPEND(arena, all, n) =
-			(struct wire_variable_use){.keys = name, .text = text};
-	env->record.uses.v = all;
-	env->record.uses.n = n;
-	env->is_changed = true;
-}
-
 /* --- previews and copies --- */
 
 const char *override_find_giver(const struct env *env)
 {
-	const char *giver = override_find(env, GIVER);
-
-	return giver && *giver ? giver : NULL;
+	return env->overrides.giver;
 }
 
 static bool override_follows(const struct env *env)
 {
-	return override_find_giver(env) || (!override_find(env, GIVER) && !override_has_login(env));
+	return env->overrides.giver || (!env->overrides.stays_open && !override_has_login(env));
 }
 
-static void override_copy_login(struct env *env, const struct env *from, struct jaco_arena *arena)
+static void override_copy_login(struct env *env, const struct env *from)
 {
-	override_replace(env, JACO_OVERRIDE_LOGIN, override_find(from, JACO_OVERRIDE_LOGIN), arena);
-	override_replace(env, OPEN, override_find(from, OPEN), arena);
-	override_replace(env, GIVER, override_has_login(from) ? from->deployment : NULL, arena);
+	struct wire_overrides copy = from->overrides;
+
+	env->is_changed |= override_has_login(env) || override_has_login(from);
+	copy.maintenance = env->overrides.maintenance;
+	copy.giver = override_has_login(from) ? from->deployment : NULL;
+	copy.stays_open = false;
+	env->overrides = copy;
 }
 
 int override_inherit(const struct api_facts *facts, const char *original, struct env *env,
@@ -122,7 +90,7 @@ int override_inherit(const struct api_facts *facts, const char *original, struct
 	if (env_read(facts, original, &from, err) < 0)
 		return jaco_err_pass(err);
 	if (override_follows(env))
-		override_copy_login(env, &from, facts->arena);
+		override_copy_login(env, &from);
 	return 0;
 }
 
@@ -140,40 +108,55 @@ struct wire_strs override_list_followers(const struct api_facts *facts, const ch
 
 /* --- a request --- */
 
-static const char *override_get_name(const struct wire_env_set *req)
+int override_translate(const struct wire_env_set *req, struct jaco_arena *arena,
+		       struct wire_route_override *out, struct jaco_err *err)
 {
-	return req->set.n > 0 ? req->set.v[0].key : req->unset.v[0];
+	const char *name, *text = req->set.n > 0 ? req->set.v[0].value : NULL;
+	size_t n = text ? strcspn(text, ":") : 0;
+
+	if (req->set.n + req->unset.n != 1 || req->pushed.data)
+		return 0;
+	name = text ? req->set.v[0].key : req->unset.v[0];
+	*out = (struct wire_route_override){.deployment = req->deployment,
+					    .password = jaco_str_eq(name, JACO_OVERRIDE_LOGIN),
+					    .on = text != NULL,
+					    .confirmed = req->confirmed};
+	if (!out->password && !jaco_str_eq(name, JACO_OVERRIDE_MAINTENANCE))
+		return 0;
+	if (!out->password && text && !jaco_str_eq(text, "on"))
+		return jaco_err_set(err, JACO_VALIDATION_FAILED, "maintenance is on, or unset");
+	if (out->password && text && text[n]) {
+		out->user = jaco_arena_strndup(arena, text, n);
+		out->password_hash = text + n + 1;
+	}
+	return 1;
 }
 
-bool override_is_requested(const struct wire_env_set *req)
+static bool override_is_word(const char *text, size_t max)
 {
-	return req->set.n + req->unset.n == 1 && !req->pushed.data &&
-	       (jaco_str_eq(override_get_name(req), JACO_OVERRIDE_MAINTENANCE) ||
-		jaco_str_eq(override_get_name(req), JACO_OVERRIDE_LOGIN));
+	for (const char *c = text; c && *c; c++)
+		if ((unsigned char)*c <= ' ' || *c == 0x7f)
+			return false;
+	return text && strlen(text) <= max && jaco_str_is_utf8(text, strlen(text));
 }
 
-/* A malformed @text may be a password, so no error quotes it. */
-static int override_check_login(const char *text, struct jaco_err *err)
+/* A malformed login may be a password, so no error quotes it. */
+static int override_check_login(const struct wire_route_override *req, struct jaco_err *err)
 {
-	size_t n = strcspn(text, ":");
-	bool is_valid = n > 0 && n <= USER_MAX && text[n] && strlen(text + n + 1) <= HASH_MAX &&
-			jaco_str_is_utf8(text, strlen(text));
-
-	for (const char *c = text; *c; c++)
-		is_valid &= (unsigned char)*c > ' ' && *c != 0x7f;
-	if (!is_valid)
+	if (!override_is_word(req->user, USER_MAX) || !*req->user || strchr(req->user, ':') ||
+	    !override_is_word(req->password_hash, HASH_MAX))
 		return jaco_err_set(err, JACO_VALIDATION_FAILED,
 				    "a login needs a password hash, and a user name of at most %d "
 				    "bytes without spaces",
 				    USER_MAX);
-	return jaco_ingress_check_hash(text + n + 1, err);
+	return jaco_ingress_check_hash(req->password_hash, err);
 }
 
-/* @out: the text of OPEN, or NULL.  A new password must not lock out the clients of an API. */
-static int override_read_open(const struct env *env, const struct wire_env_set *req,
-			      struct jaco_arena *arena, const char **out, struct jaco_err *err)
+/* A new password must not lock out the clients of an API. */
+static int override_read_open(const struct env *env, const struct wire_route_override *req,
+			      struct jaco_arena *arena, struct wire_strs *out, struct jaco_err *err)
 {
-	*out = req->open.n == 0 ? override_find(env, OPEN) : NULL;
+	*out = req->open.n == 0 ? env->overrides.open : (struct wire_strs){.n = 0};
 	if (req->open.n == 1 && jaco_str_eq(req->open.v[0], "none"))
 		return 0;
 	for (size_t i = 0; i < req->open.n; i++) {
@@ -185,28 +168,23 @@ static int override_read_open(const struct env *env, const struct wire_env_set *
 				"cannot leave \"%.80s\" open: write a prefix of whole "
 				"segments, such as /api, and repeat --except for another",
 				req->open.v[i]);
-		*out = jaco_arena_printf(arena, "%s\n%.*s", *out ? *out : "", (int)n,
-					 req->open.v[i]);
+		wire_strs_add(out, jaco_arena_strndup(arena, req->open.v[i], n), arena);
 	}
 	return 0;
 }
 
 /* A password may precede the first apply, so that the site is never open. */
-static int override_check(const struct api_facts *facts, const struct wire_env_set *req,
-			  bool exists, struct jaco_err *err)
+static int override_check(const struct wire_route_override *req, bool exists, struct jaco_err *err)
 {
-	bool is_login = jaco_str_eq(override_get_name(req), JACO_OVERRIDE_LOGIN);
-
-	if (!is_login && !exists)
+	if (!req->password && !exists)
 		return jaco_err_set(err, JACO_DEPLOYMENT_NOT_FOUND, "there is no deployment %s",
 				    req->deployment);
-	if (req->set.n == 0)
-		return 0;
-	if (is_login)
-		return override_check_login(req->set.v[0].value, err);
-	return jaco_str_eq(req->set.v[0].value, "on")
-		       ? 0
-		       : jaco_err_set(err, JACO_VALIDATION_FAILED, "maintenance is on, or unset");
+	if (req->password && req->on)
+		return override_check_login(req, err);
+	if (req->user || req->password_hash || req->open.n > 0)
+		return jaco_err_set(err, JACO_VALIDATION_FAILED,
+				    "user, password_hash and open need both password and on");
+	return 0;
 }
 
 /* The records keep what a rollout in progress has noted in them. */
@@ -240,19 +218,18 @@ static int override_put_routes(struct draft *txn, const struct api_facts *facts,
 /* Store @env, which @req has changed, with the routes of its deployment. */
 static int override_store(struct draft *txn, const struct api_facts *facts,
 			  const struct jaco_call *call, const struct env *env,
-			  const struct wire_env_set *req, struct jaco_err *err)
+			  const struct wire_route_override *req, struct jaco_err *err)
 {
 	const struct wire_deployment *record =
 		jaco_keys_find_deployment(facts->view, env->deployment);
 	const char *key = deploy_key(txn->arena, env->deployment);
-	bool is_login = jaco_str_eq(override_get_name(req), JACO_OVERRIDE_LOGIN);
 	const char *message =
-		jaco_arena_printf(txn->arena, "%s %s", is_login ? "password" : "maintenance",
-				  req->set.n > 0 ? "on" : "off");
+		jaco_arena_printf(txn->arena, "%s %s", req->password ? "password" : "maintenance",
+				  req->on ? "on" : "off");
 
 	if (record && !record->deleting &&
-	    ((req->set.n > 0 &&
-	      exposure_check_override(facts, record, is_login, req->confirmed, err) < 0) ||
+	    ((req->on &&
+	      exposure_check_override(facts, record, req->password, req->confirmed, err) < 0) ||
 	     override_put_routes(txn, facts, env, record, err) < 0))
 		return jaco_err_pass(err);
 	draft_compare(txn, key, api_facts_get_version(facts, key));
@@ -273,7 +250,7 @@ static bool override_may_be_customer(const struct wire_deployment *copy, const s
 /* A token may not change a copy that it does not cover. */
 static int override_pass_on(struct draft *txn, const struct api_facts *facts,
 			    const struct jaco_call *call, const struct env *env,
-			    const struct wire_env_set *req, struct jaco_err *err)
+			    const struct wire_route_override *req, struct jaco_err *err)
 {
 	struct wire_strs names = override_list_followers(facts, env->deployment);
 	struct env *changed = jaco_arena_alloc_n(txn->arena, names.n + 1, sizeof(*changed));
@@ -291,20 +268,19 @@ static int override_pass_on(struct draft *txn, const struct api_facts *facts,
 			return jaco_err_pass(err);
 		if (!from || !override_follows(&changed[n]))
 			continue;
-		if (!is_covered && req->set.n > 0)
+		if (!is_covered && req->on)
 			return jaco_err_set(err, JACO_PERMISSION_DENIED,
 					    "the token of %s does not cover %s, a copy of %s that "
 					    "needs the password too",
 					    call->identity, record->name, from->deployment);
-		if (req->set.n > 0 && !req->confirmed &&
-		    override_may_be_customer(record, &changed[n]))
+		if (req->on && !req->confirmed && override_may_be_customer(record, &changed[n]))
 			return jaco_err_set(
 				err, JACO_CONFLICT,
 				"the password would also close %s, a copy of %s that may "
 				"serve customers. To close all copies, add --yes. To keep "
 				"this one open, first run: jaco password %s --off",
 				record->name, from->deployment, record->name);
-		override_copy_login(&changed[n], from, txn->arena);
+		override_copy_login(&changed[n], from);
 		if (is_covered && changed[n].is_changed &&
 		    override_store(txn, facts, call, &changed[n++], req, err) < 0)
 			return jaco_err_pass(err);
@@ -313,24 +289,27 @@ static int override_pass_on(struct draft *txn, const struct api_facts *facts,
 }
 
 int override_put(struct draft *txn, const struct api_facts *facts, const struct jaco_call *call,
-		 struct env *env, const struct wire_env_set *req, struct jaco_err *err)
+		 struct env *env, const struct wire_route_override *req, struct jaco_err *err)
 {
 	const struct wire_deployment *record =
 		jaco_keys_find_deployment(facts->view, req->deployment);
-	const char *name = override_get_name(req), *open;
-	const char *text = req->set.n > 0 ? req->set.v[0].value : NULL;
 	bool exists = record && !record->deleting;
+	struct wire_overrides now = {.maintenance = env->overrides.maintenance};
 
-	if (override_check(facts, req, exists, err) < 0 ||
-	    override_read_open(env, req, txn->arena, &open, err) < 0)
+	if (override_check(req, exists, err) < 0)
 		return jaco_err_pass(err);
-	override_replace(env, name, text, txn->arena);
-	if (!jaco_str_eq(name, JACO_OVERRIDE_LOGIN))
+	if (!req->password) {
+		env->is_changed |= req->on || now.maintenance;
+		env->overrides.maintenance = req->on;
 		return override_store(txn, facts, call, env, req, err);
-	override_replace(env, OPEN, text ? open : NULL, txn->arena);
-	override_replace(env, GIVER,
-			 !text && (!exists || jaco_ways_find_original(record)) ? "" : NULL,
-			 txn->arena);
+	}
+	if (req->on && override_read_open(env, req, txn->arena, &now.open, err) < 0)
+		return jaco_err_pass(err);
+	now.user = req->user;
+	now.password_hash = req->password_hash;
+	now.stays_open = !req->on && (!exists || jaco_ways_find_original(record));
+	env->is_changed |= req->on || now.stays_open || env_has_overrides(env);
+	env->overrides = now;
 	if (override_store(txn, facts, call, env, req, err) < 0)
 		return jaco_err_pass(err);
 	return override_pass_on(txn, facts, call, env, req, err);

@@ -11,12 +11,10 @@
 #include "daemons/raftd/admission/variables/env.h"
 #include "libjaco/rules/ways.h"
 
-/* Does @req name an override, instead of variables? */
-bool override_is_requested(const struct wire_env_set *req);
-
-/* Give @name the value @text, or none for NULL. */
-void override_replace(struct env *env, const char *name, const char *text,
-		      struct jaco_arena *arena);
+/* Release 0.2.0 asks for an override with env.set, and the names of rules/variables.h.  Returns 1
+ * if @req is such a request, and fills @out; else 0.  Errors: VALIDATION_FAILED. */
+int override_translate(const struct wire_env_set *req, struct jaco_arena *arena,
+		       struct wire_route_override *out, struct jaco_err *err);
 
 /* The previews and copies of @deployment, and theirs, each after its original. */
 struct wire_strs override_list_followers(const struct api_facts *facts, const char *deployment);
@@ -26,7 +24,7 @@ struct wire_strs override_list_followers(const struct api_facts *facts, const ch
  * Errors: VALIDATION_FAILED, DEPLOYMENT_NOT_FOUND, CONFLICT - a way would stay open,
  * PERMISSION_DENIED - so would a copy that @call does not cover. */
 int override_put(struct draft *txn, const struct api_facts *facts, const struct jaco_call *call,
-		 struct env *env, const struct wire_env_set *req, struct jaco_err *err);
+		 struct env *env, const struct wire_route_override *req, struct jaco_err *err);
 
 /* Give the @env of a new deployment the password of its @original, whose variables @facts have. */
 int override_inherit(const struct api_facts *facts, const char *original, struct env *env,

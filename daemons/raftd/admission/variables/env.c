@@ -16,16 +16,85 @@ const char *env_key(const char *deployment, struct jaco_arena *arena)
 	return jaco_keys_secret(arena, jaco_arena_printf(arena, "variables/%s", deployment));
 }
 
+/* A seal covers the name of its message, and this record has always had that of variables. */
+static struct jaco_desc env_describe_record(void)
+{
+	struct jaco_desc desc = wire_env_record_desc;
+
+	desc.name = wire_variables_desc.name;
+	return desc;
+}
+
+/* Release 0.2.0 keeps both overrides as uses with the names of rules/variables.h.  When it rewrites
+ * the record, it drops the field overrides. */
+static struct wire_overrides env_read_older(const struct wire_env_record *record,
+					    struct jaco_arena *arena)
+{
+	const struct wire_variable_use *login =
+		JACO_FIND(record->uses.v, record->uses.n, .keys, JACO_OVERRIDE_LOGIN);
+	const char *colon = login && login->text ? strchr(login->text, ':') : NULL;
+
+	return (struct wire_overrides){
+		.maintenance = JACO_FIND(record->uses.v, record->uses.n, .keys,
+					 JACO_OVERRIDE_MAINTENANCE) != NULL,
+		.user = colon ? jaco_arena_strndup(arena, login->text,
+						   (size_t)(colon - login->text))
+			      : NULL,
+		.password_hash = colon ? colon + 1 : NULL};
+}
+
+/* Without that form, the first apply after a downgrade would open the site. */
+static void env_add_older(struct wire_env_record *record, const struct wire_overrides *overrides,
+			  struct jaco_arena *arena)
+{
+	if (overrides->maintenance)
+		*JACO_ARENA_APPEND(arena, record->uses.v, record->uses.n) =
+			(struct wire_variable_use){.keys = JACO_OVERRIDE_MAINTENANCE, .text = "on"};
+	if (overrides->user)
+		*JACO_ARENA_APPEND(arena, record->uses.v, record->uses.n) =
+			(struct wire_variable_use){
+				.keys = JACO_OVERRIDE_LOGIN,
+				.text = jaco_arena_printf(arena, "%s:%s", overrides->user,
+							  overrides->password_hash)};
+}
+
 int env_read(const struct api_facts *facts, const char *deployment, struct env *out,
 	     struct jaco_err *err)
 {
 	const char *key = env_key(deployment, facts->arena);
 	const struct wire_sealed *sealed = jaco_view_get(facts->view, key);
+	struct jaco_desc desc = env_describe_record();
+	struct wire_env_record stored;
 
 	*out = (struct env){deployment, .version = api_facts_get_version(facts, key)};
-	return sealed ? masked_open(facts->seal_key, deployment, &wire_variables_desc, sealed->data,
-				    facts->arena, &out->record, err)
-		      : 0;
+	if (!sealed)
+		return 0;
+	if (masked_open(facts->seal_key, deployment, &desc, sealed->data, facts->arena, &stored,
+			err) < 0)
+		return jaco_err_pass(err);
+	out->record = (struct wire_variables){.list = {stored.list.v, stored.list.n},
+					      .pushed = stored.pushed};
+	out->overrides =
+		stored.overrides ? *stored.overrides : env_read_older(&stored, facts->arena);
+	return 0;
+}
+
+bool env_has_overrides(const struct env *env)
+{
+	return env->overrides.maintenance || env->overrides.user || env->overrides.stays_open;
+}
+
+static int env_seal(const struct api_facts *facts, const struct env *env, struct jaco_arena *arena,
+		    struct wire_bin *out, struct jaco_err *err)
+{
+	struct wire_env_record record = {.list = {env->record.list.v, env->record.list.n},
+					 .pushed = env->record.pushed};
+	struct wire_overrides overrides = env->overrides;
+	struct jaco_desc desc = env_describe_record();
+
+	record.overrides = env_has_overrides(env) ? &overrides : NULL;
+	env_add_older(&record, &overrides, arena);
+	return masked_seal(facts->seal_key, env->deployment, &desc, &record, arena, out, err);
 }
 
 void env_replace(struct env *env, const char *name, const struct wire_variable *variable,
@@ -90,8 +159,7 @@ int env_change(struct env *env, const struct api_facts *facts, const struct wire
 		env->record.pushed = req->pushed;
 		env->is_changed = true;
 	}
-	if (masked_seal(facts->seal_key, env->deployment, &wire_variables_desc, &env->record, arena,
-			&sealed, err) < 0)
+	if (env_seal(facts, env, arena, &sealed, err) < 0)
 		return jaco_err_pass(err);
 	if (sealed.n > RECORD_MAX)
 		return jaco_err_set(err, JACO_LIMIT_EXCEEDED,
@@ -198,10 +266,9 @@ void env_put(struct draft *txn, const struct api_facts *facts, const struct env 
 	draft_compare(txn, key, env->version);
 	if (!env->is_changed)
 		return;
-	if (env->record.list.n + env->record.uses.n + env->record.pushed.n == 0)
+	if (env->record.list.n + env->record.pushed.n == 0 && !env_has_overrides(env))
 		draft_delete(txn, key);
-	else if (masked_seal(facts->seal_key, env->deployment, &wire_variables_desc, &env->record,
-			     txn->arena, &record.data, &txn->err) == 0)
+	else if (env_seal(facts, env, txn->arena, &record.data, &txn->err) == 0)
 		draft_put(txn, key, &wire_sealed_desc, &record);
 }
 

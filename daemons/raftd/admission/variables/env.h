@@ -10,7 +10,8 @@
 
 struct env {
 	const char *deployment;
-	struct wire_variables record; /* list, pushed, and in uses those of override.h */
+	struct wire_variables record;    /* list and pushed */
+	struct wire_overrides overrides; /* see routes/override.h */
 	uint64_t version;
 	bool is_changed;
 };
@@ -20,6 +21,9 @@ const char *env_key(const char *deployment, struct jaco_arena *arena);
 /* @facts must have the record, if it exists.  Errors: INTERNAL. */
 int env_read(const struct api_facts *facts, const char *deployment, struct env *out,
 	     struct jaco_err *err);
+
+/* Does @env have an override, or the wish for no password? */
+bool env_has_overrides(const struct env *env);
 
 /* Give @name the entry @variable, or none for NULL. */
 void env_replace(struct env *env, const char *name, const struct wire_variable *variable,
