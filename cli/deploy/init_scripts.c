@@ -6,6 +6,7 @@
 #include "cli/command/deployment_view.h"
 #include "libjaco/base/str.h"
 #include "libjaco/model/manifest/data/protect.h"
+#include "libjaco/status/report/changes.h"
 #include "libjaco/status/report/report.h"
 
 static void init_scripts_warn_service(struct cli *cli, const char *deployment, const char *service)
@@ -33,9 +34,8 @@ void init_scripts_warn(struct cli *cli, const struct jaco_manifest *manifest,
 {
 	for (size_t i = 0; i < manifest->n_services; i++) {
 		const struct jaco_service *service = &manifest->services[i];
-		const char *object = jaco_arena_printf(&cli->arena, "service %s", service->name);
 		const struct wire_change *change =
-			JACO_FIND(applied->changes.v, applied->changes.n, .object, object);
+			jaco_changes_find_service(applied, service->name);
 
 		if (change && change->kind == JACO_DIFF_ADDED &&
 		    jaco_protect_has_init_scripts(service))

@@ -103,17 +103,9 @@ void plan_print(struct cli *cli, const struct wire_applied *got)
 /* Whether a plan changes the number of replicas, which ends an override. */
 static bool plan_rescales(const struct wire_applied *got, const char *service)
 {
-	char object[JACO_NAME_MAX + sizeof("service ")];
+	const struct wire_change *change = jaco_changes_find_service(got, service);
 
-	(void)jaco_str_format(object, sizeof(object), "service %s", service);
-	for (size_t i = 0; i < got->changes.n; i++) {
-		const struct wire_change *change = &got->changes.v[i];
-
-		if (jaco_str_eq(change->object, object) &&
-		    wire_strs_has(&change->fields, "replicas"))
-			return true;
-	}
-	return false;
+	return change && wire_strs_has(&change->fields, "replicas");
 }
 
 /* So does a secret of jaco secret set an apply that does not change its file.
@@ -144,14 +136,13 @@ void plan_print_overrides(struct cli *cli, const struct wire_applied *got,
 	}
 }
 
-static bool plan_is_about_data(const char *object)
+static bool plan_is_about_data(const struct wire_change *change)
 {
-	static const char *const others[] = {"route ", "port ", "network ", "error page "};
+	struct wire_change row = jaco_changes_read(change);
 
-	for (size_t i = 0; i < JACO_ARRAY_SIZE(others); i++)
-		if (jaco_str_starts(object, others[i]))
-			return false;
-	return !jaco_str_starts(object, "job ") || jaco_str_starts(object, "job " JACO_BACKUP_JOB);
+	if (row.subject == JACO_SUBJECT_JOB)
+		return row.name && jaco_str_starts(row.name, JACO_BACKUP_JOB);
+	return row.subject == JACO_SUBJECT_SERVICE || row.subject == JACO_SUBJECT_OTHER;
 }
 
 /* Each piece of data has a job, so a release that only changes images repeats no advice on data. */
@@ -159,7 +150,7 @@ bool plan_changes_protection(const struct wire_applied *got)
 {
 	for (size_t i = 0; i < got->changes.n; i++)
 		if ((got->changes.v[i].kind != JACO_DIFF_CHANGED &&
-		     plan_is_about_data(got->changes.v[i].object)) ||
+		     plan_is_about_data(&got->changes.v[i])) ||
 		    wire_strs_has(&got->changes.v[i].fields, "standby") ||
 		    wire_strs_has(&got->changes.v[i].fields, "standby.failover") ||
 		    wire_strs_has(&got->changes.v[i].fields, "standby.max_loss_ms"))
@@ -197,9 +188,7 @@ const char *plan_describe_removal(const struct wire_applied *got,
 
 	for (size_t i = 0; i < current->services.n; i++) {
 		const struct wire_service *service = &current->services.v[i];
-		const char *object = jaco_arena_printf(arena, "service %s", service->name);
-		const struct wire_change *change =
-			JACO_FIND(got->changes.v, got->changes.n, .object, object);
+		const struct wire_change *change = jaco_changes_find_service(got, service->name);
 
 		if (service->job)
 			continue;

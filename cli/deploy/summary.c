@@ -6,8 +6,6 @@
  * The table of data, which follows the plan, describes the standbys. */
 #include "cli/deploy/summary.h"
 
-#include <string.h>
-
 #include "libjaco/base/str.h"
 #include "libjaco/model/manifest/yaml/read.h"
 #include "libjaco/status/report/changes.h"
@@ -59,10 +57,10 @@ size_t summary_join(struct wire_change *rows, size_t n, struct jaco_arena *arena
 
 		if (group == JACO_ROUTINE_NETWORK && kept > 0)
 			continue;
-		if (group > JACO_ROUTINE_NETWORK) {
+		if (group > JACO_ROUTINE_NETWORK && rows[i].name) {
 			n_drills += group == JACO_ROUTINE_JOB &&
-				    jaco_str_starts(rows[i].object, "job " JACO_DRILL_JOB);
-			jaco_strings_add(arena, &names[group], strchr(rows[i].object, ' ') + 1);
+				    jaco_str_starts(rows[i].name, JACO_DRILL_JOB);
+			jaco_strings_add(arena, &names[group], rows[i].name);
 			if (names[group].n > 1)
 				continue;
 			first[group] = kept;

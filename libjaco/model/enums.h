@@ -36,6 +36,7 @@ int jaco_enum_find(const struct jaco_enum *set, const char *word);
 	X(watch_kind, WATCH)                                                                       \
 	X(difference, DIFF)                                                                        \
 	X(routine, ROUTINE)                                                                        \
+	X(subject, SUBJECT)                                                                        \
 	X(severity, SEVERITY)                                                                      \
 	X(overlap, OVERLAP)                                                                        \
 	X(run_state, RUN)                                                                          \
@@ -100,6 +101,13 @@ int jaco_enum_find(const struct jaco_enum *set, const char *word);
 		W(ROUTINE, STANDBY, "standby") W(ROUTINE, PORT, "port")                            \
 			W(ROUTINE, VOLUME, "volume") W(ROUTINE, DIRECTORY, "directory")            \
 				W(ROUTINE, COPY, "copy")
+#define JACO_WORDS_subject(W)                                                                      \
+	W(SUBJECT, NONE, "none")                                                                   \
+	W(SUBJECT, OTHER, "other")                                                                 \
+	W(SUBJECT, SERVICE, "service")                                                             \
+	W(SUBJECT, JOB, "job")                                                                     \
+	W(SUBJECT, ROUTE, "route") W(SUBJECT, PORT, "port") W(SUBJECT, NETWORK, "network")         \
+		W(SUBJECT, PAGE, "error_page")
 #define JACO_WORDS_variable_origin(W)                                                              \
 	W(ORIGIN, FILE, "file")                                                                    \
 	W(ORIGIN, SHELL, "shell")                                                                  \

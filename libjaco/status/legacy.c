@@ -117,3 +117,46 @@ struct wire_fault *jaco_legacy_replica(const char *message, struct jaco_arena *a
 	}
 	return id ? jaco_arena_memdup(arena, &fault, sizeof(fault)) : NULL;
 }
+
+struct wire_change jaco_legacy_change(const struct wire_change *row)
+{
+	static const char *const nouns[JACO_SUBJECT_END] = {
+		[JACO_SUBJECT_SERVICE] = "service ", [JACO_SUBJECT_JOB] = "job ",
+		[JACO_SUBJECT_ROUTE] = "route ",     [JACO_SUBJECT_PORT] = "port ",
+		[JACO_SUBJECT_NETWORK] = "network ", [JACO_SUBJECT_PAGE] = "error page "};
+	struct wire_change out = *row;
+
+	out.subject = JACO_SUBJECT_OTHER;
+	for (enum jaco_subject subject = 0; subject < JACO_SUBJECT_END; subject++)
+		if (nouns[subject] && jaco_str_starts(row->object, nouns[subject])) {
+			out.subject = subject;
+			out.name = row->object + strlen(nouns[subject]);
+		}
+	return out;
+}
+
+static uint32_t legacy_parse_number(const char **text)
+{
+	uint32_t number = 0;
+
+	for (; **text >= '0' && **text <= '9'; ++*text)
+		number = number * 10 + (uint32_t)(**text - '0');
+	return number;
+}
+
+/* "9000/tcp", "9000-9100/udp at 127.0.0.1" */
+struct wire_change_ports *jaco_legacy_ports(const char *name, struct jaco_arena *arena)
+{
+	struct wire_change_ports ports = {.first = legacy_parse_number(&name)};
+	const char *at = strstr(name, " at ");
+
+	ports.last = ports.first;
+	if (*name == '-') {
+		name++;
+		ports.last = legacy_parse_number(&name);
+	}
+	ports.protocol = jaco_str_starts(name, "/udp") ? JACO_PROTOCOL_UDP : JACO_PROTOCOL_TCP;
+	ports.local = at != NULL;
+	ports.address = at ? at + strlen(" at ") : NULL;
+	return *name == '/' ? jaco_arena_memdup(arena, &ports, sizeof(ports)) : NULL;
+}

@@ -32,3 +32,7 @@ const char *jaco_legacy_read_output(const struct wire_fault *fault, const char *
 /* The first line of that. */
 const char *jaco_legacy_read_line(const struct wire_fault *fault, const char *message,
 				  struct jaco_arena *arena);
+/* @row of a plan of the previous release, with the subject and name that its object has. */
+struct wire_change jaco_legacy_change(const struct wire_change *row);
+/* The ports in the @name of such a row, or NULL. */
+struct wire_change_ports *jaco_legacy_ports(const char *name, struct jaco_arena *arena);

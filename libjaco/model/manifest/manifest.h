@@ -559,6 +559,7 @@ struct jaco_change_item {
 	enum jaco_change change;
 	const char *name; /* service, job, "domain/path", "5432/tcp", network, "./data", ... */
 	bool recreates;   /* service: its containers are replaced */
+	const struct jaco_port *port; /* of a port; borrowed from its manifest */
 	struct jaco_field_change *fields;
 	size_t n_fields;
 };

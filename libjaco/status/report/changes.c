@@ -6,43 +6,45 @@
 #include <string.h>
 
 #include "libjaco/base/str.h"
+#include "libjaco/status/legacy.h"
 
-struct port {
-	unsigned long first, last;
-	const char *rest; /* "/tcp at 127.0.0.1" */
-};
-
-static unsigned long changes_parse_number(const char **text)
+struct wire_change jaco_changes_read(const struct wire_change *row)
 {
-	unsigned long number = 0;
-
-	for (; **text >= '0' && **text <= '9'; ++*text)
-		number = number * 10 + (unsigned long)(**text - '0');
-	return number;
+	return row->subject ? *row : jaco_legacy_change(row);
 }
 
-/* "port 9000/tcp", "port 9000-9100/tcp" */
-static bool changes_parse_port(const struct wire_change *row, struct port *out)
+const struct wire_change *jaco_changes_find_service(const struct wire_applied *plan,
+						    const char *service)
 {
-	const char *at;
+	for (size_t i = 0; i < plan->changes.n; i++) {
+		struct wire_change row = jaco_changes_read(&plan->changes.v[i]);
 
-	if (strncmp(row->object, "port ", 5) != 0 || row->fields.n)
-		return false;
-	at = row->object + 5;
-	out->first = out->last = changes_parse_number(&at);
-	if (*at == '-') {
-		at++;
-		out->last = changes_parse_number(&at);
+		if (row.subject == JACO_SUBJECT_SERVICE && jaco_str_eq(row.name, service))
+			return &plan->changes.v[i];
 	}
-	out->rest = at;
-	return *at == '/';
+	return NULL;
 }
 
-static bool changes_are_adjacent(const struct wire_change *row, const struct port *port,
-				 const struct wire_change *next, const struct port *after)
+static bool changes_are_adjacent(const struct wire_change *row, const struct wire_change *next)
 {
-	return next->kind == row->kind && after->first == port->last + 1 &&
-	       jaco_str_eq(after->rest, port->rest) && jaco_str_eq(next->effect, row->effect);
+	const struct wire_change_ports *a = row->ports, *b = next->ports;
+
+	return a && b && row->fields.n + next->fields.n == 0 && next->kind == row->kind &&
+	       b->first == a->last + 1 && b->protocol == a->protocol && b->local == a->local &&
+	       jaco_str_eq(b->address, a->address) && jaco_str_eq(next->effect, row->effect);
+}
+
+static void changes_extend_ports(struct wire_change *row, uint32_t last, struct jaco_arena *arena)
+{
+	struct wire_change_ports *ports = jaco_arena_memdup(arena, row->ports, sizeof(*ports));
+	const char *at = ports->address ? ports->address : "its node";
+
+	ports->last = last;
+	row->ports = ports;
+	row->name = jaco_arena_printf(arena, "%u-%u/%s%s%s", ports->first, last,
+				      jaco_enum_word(&jaco_protocol_enum, (int)ports->protocol),
+				      ports->local ? " at " : "", ports->local ? at : "");
+	row->object = jaco_arena_printf(arena, "port %s", row->name);
 }
 
 static void changes_truncate_fields(struct wire_change *row, struct jaco_arena *arena)
@@ -62,20 +64,17 @@ static void changes_truncate_fields(struct wire_change *row, struct jaco_arena *
 size_t jaco_changes_join(struct wire_change *rows, size_t n, struct jaco_arena *arena)
 {
 	size_t kept = 0;
-	struct port port = {0}, next;
 
 	for (size_t i = 0; i < n; i++) {
-		bool is_port = changes_parse_port(&rows[i], &next);
+		struct wire_change row = jaco_changes_read(&rows[i]);
 
-		if (is_port && kept && port.rest &&
-		    changes_are_adjacent(&rows[kept - 1], &port, &rows[i], &next)) {
-			port.last = next.last;
-			rows[kept - 1].object = jaco_arena_printf(arena, "port %lu-%lu%s",
-								  port.first, port.last, port.rest);
+		if (!rows[i].subject && row.subject == JACO_SUBJECT_PORT)
+			row.ports = jaco_legacy_ports(row.name, arena);
+		if (kept && changes_are_adjacent(&rows[kept - 1], &row)) {
+			changes_extend_ports(&rows[kept - 1], row.ports->last, arena);
 			continue;
 		}
-		port = is_port ? next : (struct port){0};
-		rows[kept] = rows[i];
+		rows[kept] = row;
 		changes_truncate_fields(&rows[kept++], arena);
 	}
 	return kept;

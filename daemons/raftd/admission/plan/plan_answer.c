@@ -54,6 +54,33 @@ static const char *object_name(const struct jaco_change_item *item, struct jaco_
 	return jaco_arena_printf(arena, "%s %.200s", words[item->kind], item->name);
 }
 
+/* What the object of @row is, for programs. */
+static void plan_add_values(struct wire_change *row, const struct jaco_change_item *item,
+			    struct jaco_arena *arena)
+{
+	static const enum jaco_subject subjects[] = {[JACO_CHANGE_SERVICE] = JACO_SUBJECT_SERVICE,
+						     [JACO_CHANGE_JOB] = JACO_SUBJECT_JOB,
+						     [JACO_CHANGE_ROUTE] = JACO_SUBJECT_ROUTE,
+						     [JACO_CHANGE_PORT] = JACO_SUBJECT_PORT,
+						     [JACO_CHANGE_NETWORK] = JACO_SUBJECT_NETWORK,
+						     [JACO_CHANGE_VOLUME] = JACO_SUBJECT_OTHER,
+						     [JACO_CHANGE_PAGE] = JACO_SUBJECT_PAGE,
+						     [JACO_CHANGE_DIRECTORY] = JACO_SUBJECT_OTHER};
+	const struct jaco_port *port = item->port;
+
+	row->subject = subjects[item->kind];
+	row->name = jaco_arena_printf(arena, "%.200s", item->name);
+	if (!port)
+		return;
+	row->ports = jaco_arena_alloc(arena, sizeof(*row->ports));
+	*row->ports = (struct wire_change_ports){
+		.first = port->published,
+		.last = (uint32_t)port->published + port->more,
+		.protocol = port->proto == JACO_PROTO_UDP ? JACO_PROTOCOL_UDP : JACO_PROTOCOL_TCP,
+		.local = port->mode == JACO_PORT_HOST,
+		.address = port->mode == JACO_PORT_HOST ? port->host_ip : NULL};
+}
+
 /* @name is the domain and path of a route. */
 static bool plan_has_password(const struct jaco_manifest *manifest, const char *name)
 {
@@ -362,6 +389,14 @@ static size_t bytes_of(const char *text)
 	return text ? strlen(text) + ROW_BYTES : 0;
 }
 
+/* Without its fields. */
+static size_t plan_measure_row(const struct wire_change *row)
+{
+	return 3 * ROW_BYTES + bytes_of(row->object) + bytes_of(row->name) + bytes_of(row->effect) +
+	       bytes_of(row->hint) +
+	       (row->ports ? 3 * ROW_BYTES + bytes_of(row->ports->address) : 0);
+}
+
 static bool add_change(const struct plan *plan, const struct jaco_change_item *item, size_t *room,
 		       struct wire_applied *out)
 {
@@ -374,8 +409,8 @@ static bool add_change(const struct plan *plan, const struct jaco_change_item *i
 
 	if (effect == own && !change.hint)
 		change.routine = plan_classify(plan, item, own);
-	if (!take_room(room, 2 * ROW_BYTES + bytes_of(change.object) + bytes_of(change.effect) +
-				     bytes_of(change.hint)))
+	plan_add_values(&change, item, arena);
+	if (!take_room(room, plan_measure_row(&change)))
 		return false;
 	change.fields.v = jaco_arena_alloc_n(arena, item->n_fields + 1, sizeof(*change.fields.v));
 	for (size_t k = 0; k < item->n_fields && change.fields.n < CHANGE_FIELDS_MAX; k++)
@@ -409,8 +444,7 @@ static void plan_add_rows(const struct plan_rows *rows, size_t n_compared, size_
 
 		if (plan_rows_find(&compared, row->object))
 			continue;
-		if (out->changes.n < CHANGES_MAX &&
-		    take_room(room, 2 * ROW_BYTES + bytes_of(row->object) + bytes_of(row->effect)))
+		if (out->changes.n < CHANGES_MAX && take_room(room, plan_measure_row(row)))
 			out->changes.v[out->changes.n++] = *row;
 		else
 			out->omitted++;
@@ -446,10 +480,15 @@ void plan_answer_fill(const struct apply *apply, struct wire_applied *out)
 	images_list_changes(apply, &plan.others);
 	plan_neighbours_list(apply, &plan.others);
 	exposure_list_changes(apply, &plan.others);
-	for (size_t i = 0; i < apply->moves.n; i++)
-		plan_rows_add(&plan.mounts, arena, JACO_DIFF_CHANGED,
-			      jaco_arena_printf(arena, "service %s", apply->moves.v[i].key),
-			      jaco_arena_printf(arena, MOVES_TO, apply->moves.v[i].value));
+	for (size_t i = 0; i < apply->moves.n; i++) {
+		struct jaco_change_item item = {JACO_CHANGE_SERVICE, .name = apply->moves.v[i].key};
+
+		plan_add_values(
+			plan_rows_add(&plan.mounts, arena, JACO_DIFF_CHANGED,
+				      object_name(&item, arena),
+				      jaco_arena_printf(arena, MOVES_TO, apply->moves.v[i].value)),
+			&item, arena);
+	}
 	room -= out->protection.n ? PROTECTION_BYTES : 0;
 	room -= JACO_MIN(room, out->left.n * LEFT_BYTES + out->derived.n);
 	out->deployment = apply->manifest->deployment;

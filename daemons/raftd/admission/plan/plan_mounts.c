@@ -253,6 +253,7 @@ static void mounts_add_data(struct mount_plan *plan, const struct jaco_use *use)
 		return;
 	row = plan_rows_add(plan->rows, plan->arena, had_name ? JACO_DIFF_CHANGED : JACO_DIFF_ADDED,
 			    object, mounts_describe_data(plan, use, &is_empty));
+	row->name = jaco_arena_printf(plan->arena, "%.200s", use->name);
 	if (is_empty && !had_name && use->mount->type == JACO_MOUNT_VOLUME)
 		row->routine = JACO_ROUTINE_VOLUME;
 	else if (is_empty && !had_name && (!use->path || use->mount->directory))
@@ -266,6 +267,7 @@ static void mounts_add_source(struct mount_plan *plan, const struct wire_mount_s
 	struct jaco_use now = mounts_get_use(plan, plan->now, source->service, source->target);
 	const char *object = jaco_arena_printf(plan->arena, "mount %.200s", source->source);
 	const char *effect = "copy, sent to every node that needs it";
+	struct wire_change *row;
 
 	if (!now.kind || now.kind == JACO_USE_DATA ||
 	    jaco_sources_are_same(&old, &now, source->target))
@@ -276,9 +278,10 @@ static void mounts_add_source(struct mount_plan *plan, const struct wire_mount_s
 		if (jaco_str_eq(plan->rows->v[i].object, object) &&
 		    jaco_str_eq(plan->rows->v[i].effect, effect))
 			return;
-	plan_rows_add(plan->rows, plan->arena, old.kind ? JACO_DIFF_CHANGED : JACO_DIFF_ADDED,
-		      object, effect)
-		->routine =
+	row = plan_rows_add(plan->rows, plan->arena, old.kind ? JACO_DIFF_CHANGED : JACO_DIFF_ADDED,
+			    object, effect);
+	row->name = jaco_arena_printf(plan->arena, "%.200s", source->source);
+	row->routine =
 		old.kind || now.kind == JACO_USE_PATH ? JACO_ROUTINE_NONE : JACO_ROUTINE_COPY;
 }
 

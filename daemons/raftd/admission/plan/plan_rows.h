@@ -24,7 +24,8 @@ static inline struct wire_change *plan_rows_add(struct plan_rows *rows, struct j
 {
 	struct wire_change *row = JACO_ARENA_APPEND(arena, rows->v, rows->n);
 
-	*row = (struct wire_change){.kind = kind, .object = object, .effect = effect};
+	*row = (struct wire_change){
+		.kind = kind, .object = object, .effect = effect, .subject = JACO_SUBJECT_OTHER};
 	return row;
 }
 

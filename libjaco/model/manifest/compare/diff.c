@@ -210,6 +210,7 @@ static void compare_services(struct differ *differ, const struct jaco_manifest *
 struct named {
 	const char *name;
 	struct jaco_pairs pairs;
+	const struct jaco_port *port; /* or NULL */
 };
 
 static void compare_named(struct differ *differ, enum jaco_change_kind kind, struct named *before,
@@ -227,11 +228,13 @@ static void compare_named(struct differ *differ, enum jaco_change_kind kind, str
 		struct jaco_change_item item = {.kind = kind, .change = JACO_CHANGE_CHANGED};
 
 		if (order < 0) {
-			(void)add(differ, kind, JACO_CHANGE_REMOVED, before[i].name);
+			add(differ, kind, JACO_CHANGE_REMOVED, before[i].name)->port =
+				before[i].port;
 		} else if (order > 0) {
-			(void)add(differ, kind, JACO_CHANGE_ADDED, after[j].name);
+			add(differ, kind, JACO_CHANGE_ADDED, after[j].name)->port = after[j].port;
 		} else {
 			item.name = after[j].name;
+			item.port = after[j].port;
 			walk_pairs(differ->arena, &item, &before[i].pairs, &after[j].pairs);
 			if (item.n_fields)
 				*add(differ, kind, JACO_CHANGE_CHANGED, item.name) = item;
@@ -274,6 +277,7 @@ static struct named *ports_of(struct differ *differ, const struct jaco_manifest 
 		const char *at = p->port.host_ip ? p->port.host_ip : "its node";
 		bool is_local = p->port.mode == JACO_PORT_HOST;
 
+		list[i].port = &p->port;
 		list[i].name = jaco_arena_printf(
 			differ->arena, "%05u%s/%s%s%s", p->port.published,
 			p->port.more ? jaco_arena_printf(differ->arena, "-%u",
