@@ -106,8 +106,8 @@ int jaco_enum_find(const struct jaco_enum *set, const char *word);
 	W(SUBJECT, OTHER, "other")                                                                 \
 	W(SUBJECT, SERVICE, "service")                                                             \
 	W(SUBJECT, JOB, "job")                                                                     \
-	W(SUBJECT, ROUTE, "route") W(SUBJECT, PORT, "port") W(SUBJECT, NETWORK, "network")         \
-		W(SUBJECT, PAGE, "error_page")
+	W(SUBJECT, ROUTE, "route")                                                                 \
+	W(SUBJECT, PORT, "port") W(SUBJECT, NETWORK, "network") W(SUBJECT, PAGE, "error_page")
 #define JACO_WORDS_variable_origin(W)                                                              \
 	W(ORIGIN, FILE, "file")                                                                    \
 	W(ORIGIN, SHELL, "shell")                                                                  \

@@ -137,6 +137,7 @@ static const char *data_find_copy(const struct wire_data *record, uint64_t epoch
 		place = record->former.v[i].place;
 		since = record->former.v[i].epoch;
 	}
+	JACO_ASSERT(epoch < record->epoch || place == record->place); /* rule 4 */
 	return place;
 }
 

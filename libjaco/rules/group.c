@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "libjaco/rules/group.h"
 
+#include "libjaco/base/assert.h"
 #include "libjaco/base/path.h"
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/keys.h"
@@ -22,6 +23,8 @@ static void group_unite(size_t *parents, const struct wire_deployment *deploymen
 	size_t root = group_find_root(parents, (size_t)(a - deployment->services.v));
 
 	parents[group_find_root(parents, (size_t)(b - deployment->services.v))] = root;
+	JACO_ASSERT(group_find_root(parents, (size_t)(b - deployment->services.v)) ==
+		    group_find_root(parents, (size_t)(a - deployment->services.v))); /* rule 1 */
 }
 
 size_t *jaco_group_divide(const struct wire_deployment *deployment, jaco_group_ties_fn *ties,
@@ -287,6 +290,24 @@ static bool group_add_guests(struct jaco_group *group, const struct jaco_view *v
 	return has_grown;
 }
 
+/* Does @part have either all users of each piece that can be moved, or none? */
+static bool group_is_whole(const struct jaco_group_part *part)
+{
+	const struct wire_deployment *deployment = part->deployment;
+
+	for (size_t i = 0; i < deployment->pieces.n; i++) {
+		const struct wire_piece *piece = &deployment->pieces.v[i];
+		const struct wire_service *user;
+		size_t n = 0, n_members = 0;
+
+		for (; piece->name && (user = jaco_records_get_user(deployment, piece, n)); n++)
+			n_members += wire_strs_has(&part->services, user->name);
+		if (n_members > 0 && n_members < n)
+			return false;
+	}
+	return true;
+}
+
 struct jaco_group jaco_group_find(const struct jaco_view *view,
 				  const struct wire_deployment *deployment,
 				  struct wire_strs services, struct jaco_arena *arena)
@@ -298,6 +319,10 @@ struct jaco_group jaco_group_find(const struct jaco_view *view,
 		has_grown = false;
 		for (size_t i = 0; i < group.n; i++)
 			has_grown |= group_add_guests(&group, view, group.v[i], arena);
+	}
+	for (size_t i = 0; i < group.n; i++) {
+		JACO_ASSERT(group_is_whole(&group.v[i]));         /* rule 1 */
+		JACO_ASSERT(i == 0 || group.v[i].services.n > 0); /* rule 2 */
 	}
 	return group;
 }

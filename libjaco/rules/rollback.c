@@ -74,12 +74,16 @@ static void rollback_assert(const struct jaco_rollback_facts *facts,
 			    !(value->chooses_image || facts->only_values)); /* rule 1 */
 		JACO_ASSERT(!its || its->login != JACO_LOGIN_REFUSED || its->is_replaced ||
 			    !jaco_rollback_returns(value)); /* rule 2 */
+		JACO_ASSERT(!its || !its->is_replaced || facts->is_automatic ||
+			    value->fate == JACO_ROLLBACK_VERSION ||
+			    jaco_rollback_returns(value)); /* rule 2 */
 		JACO_ASSERT(value->fate != JACO_ROLLBACK_SUSPECTED ||
 			    result->is_retry); /* rule 4 */
 	}
 	for (size_t i = 0; i < facts->n_databases; i++)
 		JACO_ASSERT(!facts->databases[i].is_converted || facts->databases[i].is_replaced ||
 			    facts->databases[i].keeps_image); /* rule 3 */
+	JACO_ASSERT(!result->obstacle || !result->since_ms);  /* rule 5 */
 	for (size_t i = 0; result->since_ms && i < facts->n_parts; i++)
 		JACO_ASSERT(facts->parts[i].restored_ms <= facts->parts[i].saved_ms &&
 			    result->since_ms <= facts->parts[i].saved_ms); /* rules 5 and 6 */

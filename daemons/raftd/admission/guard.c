@@ -53,16 +53,32 @@ static enum guard_entrance guard_get_entrance(const struct apply *apply)
 	return cause->moved || cause->secret ? BY_TAG : BY_CLUSTER;
 }
 
+static enum guard_verdict guard_get_verdict(const struct apply *apply, enum guard guard)
+{
+	enum guard_entrance by = guard_get_entrance(apply);
+	enum guard_verdict verdict = verdicts[guard][by];
+	bool is_attended = by == BY_COMMAND || by == BY_ROLLBACK;
+	bool is_about_old_data = guard == GUARD_LEFT || guard == GUARD_EDITED;
+
+	JACO_ASSERT(!apply->cause->is_by_user || verdict != WARN); /* rule 1 */
+	JACO_ASSERT((by != BY_ROLLBACK && by != BY_FAILURE) || !is_about_old_data ||
+		    verdict == WARN);               /* rule 2 */
+	JACO_ASSERT(is_attended || verdict != ASK); /* rule 3: nobody could answer */
+	JACO_ASSERT(is_attended || by == BY_CLUSTER || verdicts[guard][BY_ROLLBACK] != ASK ||
+		    verdict == REFUSE); /* rule 3 */
+	return verdict;
+}
+
 bool guard_warns(const struct apply *apply, enum guard guard)
 {
-	return verdicts[guard][guard_get_entrance(apply)] == WARN;
+	return guard_get_verdict(apply, guard) == WARN;
 }
 
 /* no_adopt says that data may be left.  Any other harm is still worth a warning. */
 static int guard_note(struct apply *apply, enum guard guard, struct wire_left_data *left,
 		      struct jaco_err *err)
 {
-	enum guard_verdict verdict = verdicts[guard][guard_get_entrance(apply)];
+	enum guard_verdict verdict = guard_get_verdict(apply, guard);
 	struct wire_question question = {
 		.id = jaco_arena_printf(apply->arena, "%016" PRIx64,
 					jaco_hash_text(JACO_HASH_START, err->text)),
@@ -77,6 +93,7 @@ static int guard_note(struct apply *apply, enum guard guard, struct wire_left_da
 				"jaco apply");
 	if (verdict == REFUSE || (question.open && apply->n_questions == GUARD_QUESTIONS_MAX))
 		return jaco_err_pass(err);
+	JACO_ASSERT(!question.open || apply->n_questions < GUARD_QUESTIONS_MAX); /* rule 1 */
 	jaco_err_clear(err);
 	if (apply->n_questions < GUARD_QUESTIONS_MAX && !(left && apply->req->no_adopt) &&
 	    !wire_strs_has(&apply->req->answers, question.id))

@@ -9,6 +9,7 @@
 #include "daemons/raftd/admission/rollback_keep.h"
 #include "daemons/raftd/admission/variables/rollback_url.h"
 #include "daemons/raftd/admission/variables/secret.h"
+#include "libjaco/base/assert.h"
 #include "libjaco/base/str.h"
 #include "libjaco/model/imageref.h"
 #include "libjaco/model/manifest/data/mounts.h"
@@ -478,6 +479,31 @@ static void rollback_change_values(struct returning *back, struct wire_rolled_ba
 	out->changed = out->is_retry ? answer->kept : out->returned;
 }
 
+/* The result is what rules/rollback.h has decided. */
+static void rollback_assert_values(const struct returning *back)
+{
+	const struct apply *apply = back->apply;
+	const struct wire_variables *record = &apply->env.record;
+
+	for (size_t i = 0; i < back->facts.n_values; i++) {
+		const struct jaco_rollback_value *value = &back->facts.values[i];
+		const struct wire_variable *now =
+			JACO_FIND(record->list.v, record->list.n, .name, value->name);
+		const struct wire_variable *then =
+			jaco_variables_find_set(&back->then, value->name);
+		bool is_as_then = jaco_str_eq(now ? now->text : NULL, then ? then->text : NULL);
+
+		JACO_ASSERT(!value->is_set ||
+			    is_as_then == jaco_rollback_returns(value)); /* rule 1 */
+		JACO_ASSERT(value->fate != JACO_ROLLBACK_PASSWORD ||
+			    wire_strs_has(&apply->rollback.names, value->name)); /* rule 2 */
+		JACO_ASSERT(value->fate != JACO_ROLLBACK_VERSION ||
+			    wire_strs_has(&apply->rollback.names, value->name)); /* rule 3 */
+	}
+	JACO_ASSERT(apply->rollback.suspected.spare.n == 0 ||
+		    (apply->cause->undoes && apply->rollback.is_retry)); /* rule 4 */
+}
+
 static void rollback_try_suspected(struct apply *apply)
 {
 	for (size_t i = 0; i < apply->old_variables.spare.n; i++) {
@@ -606,6 +632,7 @@ int rollback_decide(struct apply *apply, struct jaco_yaml_node *then,
 						  .is_retry = result.is_retry};
 	answer->kept.n = answer->passwords.n = answer->databases.n = 0; /* of an earlier round */
 	rollback_change_values(&back, answer);
+	rollback_assert_values(&back);
 	if (cause->undoes)
 		rollback_try_suspected(apply);
 	rollback_keep_databases(&back, answer);

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "daemons/raftd/data/legacy.h"
+#include "libjaco/base/assert.h"
 #include "libjaco/base/digest.h"
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/keys.h"
@@ -113,6 +114,7 @@ void ledger_bind(struct ledger *ledger, struct wire_data *record, struct wire_da
 		ledger_edit_names(ledger, other, old, NULL);
 	}
 	ledger_edit_names(ledger, record, NULL, &name);
+	JACO_ASSERT(ledger_find_rival(record, record, &name)); /* rule 2 of rules/data.h */
 }
 
 void ledger_transfer(struct ledger *ledger, const char *deployment, struct wire_data *from,

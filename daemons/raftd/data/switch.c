@@ -4,6 +4,7 @@
 #include "daemons/raftd/data/expected.h"
 #include "daemons/raftd/request/deployment.h"
 #include "libjaco/base/assert.h"
+#include "libjaco/base/hash.h"
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/keys.h"
 #include "libjaco/model/manifest/data/pieces.h"
@@ -77,6 +78,11 @@ static void switch_bind(struct ledger *ledger, struct wire_data *record,
 		ledger_bind(ledger, record,
 			    (struct wire_data_name){.deployment = name,
 						    .volume = directory ? directory->name : NULL});
+	for (const struct wire_data *one = ledger->data.v; one < ledger->data.v + ledger->data.n;
+	     one++)
+		JACO_ASSERT(one == record || !jaco_str_eq(one->place, record->place) ||
+			    !JACO_FIND(one->names.v, one->names.n, .deployment,
+				       name)); /* rule 1 of rules/data.h */
 }
 
 static bool switch_declares(const struct jaco_manifest *manifest, const char *place)
@@ -152,6 +158,16 @@ static void switch_copy_places(struct wire_deployment *deployment,
 	}
 }
 
+/* Of all that makes a release, and that a switch must leave alone. */
+static uint64_t switch_hash_release(const struct wire_deployment *deployment)
+{
+	uint64_t hash = JACO_HASH_START;
+
+	for (size_t i = 0; i < deployment->services.n; i++)
+		hash = jaco_hash_text(hash, deployment->services.v[i].spec_hash);
+	return hash ^ deployment->revision;
+}
+
 /* @manifest still has the replaced copies, and gets the new ones. */
 static int switch_deployment(struct ledger *ledger, struct wire_deployment *deployment,
 			     const struct jaco_manifest *manifest, const struct jaco_switch *change,
@@ -159,8 +175,10 @@ static int switch_deployment(struct ledger *ledger, struct wire_deployment *depl
 {
 	const struct api_facts *facts = ledger->facts;
 	const char *key = deploy_key(facts->arena, deployment->name);
+	uint64_t release = switch_hash_release(deployment);
+	struct wire_strs users =
+		jaco_switch_services(deployment, manifest, change, ledger->epoch, facts->arena);
 
-	(void)jaco_switch_services(deployment, manifest, change, ledger->epoch, facts->arena);
 	if (change->places.n > 0 && !change->is_in_place) {
 		jaco_data_resolve(&ledger->data, ledger->epoch, manifest, facts->arena);
 		switch_copy_places(deployment, jaco_records_deployment(manifest, facts->arena));
@@ -169,6 +187,9 @@ static int switch_deployment(struct ledger *ledger, struct wire_deployment *depl
 			deployment->release = deployment->revision;
 	}
 	ledger_leave(ledger, deployment);
+	JACO_ASSERT(switch_hash_release(deployment) == release); /* rule 3 of rules/data.h */
+	/* Rule 4: new containers get the epoch of the deployment, and are not replaced again. */
+	JACO_ASSERT(users.n == 0 || change->is_in_place || deployment->epoch >= ledger->epoch);
 	draft_replace(ledger->txn, key, api_facts_get_version(facts, key), &wire_deployment_desc,
 		      deployment);
 	return expected_switch(ledger->txn, facts, deployment, change, err);
