@@ -4,11 +4,11 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "daemons/deployd/admission/routes/claim_certificate.h"
 #include "daemons/raftd/access/audit.h"
-#include "daemons/raftd/admission/routes/claim_certificate.h"
+#include "daemons/raftd/api/certificate.h"
 #include "daemons/raftd/api/dashboard.h"
 #include "daemons/raftd/cluster/leave.h"
-#include "daemons/raftd/deploy/certificate.h"
 #include "daemons/raftd/link/raftmsg.h"
 #include "daemons/raftd/member/member.h"
 #include "daemons/raftd/member/removed.h"

@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "daemons/raftd/disk/segment.h"
-#include "daemons/raftd/kv/txn.h"
+#include "libjaco/api/txn.h"
 #include "libjaco/base/assert.h"
 
 struct seen {

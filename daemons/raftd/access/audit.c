@@ -5,7 +5,7 @@
 
 #include "daemons/raftd/access/audit.h"
 #include "daemons/raftd/access/redact.h"
-#include "daemons/raftd/access/scope.h"
+#include "daemons/raftd/access/veil.h"
 #include "daemons/raftd/request/api.h"
 #include "libjaco/base/log.h"
 #include "libjaco/base/mem.h"

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "daemons/raftd/access/exec.h"
 
-#include "daemons/raftd/access/scope.h"
+#include "daemons/raftd/access/veil.h"
 #include "daemons/raftd/forward/relay.h"
 #include "daemons/raftd/forward/submit.h"
-#include "daemons/raftd/request/deployment.h"
-#include "daemons/raftd/request/network_members.h"
+#include "libjaco/api/deployment.h"
+#include "libjaco/api/network_members.h"
 #include "libjaco/base/str.h"
 #include "libjaco/rules/oneoff.h"
 #include "libjaco/wire/records.h"

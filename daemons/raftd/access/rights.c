@@ -5,9 +5,9 @@
 
 #include <string.h>
 
-#include "daemons/raftd/access/node_path.h"
-#include "daemons/raftd/access/scope.h"
+#include "daemons/raftd/access/veil.h"
 #include "daemons/raftd/request/api.h"
+#include "libjaco/api/node_path.h"
 #include "libjaco/base/str.h"
 #include "libjaco/model/imageref.h"
 #include "libjaco/model/name.h"

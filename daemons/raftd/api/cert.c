@@ -10,7 +10,7 @@
 
 #include <openssl/evp.h>
 
-#include "daemons/raftd/deploy/certificate.h"
+#include "daemons/raftd/api/certificate.h"
 #include "daemons/raftd/request/api.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"

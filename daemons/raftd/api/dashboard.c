@@ -11,8 +11,8 @@
 
 #include "daemons/raftd/forward/daemon_health.h"
 #include "daemons/raftd/request/api.h"
-#include "daemons/raftd/store/draft.h"
 #include "daemons/raftd/store/read.h"
+#include "libjaco/api/draft.h"
 #include "libjaco/base/log.h"
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/keys.h"

@@ -6,12 +6,12 @@
  * before it can reach the log. */
 #include <string.h>
 
-#include "daemons/raftd/access/scope.h"
-#include "daemons/raftd/admission/masked.h"
-#include "daemons/raftd/data/appendix.h"
+#include "daemons/raftd/access/veil.h"
 #include "daemons/raftd/kv/access.h"
 #include "daemons/raftd/request/api.h"
-#include "daemons/raftd/request/deployment.h"
+#include "libjaco/api/appendix.h"
+#include "libjaco/api/deployment.h"
+#include "libjaco/api/masked.h"
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"
 #include "libjaco/daemon/keys.h"

@@ -2,10 +2,10 @@
  *
  * protect.c - serves backup.protect, which makes protect the default of the cluster.
  * admission/data/cover.h then protects the existing deployments. */
-#include "daemons/raftd/data/storage.h"
+#include "daemons/raftd/api/storage.h"
 #include "daemons/raftd/request/api.h"
-#include "daemons/raftd/request/api_facts.h"
 #include "daemons/raftd/store/read.h"
+#include "libjaco/api/api_facts.h"
 #include "libjaco/daemon/keys.h"
 
 /* Returns the name of a confined token, or NULL. */

@@ -12,7 +12,7 @@
 #include <sys/utsname.h>
 #include <unistd.h>
 
-#include "daemons/raftd/deploy/registry.h"
+#include "daemons/raftd/api/registry.h"
 #include "daemons/raftd/follow.h"
 #include "daemons/raftd/forward/daemon_health.h"
 #include "daemons/raftd/link/identity.h"

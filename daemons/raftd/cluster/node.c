@@ -3,11 +3,11 @@
  * node.c - changes a member's record: cordon, drain, handover, labels and SSH address. */
 #include <string.h>
 
+#include "daemons/deployd/operation/promotion.h"
 #include "daemons/raftd/member/absence.h"
 #include "daemons/raftd/member/member.h"
-#include "daemons/raftd/operation/promotion.h"
 #include "daemons/raftd/request/api.h"
-#include "daemons/raftd/request/deployment.h"
+#include "libjaco/api/deployment.h"
 #include "libjaco/base/buf.h"
 #include "libjaco/base/limits.h"
 #include "libjaco/base/str.h"

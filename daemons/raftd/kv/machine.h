@@ -15,7 +15,7 @@
 #include "daemons/raftd/kv/digest.h"
 #include "daemons/raftd/kv/space.h"
 #include "daemons/raftd/kv/trail.h"
-#include "daemons/raftd/kv/txn.h"
+#include "libjaco/api/txn.h"
 #include "libjaco/base/arena.h"
 #include "libjaco/base/buf.h"
 #include "libjaco/base/err.h"

@@ -9,8 +9,8 @@
 #pragma once
 
 #include "daemons/raftd/raftd.h"
-#include "daemons/raftd/store/draft.h"
 #include "daemons/raftd/store/read.h"
+#include "libjaco/api/draft.h"
 
 #define API_TRIES 5
 

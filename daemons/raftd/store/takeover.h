@@ -10,7 +10,7 @@
  * start. */
 #pragma once
 
-#include "daemons/raftd/kv/txn.h"
+#include "libjaco/api/txn.h"
 
 /* Durably note that the group in @dir, this node being @raft_id, shall go on so, with @txn. */
 int takeover_plan(const char *dir, uint64_t raft_id, const struct txn *txn, struct jaco_err *err);

@@ -4,6 +4,7 @@
  * members.  A transaction is committed at once, to a state machine in memory. */
 #include <string.h>
 
+#include "daemons/deployd/operation/refresh.h"
 #include "daemons/raftd/access/rights.h"
 #include "daemons/raftd/api/relayed.h"
 #include "daemons/raftd/cluster/leave.h"
@@ -11,7 +12,6 @@
 #include "daemons/raftd/forward/spread.h"
 #include "daemons/raftd/member/absence.h"
 #include "daemons/raftd/member/member.h"
-#include "daemons/raftd/operation/refresh.h"
 #include "daemons/raftd/request/api.h"
 #include "daemons/schedd/fill.h"
 #include "daemons/schedd/schedd.h"

@@ -17,8 +17,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "daemons/raftd/admission/admission.h"
-#include "daemons/raftd/request/deployment.h"
+#include "daemons/deployd/admission/admission.h"
+#include "libjaco/api/deployment.h"
 #include "libjaco/base/str.h"
 #include "libjaco/crypto/seal.h"
 #include "libjaco/io/fs.h"

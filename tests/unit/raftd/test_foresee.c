@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * Growth beyond a limit is refused, and nothing else. */
-#include "daemons/raftd/admission/foresee.h"
+#include "daemons/deployd/admission/foresee.h"
 
 #include "tests/lib/test.h"
 

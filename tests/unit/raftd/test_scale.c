@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * How many replicas a person may ask for. */
-#include "daemons/raftd/request/deployment.h"
+#include "libjaco/api/deployment.h"
 
 #include "tests/lib/test.h"
 

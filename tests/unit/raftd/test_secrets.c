@@ -3,8 +3,8 @@
  * Sealing and certificates. */
 #include "libjaco/crypto/seal.h"
 
-#include "daemons/raftd/admission/variables/secret.h"
 #include "daemons/raftd/link/identity.h"
+#include "libjaco/api/secret.h"
 #include "tests/lib/test.h"
 
 static const uint8_t key[JACO_SEAL_KEY_BYTES] = "0123456789abcdef0123456789abcde";

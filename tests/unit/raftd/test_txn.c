@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "daemons/raftd/kv/txn.h"
+#include "libjaco/api/txn.h"
 
 #include "daemons/raftd/kv/machine.h"
 #include "libjaco/base/limits.h"

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * Older versions recorded the switch of an undeclared volume, and went on using the old data. */
-#include "daemons/raftd/data/volume.h"
+#include "daemons/deployd/data/volume.h"
 
 #include <string.h>
 
