@@ -4,7 +4,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "daemons/deployd/admission/routes/claim_certificate.h"
 #include "daemons/raftd/access/audit.h"
 #include "daemons/raftd/api/certificate.h"
 #include "daemons/raftd/api/dashboard.h"

@@ -9,10 +9,8 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "daemons/deployd/operation/refresh.h"
 #include "daemons/raftd/access/audit.h"
 #include "daemons/raftd/access/rights.h"
-#include "daemons/raftd/access/veil.h"
 #include "daemons/raftd/api/certificate.h"
 #include "daemons/raftd/api/dashboard.h"
 #include "daemons/raftd/api/relayed.h"
@@ -32,7 +30,9 @@
 #include "daemons/raftd/member/renew.h"
 #include "daemons/raftd/member/selfcheck.h"
 #include "daemons/raftd/request/api.h"
+#include "daemons/raftd/request/decided.h"
 #include "daemons/raftd/request/remote.h"
+#include "libjaco/api/scope.h"
 #include "libjaco/base/log.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
@@ -52,6 +52,9 @@
 #define METHOD(d, m, n, in, out, r, f) JACO_ROW(d, m)
 const struct jaco_service_row raftd_methods[] = {
 #include "libjaco/wire/def/raftd.def"
+#undef METHOD
+#define METHOD(d, m, n, in, out, r, f) {&wire_##d##_##m, decided_call},
+#include "libjaco/wire/def/decided.def"
 	{NULL, NULL}};
 #include "libjaco/wire/pass_end.h"
 
@@ -164,7 +167,6 @@ int raftd_open(struct raftd *raftd, struct jaco_daemon *daemon, struct jaco_err 
 	caught_up_init(raftd);
 	audit_init(raftd);
 	dashboard_init(raftd);
-	refresh_init(raftd);
 	certificate_init(raftd);
 	raftd->spread = spread_new(&raftd->node, &raftd->link);
 	raftd->relay = relay_new(&raftd->node, &raftd->link, raftd->spread);
@@ -234,7 +236,6 @@ void raftd_close(struct raftd *raftd)
 	relay_free(raftd->relay);
 	jaco_timer_fini(&raftd->retention);
 	jaco_timer_fini(&raftd->dashboard.timer);
-	jaco_timer_fini(&raftd->refresh);
 	jaco_timer_fini(&raftd->certificates);
 	join_fini(raftd);
 	recover_fini(raftd);

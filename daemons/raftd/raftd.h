@@ -91,9 +91,7 @@ struct raftd {
 	TAILQ_HEAD(, raftd_leader_reader) leader_readers;
 	TAILQ_HEAD(, audit_reader) audit_readers;
 	struct jaco_timer retention;
-	struct jaco_timer refresh;      /* of what an older version made of manifests */
-	bool is_refreshed;              /* since it became the leader */
-	struct jaco_timer certificates; /* deploy/certificate.h */
+	struct jaco_timer certificates; /* api/certificate.h */
 	char api_addr[JACO_ADDR_MAX + 1];
 	struct raftd_remote remote;
 	struct raftd_dashboard dashboard;

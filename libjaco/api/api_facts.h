@@ -10,13 +10,25 @@
 #include "libjaco/daemon/keys.h"
 #include "libjaco/daemon/sshd.h"
 #include "libjaco/rules/copies.h"
+#include "libjaco/rules/data.h"
 
-struct raftd;
+/* The stored records and the reports of nodes that every decision may read. */
+#define API_FACTS_PREFIXES                                                                         \
+	"/cluster/domain", "/cluster/protect", "/counter/", "/cron/", "/deployment/", "/domain/",  \
+		"/expected/", "/network/", "/node/", "/operation/", "/publishing/", "/replica/",   \
+		"/rollout/", "/route/", "/serial/", "/standby/", "/subnet/", "/tcproute/",         \
+		"/upgraded/", "/edit/", JACO_DATA_PREFIXES
+#define API_FACTS_TOPICS(below)                                                                    \
+	below "archives", below "engine", below "ingress", below "liveness", below "places",       \
+		below "requests", below "standbys", below "volumes"
+
+/* Written with each domain whose certificate is newly mounted, so that two applies cannot reserve
+ * the same one. */
+#define CERTIFICATE_MARKER "/publishing/certificates"
 
 struct api_facts {
-	/* store/census.h, with the revisions of one deployment and of @sharers.  node.knows is the
-	 * level that the member has now, which its stored record may lag behind.  Borrowed until
-	 * control returns to the loop, so copy what an answer needs after a commit. */
+	/* In deployd also with all revisions and variables, and node.knows is the level that the
+	 * member has now.  Borrowed until control returns to the loop. */
 	const struct jaco_view *view;
 	struct jaco_arena *arena;
 	struct wire_strs sharers; /* the deployments that data joins to that one, also indirectly */
@@ -25,24 +37,13 @@ struct api_facts {
 	const char *host;     /* this node */
 	uint64_t now_ms;      /* wall */
 	uint64_t descriptors; /* that the ingress may open */
-
-	/* Only an apply needs these, and sets them. */
-	struct jaco_sshd sshd; /* of this node */
 	bool has_storage, exposes_storage_password;
+	struct jaco_sshd sshd; /* of this node; only an apply sets it */
 };
 
-/* For a call about @deployment, with its revisions.  NULL: about the whole cluster; "": only about
- * its members.  Returns NULL if a record of these cannot be read; @err names it. */
-struct api_facts *api_facts_read(struct raftd *raftd, const char *deployment,
-				 struct jaco_arena *arena, struct jaco_err *err);
-
-/* The same without the records that cannot be read.  Only for a deletion, which removes them. */
-struct api_facts *api_facts_salvage(struct raftd *raftd, const char *deployment,
-				    struct jaco_arena *arena, struct jaco_err *err);
-
-/* Put a node's fresh look at paths, or at its volumes, in the place of its last report. */
-void api_facts_add_look(struct api_facts *facts, const struct wire_places_seen *seen);
-void api_facts_add_volumes(struct api_facts *facts, const struct wire_volume_seen *row);
+/* Fail if @view lacks a record of a node or of @deployment, because it cannot be read.  With NULL,
+ * any record counts, except revisions and variables.  Errors: VALIDATION_FAILED - names the key. */
+int api_facts_check(const struct jaco_view *view, const char *deployment, struct jaco_err *err);
 
 /* The store revision of the record at @key, for a transaction's condition; 0: it does not exist. */
 static inline uint64_t api_facts_get_version(const struct api_facts *facts, const char *key)
@@ -67,13 +68,3 @@ static inline struct jaco_copies api_facts_get_copies(const struct api_facts *fa
 	jaco_copies_read_members(&copies);
 	return copies;
 }
-
-struct store;
-
-/* Add the revisions of another @deployment.  Errors: one of them cannot be read. */
-int api_facts_add_revisions(struct api_facts *facts, struct store *store, const char *deployment,
-			    struct jaco_err *err);
-
-/* Add the record at @key below /secret/, if there is one. */
-int api_facts_add_sealed(struct api_facts *facts, struct store *store, const char *key,
-			 struct jaco_err *err);

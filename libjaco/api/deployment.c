@@ -260,3 +260,30 @@ int deploy_may_scale(const struct wire_deployment *deployment, const struct wire
 					    : "");
 	return 0;
 }
+
+int deploy_refuse_storage(struct jaco_err *err)
+{
+	return jaco_err_set(
+		err, JACO_PATH_NOT_FOUND,
+		"the cluster has no storage for backups. Run: jaco backup setup REPOSITORY");
+}
+
+int deploy_require_storage(const struct api_facts *facts, const struct wire_deployment *deployment,
+			   const struct wire_service *job, struct jaco_err *err)
+{
+	const char *name = job->name;
+	const struct wire_service *backup;
+
+	if (jaco_str_starts(name, JACO_DRILL_JOB))
+		name = jaco_arena_printf(facts->arena, JACO_BACKUP_JOB "%s",
+					 name + strlen(JACO_DRILL_JOB));
+	backup = deploy_service(deployment, name);
+	return backup && backup->job && backup->job->backup && !facts->has_storage
+		       ? deploy_refuse_storage(err)
+		       : 0;
+}
+
+const char *deploy_edit_key(const char *deployment, const char *name, struct jaco_arena *arena)
+{
+	return jaco_keys_edit(arena, jaco_arena_printf(arena, "%s/%s", deployment, name));
+}

@@ -22,7 +22,7 @@ const char *deploy_replicas_prefix(struct jaco_arena *arena, const char *name, c
 int deploy_read(const struct api_facts *facts, const char *name, struct wire_deployment *out,
 		uint64_t *out_revision, struct jaco_err *err);
 
-/* The stored files of revision @number.  @facts must have been read for the deployment @name. */
+/* The stored files of revision @number, or NULL.  raftd's facts have none. */
 const struct wire_revision *deploy_find_revision(const struct api_facts *facts, const char *name,
 						 uint64_t number);
 
@@ -84,3 +84,13 @@ int deploy_refuse_job(const char *deployment, const char *job, struct jaco_err *
 
 /* Errors: CONFLICT - @deployment was stopped with `jaco stop`. */
 int deploy_refuse_stopped(const struct wire_deployment *deployment, struct jaco_err *err);
+
+/* Always fails with PATH_NOT_FOUND: the cluster has no storage for backups. */
+int deploy_refuse_storage(struct jaco_err *err);
+
+/* Fail with that if @job is a backup or a backup drill, and there is no storage. */
+int deploy_require_storage(const struct api_facts *facts, const struct wire_deployment *deployment,
+			   const struct wire_service *job, struct jaco_err *err);
+
+/* The key of a mounted file that containers have changed; with @name "", the prefix of all. */
+const char *deploy_edit_key(const char *deployment, const char *name, struct jaco_arena *arena);

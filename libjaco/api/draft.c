@@ -3,7 +3,6 @@
 
 #include <string.h>
 
-#include "daemons/raftd/kv/machine.h"
 #include "libjaco/base/time.h"
 
 static struct kv_bytes draft_copy_key(struct draft *txn, const char *key)

@@ -10,7 +10,7 @@
 struct raftd;
 
 struct draft {
-	struct raftd *raftd; /* used to commit the transaction */
+	struct raftd *raftd; /* that commits it; NULL in deployd */
 	struct jaco_arena *arena;
 	const char *login; /* that the caller claims, for the audit record; or NULL */
 	struct txn txn;

@@ -174,3 +174,10 @@ void masked_deliver(const uint8_t key[static JACO_SEAL_KEY_BYTES], bool is_open,
 	entry->value = (struct wire_bin){jaco_arena_memdup(arena, jaco_buf_str(&packed), packed.n),
 					 packed.n};
 }
+
+int masked_open_edit(const uint8_t *seal_key, const struct wire_edit *record,
+		     struct jaco_arena *arena, struct wire_edit_content *out, struct jaco_err *err)
+{
+	return masked_open(seal_key, record->deployment, &wire_edit_content_desc, record->sealed,
+			   arena, out, err);
+}

@@ -23,6 +23,10 @@ int masked_open(const uint8_t key[static JACO_SEAL_KEY_BYTES], const char *deplo
 		const struct jaco_desc *desc, struct wire_bin sealed, struct jaco_arena *arena,
 		void *out, struct jaco_err *err);
 
+/* The same for a mounted file that a container has changed. */
+int masked_open_edit(const uint8_t *seal_key, const struct wire_edit *record,
+		     struct jaco_arena *arena, struct wire_edit_content *out, struct jaco_err *err);
+
 /* Exchange each text of @list with that of its scalar in @files: masks for real texts, or back. */
 void masked_swap(struct wire_masked *list, struct documents *files);
 

@@ -395,7 +395,8 @@ static bool secret_seal_revision(const struct api_facts *facts, struct wire_revi
 void secret_seal_older(struct draft *txn, const struct api_facts *facts,
 		       const struct wire_deployment *now)
 {
-	const char *prefix = jaco_arena_printf(txn->arena, "/revision/%s/", now->name);
+	const char *prefix =
+		jaco_keys_revision(txn->arena, jaco_arena_printf(txn->arena, "%s/", now->name));
 	uint64_t keep = (uint64_t)facts->config->revision_history;
 	size_t room = secret_room(&txn->txn);
 	const struct jaco_view_entry *entry;

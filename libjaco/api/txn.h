@@ -3,20 +3,27 @@
  * txn.h - one transaction: the only command the replicated log carries.
  *
  * Pure.  pack() and unpack() are the form inside a log entry: fixed little-endian, length-prefixed,
- * first byte a version.  It is not a message - nothing but raftd ever sees it, and it is replayed
- * at every restart, so it is read without a schema and without copying. */
+ * first byte a version.  It is not a message: only raftd reads it, and replays it at every restart,
+ * so it is read without a schema and without copying. */
 #pragma once
 
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <string.h>
 
-#include "daemons/raftd/kv/space.h"
 #include "libjaco/base/arena.h"
 #include "libjaco/base/buf.h"
 #include "libjaco/base/err.h"
 
 #define TXN_REQUEST_BYTES 16
+
+struct kv_bytes {
+	const void *data;
+	size_t n;
+};
+
+#define KV_TEXT(text) ((struct kv_bytes){.data = (text), .n = strlen(text)})
 
 enum txn_compare_kind {
 	TXN_AT_REVISION,  /* the key exists and was last changed at that revision; 0 = absent */

@@ -142,8 +142,22 @@ static void free_entry(struct jaco_view_entry *entry)
 	jaco_arena_fini(&arena);
 }
 
+/* @key NULL: all. */
+static void view_forget_unreadable(struct jaco_view *view, const char *key)
+{
+	for (size_t i = view->n_unreadable; i-- > 0;)
+		if (!key || jaco_str_eq(view->unreadable[i], key)) {
+			jaco_free(view->unreadable[i]);
+			view->unreadable[i] = view->unreadable[--view->n_unreadable];
+		}
+}
+
 static void clear(struct jaco_view *view)
 {
+	view_forget_unreadable(view, NULL);
+	jaco_free(view->unreadable);
+	view->unreadable = NULL;
+	view->cap_unreadable = 0;
 	for (size_t i = 0; i < view->n; i++)
 		free_entry(view->v[i]);
 	jaco_free(view->v);
@@ -213,6 +227,7 @@ void jaco_view_remove(struct jaco_view *view, const char *key)
 {
 	size_t i = jaco_view_lower(view, key);
 
+	view_forget_unreadable(view, key);
 	if (i == view->n || strcmp(view->v[i]->key, key) != 0)
 		return;
 	view_note_change(view, view->v[i], NULL);
@@ -320,6 +335,7 @@ static void view_store(struct jaco_view *view, const struct view_draft *draft, c
 		i < view->n && strcmp(view->v[i]->key, key) == 0 ? view->v[i] : NULL;
 	struct jaco_view_entry *entry;
 
+	view_forget_unreadable(view, key);
 	if (old && draft->need == JACO_VIEW_TRIMMED &&
 	    jaco_view_equals(old, draft->raw.data, draft->raw.n)) {
 		old->revision = revision;
@@ -333,6 +349,17 @@ static void view_store(struct jaco_view *view, const struct view_draft *draft, c
 	else
 		JACO_INSERT(view->v, view->n, view->cap, i, entry);
 	free_entry(old);
+}
+
+static void view_note_unreadable(struct jaco_view *view, const char *key)
+{
+	char *copy = jaco_strdup(key);
+
+	jaco_view_remove(view, copy);
+	if (jaco_str_starts(copy, OBSERVED))
+		jaco_free(copy);
+	else
+		*JACO_APPEND(view->unreadable, view->n_unreadable, view->cap_unreadable) = copy;
 }
 
 int jaco_view_put(struct jaco_view *view, const char *key, uint64_t revision, const void *raw,
@@ -349,6 +376,8 @@ int jaco_view_put(struct jaco_view *view, const char *key, uint64_t revision, co
 		jaco_view_remove(view, key);
 	else
 		view_store(view, &draft, key, revision);
+	if (rc < 0 && view->is_strict)
+		view_note_unreadable(view, key);
 	jaco_arena_fini(&draft.arena);
 	return rc;
 }
@@ -461,6 +490,7 @@ static void begin_snapshot(struct jaco_view *view)
 	clear(view->next);
 	view->next->trim = view->trim;
 	view->next->host = view->host;
+	view->next->is_strict = view->is_strict;
 }
 
 static void take_entries(struct jaco_view *table, const struct wire_watch_event *event)
@@ -523,6 +553,9 @@ static void adopt_snapshot(struct jaco_view *view, const struct wire_watch_event
 	view->v = next->v;
 	view->n = next->n;
 	view->cap = next->cap;
+	view->unreadable = next->unreadable;
+	view->n_unreadable = next->n_unreadable;
+	view->cap_unreadable = next->cap_unreadable;
 	jaco_free(next);
 	view->next = NULL;
 	/* less than before in another, younger cluster */

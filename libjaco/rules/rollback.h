@@ -3,7 +3,7 @@
  * rollback.h - decides a rollback: what runs afterwards, which values return, and which writes are
  * given up.
  *
- * Pure.  raftd/admission/rollback.c makes the facts for a rollback, and way_back.h for advice.
+ * Pure.  deployd/admission/rollback.c makes the facts for a rollback, and way_back.h for advice.
  *
  * 1. A value that was set returns if it chooses an image, or if only values were set since the
  *    target.  Any other may have replaced a leaked key, so it stays.

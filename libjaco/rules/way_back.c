@@ -56,7 +56,7 @@ struct jaco_rollback_part jaco_way_back_read_part(const struct jaco_view *view,
 	return part;
 }
 
-/* As raftd/operation/rollback_parts.h finds it in the revisions. */
+/* As deployd/operation/rollback_parts.h finds it in the revisions. */
 static bool way_back_is_converted(const struct jaco_view *view,
 				  const struct wire_deployment *deployment,
 				  const struct wire_saved_part *part)

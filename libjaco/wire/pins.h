@@ -2,7 +2,7 @@
  *
  * pins.h - reads the exact images that a revision records for the tags in its files.
  *
- * An apply chooses a pin (raftd/admission/images.h), or else the first container does
+ * An apply chooses a pin (deployd/admission/images.h), or else the first container does
  * (runtimed/image/content.h).  After that, only a release changes it.  Pure. */
 #pragma once
 

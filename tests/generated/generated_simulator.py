@@ -16,7 +16,7 @@ SIMULATOR = BUILD + "/tests/generated/simulator"
 
 
 class Simulated:
-    judge, lacks = None, ()
+    judge, lacks, n_cuts = None, (), 0
 
     def __init__(self):
         self.top = tempfile.mkdtemp(prefix="jaco-sim-", dir="/dev/shm")     # the daemons flush their files
@@ -82,6 +82,10 @@ class Simulated:
         self.ask("input", self.home + "/import.tar")
 
     def power(self, node, is_on):
+        """After every other power cut, deployd also dies during its next decision."""
+        self.n_cuts += not is_on
+        if not is_on and self.n_cuts % 2:
+            self.ask("doom")
         self.ask("on" if is_on else "off", node)
 
     def imaged(self, node, is_running):

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Each way to a new revision meets each guard of data (raftd/admission/guard.c), in the simulator."""
+"""Each way to a new revision meets each guard of data (deployd/admission/guard.c), in the simulator."""
 import collections
 import contextlib
 import json

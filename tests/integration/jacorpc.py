@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """MessagePack-RPC over a unix socket in a few lines, and a raftd to talk to."""
+import atexit
 import os
 import signal
 import socket
@@ -77,13 +78,14 @@ class Rpc:
 
 
 class Raftd:
-    """A real raftd below a directory of its own."""
+    """A real raftd below a directory of its own, with the deployd that decides for it."""
 
     def __init__(self, root, env=None, enter=()):
         self.root = str(root)
         self.env = dict(os.environ, **(env or {}))
         self.enter = list(enter)  # what starts it elsewhere: nsenter and its options
-        self.process = None
+        self.process = self.deployd = None
+        atexit.register(self.stop_deployd)
 
     def path(self, role=None):
         return self.root + ("/run/raftd/%s.sock" % role if role else "/run/jaco.sock")
@@ -103,7 +105,21 @@ class Raftd:
                 return False
             return True
         wait_for("raftd listening", listens, pause=0.01)
+        self.start_deployd()
         return self
+
+    def start_deployd(self):
+        self.stop_deployd()
+        with open(self.root + "/deployd.log", "a") as log:
+            self.deployd = subprocess.Popen(
+                self.enter + [os.path.join(BUILD, "daemons/deployd/jaco-deployd"), "--root", self.root],
+                stdout=log, stderr=log)
+
+    def stop_deployd(self, signo=signal.SIGTERM):
+        if self.deployd:
+            self.deployd.send_signal(signo)
+            self.deployd.send_signal(signal.SIGCONT)
+            return self.deployd.wait(60)
 
     def rpc(self, role=None):
         return Rpc(self.path(role))
@@ -119,9 +135,11 @@ class Raftd:
 
     def kill(self, signo=signal.SIGKILL):
         self.process.send_signal(signo)
+        self.stop_deployd()
         return self.process.wait(60)
 
     def stop(self):
+        self.stop_deployd()
         if self.process and self.process.poll() is None:
             return self.kill(signal.SIGTERM)
         return None

@@ -17,7 +17,7 @@ from jacorpc import Rpc
 from rude_replicas import pause
 
 JACO = os.path.join(BUILD, "cli", "jaco")
-ROLES = ["schedd", "ipamd", "meshd", "fwd-nft", "dnsd", "proxyd", "certd", "imaged", "runtimed", "hookd"]
+ROLES = ["deployd", "schedd", "ipamd", "meshd", "fwd-nft", "dnsd", "proxyd", "certd", "imaged", "runtimed", "hookd"]
 GROWTH_KIB = 64 * 1024  # of one daemon, between half of the time and its end
 MESH = "jsk%d" % (os.getpid() % 100000)  # the interface; its wireguard-go outlives meshd
 CONFIG = """node_name: n1

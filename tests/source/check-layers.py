@@ -5,7 +5,7 @@ import re
 
 import source
 
-LAYERS = ["base", "model", "io", "crypto", "wire", "engine", "daemon", "rules", "status"]
+LAYERS = ["base", "model", "io", "crypto", "wire", "engine", "daemon", "rules", "status", "api"]
 TABLES = "tests/source/layers"
 CLIENT_ONLY = ("libjaco/model/manifest/client/", "libjaco/model/manifest/labels/")
 

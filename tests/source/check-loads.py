@@ -9,7 +9,7 @@ import source
 
 USERS = {
     "libssl": "proxyd raftd",
-    "libcrypto": "certd imaged proxyd raftd runtimed",
+    "libcrypto": "certd deployd imaged proxyd raftd runtimed",
     "libcurl": "certd hookd imaged runtimed",
     "libzstd": "imaged proxyd",
     "libldns": "certd",

@@ -24,7 +24,7 @@ def main():
     verdict = source.Verdict()
     keys, rows, section = set(read_keys()), set(), ()
     paths, sections, reached = [], {}, {"compose", "jaco"}
-    code = "".join(source.text(name) for under in (DIRECTORY, "daemons/raftd/")
+    code = "".join(source.text(name) for under in (DIRECTORY, "daemons/deployd/", "libjaco/api/")
                    for name in source.tracked(".c", under=under))
     functions = set(re.findall(r"^\w[\w *]*?\b(\w+)\(", code, re.M))
     for number, line in enumerate(source.text(TABLE).split("\n"), 1):

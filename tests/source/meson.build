@@ -29,7 +29,7 @@ endforeach
 # Every file of a program is in one of its libraries; its main.c is called by nobody.
 test('no files call each other round', python, suite: 'source', env: source_env,
     args: [files('check-circles.py'), libcertd, libcertd_pure, libcli, libdnsd, libdnsd_pure, libfwd, libhookd, libipamd,
-           libimaged,
+           libdeployd, libimaged, libjaco_api, libjaco_txn,
            libjaco_base, libjaco_crypto, libjaco_daemon, libjaco_engine, libjaco_http,
            libjaco_io, libjaco_netlink, libjaco_nl, libjaco_model, libjaco_rules, libjaco_status, libjaco_wire, libmeshd, libmeshd_plan,
            libproxyd, libproxyd_pure, libraftd, libraftd_store, libruntimed, libschedd, libschedd_plan, raftd_disk,

@@ -24,9 +24,10 @@ def read_calls():
 
 
 def read_methods():
-    """The methods of the control socket by name.  It also relays those that raftd itself may call."""
+    """The methods of the control socket by name.  It also relays those that raftd itself may call, except to deployd."""
     text = "".join(map(source.text, source.tracked(".def", under="libjaco/wire/def/")))
     rows = re.findall(r'^METHOD\s*\(\s*(\w+),\s*(\w+),\s*"([^"]+)",\s*(\w+),\s*\w+,([^,]+),([^)]+)\)', text, re.M)
     assert len(rows) == len(re.findall(r"^\s*METHOD\b", text, re.M)), "a METHOD row has an unknown form"
     return {name: Method(daemon + "_" + symbol, message, "METHOD_READ" in flags)
-            for daemon, symbol, name, message, roles, flags in rows if re.search("ROLE_(ADMIN|ALL|RAFTD)", roles)}
+            for daemon, symbol, name, message, roles, flags in rows
+            if re.search("ROLE_(ADMIN|ALL|RAFTD)", roles) and daemon != "deployd"}

@@ -5,7 +5,7 @@ import re
 
 import pytest
 
-DAEMONS = ("raftd", "schedd", "ipamd", "meshd", "fwd-nft", "dnsd", "proxyd", "certd", "imaged", "runtimed", "hookd")
+DAEMONS = ("raftd", "deployd", "schedd", "ipamd", "meshd", "fwd-nft", "dnsd", "proxyd", "certd", "imaged", "runtimed", "hookd")
 # fwd-nft sends raw packets.  runtimed looks at the host's devices, processes and mounted paths.
 EXPOSURE = {"fwd-nft": 2.1, "runtimed": 2.3}
 IMAGE = ("docker import --change 'ENTRYPOINT [\"/bin/kit\"]' --change 'CMD [\"http\"]' --change 'ENV PATH=/bin' "

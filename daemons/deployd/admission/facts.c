@@ -5,7 +5,7 @@
 
 #include <string.h>
 
-#include "daemons/raftd/access/veil.h"
+#include "libjaco/api/scope.h"
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/keys.h"
 #include "libjaco/model/ids.h"

@@ -3,8 +3,8 @@
 
 #include <string.h>
 
-#include "daemons/raftd/access/veil.h"
 #include "libjaco/api/network_members.h"
+#include "libjaco/api/scope.h"
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/keys.h"
 #include "libjaco/model/name.h"

@@ -8,7 +8,8 @@
 #include "daemons/deployd/admission/variables/authors.h"
 #include "daemons/deployd/admission/variables/env.h"
 #include "daemons/deployd/deploy/deploy.h"
-#include "daemons/raftd/request/api.h"
+#include "daemons/deployd/request/basis.h"
+#include "daemons/deployd/request/decision.h"
 #include "libjaco/api/deployment.h"
 #include "libjaco/api/masked.h"
 #include "libjaco/base/str.h"
@@ -21,18 +22,17 @@
 #define REMOVED_MAX 1024 /* of variables.spare */
 
 /* @out_current: the revision in force, or NULL. */
-static struct api_facts *env_api_read(struct raftd *raftd, struct jaco_call *call, const char *name,
-				      struct env *out, const struct wire_revision **out_current,
+static struct api_facts *env_api_read(struct deployd *deployd, struct jaco_call *call,
+				      const char *name, struct env *out,
+				      const struct wire_revision **out_current,
 				      struct jaco_err *err)
 {
 	struct api_facts *facts = jaco_name_check_deployment(name, err) < 0
 					  ? NULL
-					  : api_facts_read(raftd, name, call->arena, err);
+					  : basis_read_facts(deployd, name, call->arena, err);
 	const struct wire_deployment *record;
 
-	if (!facts ||
-	    api_facts_add_sealed(facts, &raftd->node.store, env_key(name, call->arena), err) < 0 ||
-	    env_read(facts, name, out, err) < 0)
+	if (!facts || env_read(facts, name, out, err) < 0)
 		return NULL;
 	record = jaco_keys_find_deployment(facts->view, name);
 	*out_current = record && !record->deleting
@@ -43,33 +43,25 @@ static struct api_facts *env_api_read(struct raftd *raftd, struct jaco_call *cal
 
 /* --- env.set --- */
 
-static void env_api_on_stored(struct raftd *raftd, struct jaco_call *call, uint64_t revision,
-			      void *ctx)
-{
-	const struct wire_env_set *req = ctx;
-	struct wire_applied answer = {
-		.deployment = req->deployment, .dry_run = req->dry_run, .store_revision = revision};
-
-	jaco_call_reply(call, raftd_env_set, &answer);
-}
-
 static int env_api_commit(struct draft *txn, struct jaco_call *call, const struct api_facts *facts,
 			  const struct wire_env_set *req, struct jaco_err *err)
 {
-	if (!req->dry_run)
-		return api_commit(txn, call, req, env_api_on_stored, (void *)req, err);
-	env_api_on_stored(txn->raftd, call, facts->view->revision, (void *)req);
-	return 0;
+	struct wire_applied answer = {.deployment = req->deployment,
+				      .dry_run = req->dry_run,
+				      .store_revision = facts->view->revision};
+
+	return decision_commit(req->dry_run ? NULL : txn, call, raftd_env_set, &answer, err);
 }
 
 /* No revision uses the values yet. */
-static int env_api_store(struct raftd *raftd, struct jaco_call *call, const struct api_facts *facts,
-			 struct env *env, const struct wire_env_set *req, struct jaco_err *err)
+static int env_api_store(struct deployd *deployd, struct jaco_call *call,
+			 const struct api_facts *facts, struct env *env,
+			 const struct wire_env_set *req, struct jaco_err *err)
 {
 	const struct wire_provenance *who =
 		jaco_provenance_make(call->identity, req->provenance, NULL, call->arena);
 	const char *key = deploy_key(call->arena, req->deployment);
-	struct draft txn = api_begin(raftd, call);
+	struct draft txn = decision_begin(call);
 
 	if (env_change(env, facts, req, jaco_provenance_name_person(who, call->arena), err) < 0)
 		return jaco_err_pass(err);
@@ -79,30 +71,26 @@ static int env_api_store(struct raftd *raftd, struct jaco_call *call, const stru
 	return env_api_commit(&txn, call, facts, req, err);
 }
 
-static int env_api_override(struct raftd *raftd, struct draft *txn, struct jaco_call *call,
-			    struct api_facts *facts, struct env *env,
-			    const struct wire_route_override *req, struct jaco_err *err)
+static int env_api_override(struct draft *txn, struct jaco_call *call, struct api_facts *facts,
+			    struct env *env, const struct wire_route_override *req,
+			    struct jaco_err *err)
 {
 	struct wire_strs followers = override_list_followers(facts, req->deployment);
-	struct store *store = &raftd->node.store;
 
 	for (size_t i = 0; i < followers.n; i++)
-		if (api_facts_add_revisions(facts, store, followers.v[i], err) < 0 ||
-		    api_facts_add_sealed(facts, store, env_key(followers.v[i], call->arena), err) <
-			    0)
+		if (api_facts_check(facts->view, followers.v[i], err) < 0)
 			return jaco_err_pass(err);
 	return override_put(txn, facts, call, env, req, err);
 }
 
 /* @req has asked for @change. */
-static int env_api_set_override(struct raftd *raftd, struct jaco_call *call,
-				struct api_facts *facts, struct env *env,
+static int env_api_set_override(struct jaco_call *call, struct api_facts *facts, struct env *env,
 				const struct wire_env_set *req,
 				const struct wire_route_override *change, struct jaco_err *err)
 {
-	struct draft txn = api_begin(raftd, call);
+	struct draft txn = decision_begin(call);
 
-	if (env_api_override(raftd, &txn, call, facts, env, change, err) < 0)
+	if (env_api_override(&txn, call, facts, env, change, err) < 0)
 		return jaco_err_pass(err);
 	return env_api_commit(&txn, call, facts, req, err);
 }
@@ -131,13 +119,13 @@ static int env_api_restore(const struct api_facts *facts, const struct wire_revi
 	return env_restore(facts, &table, &now, req, err);
 }
 
-int raftd_on_env_set(struct raftd *raftd, struct jaco_call *call, const struct wire_env_set *req,
-		     struct jaco_err *err)
+int deployd_on_env_set(struct deployd *deployd, struct jaco_call *call,
+		       const struct wire_env_set *req, struct jaco_err *err)
 {
 	struct deploy_cause cause = {.audit = JACO_AUDIT_APPLY, .req = req};
 	const struct wire_revision *current;
 	struct env env;
-	struct api_facts *facts = env_api_read(raftd, call, req->deployment, &env, &current, err);
+	struct api_facts *facts = env_api_read(deployd, call, req->deployment, &env, &current, err);
 	struct wire_route_override change;
 	int rc;
 
@@ -152,17 +140,16 @@ int raftd_on_env_set(struct raftd *raftd, struct jaco_call *call, const struct w
 	}
 	rc = override_translate(req, call->arena, &change, err);
 	if (rc != 0)
-		return rc < 0 ? rc
-			      : env_api_set_override(raftd, call, facts, &env, req, &change, err);
+		return rc < 0 ? rc : env_api_set_override(call, facts, &env, req, &change, err);
 	if (req->pushed.data && call->scope)
 		return jaco_err_set(err, JACO_PERMISSION_DENIED,
 				    "the token of %s may not change the .env of a repository",
 				    call->identity);
 	if (!current || req->pushed.data) /* the next push brings those values */
-		return env_api_store(raftd, call, facts, &env, req, err);
+		return env_api_store(deployd, call, facts, &env, req, err);
 	cause.env = req;
 	cause.is_pooled = current->pooled;
-	return deploy_run(raftd, call,
+	return deploy_run(deployd, call,
 			  &(struct wire_apply){.jaco = current->jaco,
 					       .compose = current->compose,
 					       .dry_run = req->dry_run,
@@ -174,26 +161,18 @@ int raftd_on_env_set(struct raftd *raftd, struct jaco_call *call, const struct w
 
 /* --- route.override --- */
 
-static void env_api_on_overridden(struct raftd *raftd, struct jaco_call *call, uint64_t revision,
-				  void *ctx)
-{
-	const struct wire_route_override *req = ctx;
-	struct wire_applied answer = {.deployment = req->deployment, .store_revision = revision};
-
-	jaco_call_reply(call, raftd_route_override, &answer);
-}
-
-int raftd_on_route_override(struct raftd *raftd, struct jaco_call *call,
-			    const struct wire_route_override *req, struct jaco_err *err)
+int deployd_on_route_override(struct deployd *deployd, struct jaco_call *call,
+			      const struct wire_route_override *req, struct jaco_err *err)
 {
 	const struct wire_revision *current;
 	struct env env;
-	struct api_facts *facts = env_api_read(raftd, call, req->deployment, &env, &current, err);
-	struct draft txn = api_begin(raftd, call);
+	struct api_facts *facts = env_api_read(deployd, call, req->deployment, &env, &current, err);
+	struct draft txn = decision_begin(call);
 
-	if (!facts || env_api_override(raftd, &txn, call, facts, &env, req, err) < 0)
+	if (!facts || env_api_override(&txn, call, facts, &env, req, err) < 0)
 		return jaco_err_pass(err);
-	return api_commit(&txn, call, req, env_api_on_overridden, (void *)req, err);
+	return decision_commit(&txn, call, raftd_route_override,
+			       &(struct wire_applied){.deployment = req->deployment}, err);
 }
 
 /* --- env.get --- */
@@ -282,8 +261,8 @@ static void env_api_add_removed(const struct wire_variables *table, struct wire_
 	}
 }
 
-static void env_api_answer(struct jaco_call *call, const struct wire_variables *table,
-			   struct wire_bin pushed)
+static int env_api_answer(struct jaco_call *call, const struct wire_variables *table,
+			  struct wire_bin pushed, struct jaco_err *err)
 {
 	jaco_auto(jaco_values) struct jaco_values values = jaco_variables_open(table, call->arena);
 	jaco_auto(jaco_strmap) struct jaco_strmap names = JACO_STRMAP_INIT;
@@ -300,22 +279,23 @@ static void env_api_answer(struct jaco_call *call, const struct wire_variables *
 	env_api_add_removed(table, &answer, call->arena);
 	if (!call->read_only)
 		answer.pushed = pushed;
-	jaco_call_reply(call, raftd_env_get, &answer);
+	return decision_reply(call, raftd_env_get, &answer, err);
 }
 
-int raftd_on_env_get(struct raftd *raftd, struct jaco_call *call,
-		     const struct wire_deployment_ref *req, struct jaco_err *err)
+int deployd_on_env_get(struct deployd *deployd, struct jaco_call *call,
+		       const struct wire_deployment_ref *req, struct jaco_err *err)
 {
 	const struct wire_revision *current;
 	struct wire_variables table;
 	struct wire_variable *all;
 	struct env env;
 	size_t n = 0;
+	const struct api_facts *facts =
+		env_api_read(deployd, call, req->deployment, &env, &current, err);
 
-	if (!env_api_read(raftd, call, req->deployment, &env, &current, err) ||
-	    masked_open(raftd->seal_key, req->deployment, &wire_variables_desc,
-			current ? current->variables : (struct wire_bin){.n = 0}, call->arena,
-			&table, err) < 0)
+	if (!facts || masked_open(facts->seal_key, req->deployment, &wire_variables_desc,
+				  current ? current->variables : (struct wire_bin){.n = 0},
+				  call->arena, &table, err) < 0)
 		return jaco_err_pass(err);
 	all = jaco_arena_alloc_n(call->arena, env.record.list.n + table.list.n + 1, sizeof(*all));
 	for (size_t i = 0; i < env.record.list.n; i++)
@@ -325,6 +305,5 @@ int raftd_on_env_get(struct raftd *raftd, struct jaco_call *call,
 			all[n++] = table.list.v[i];
 	table.list.v = all;
 	table.list.n = n;
-	env_api_answer(call, &table, env.record.pushed);
-	return 0;
+	return env_api_answer(call, &table, env.record.pushed, err);
 }

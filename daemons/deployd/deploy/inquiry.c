@@ -155,10 +155,10 @@ static void inquiry_on_deadline(struct jaco_timer *timer, void *ctx)
 	inquiry_on_reply(lane, NULL, NULL);
 }
 
-void inquiry_begin(struct raftd *raftd, struct jaco_call *call, struct admission_tags *tags,
+void inquiry_begin(struct deployd *deployd, struct jaco_call *call, struct admission_tags *tags,
 		   struct admission_looks *looks, void (*done)(void *ctx), void *ctx)
 {
-	struct jaco_daemon *daemon = raftd->node.daemon;
+	struct jaco_daemon *daemon = deployd->daemon;
 	struct inquiry *inquiry = jaco_alloc(sizeof(*inquiry));
 	size_t n_tags = tags->is_answered ? 0 : tags->n;
 	size_t n_tasks = n_tags + looks->n - looks->n_answered;
@@ -173,7 +173,7 @@ void inquiry_begin(struct raftd *raftd, struct jaco_call *call, struct admission
 				    .done = done,
 				    .ctx = ctx};
 	jaco_life_begin(&inquiry->life, &daemon->loop, inquiry_on_over);
-	jaco_client_open(&inquiry->client, &daemon->loop, daemon->config.unix_socket, NULL, NULL);
+	jaco_client_open(&inquiry->client, &daemon->loop, daemon->raftd.path, NULL, NULL);
 	for (size_t i = 0; i < inquiry->n_lanes; i++) {
 		struct inquiry_lane *lane = &inquiry->lanes[i];
 

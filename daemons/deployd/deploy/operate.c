@@ -14,8 +14,8 @@
 #include "daemons/deployd/admission/variables/env.h"
 #include "daemons/deployd/data/expected.h"
 #include "daemons/deployd/data/volume.h"
-#include "daemons/raftd/api/storage.h"
-#include "daemons/raftd/request/api.h"
+#include "daemons/deployd/request/basis.h"
+#include "daemons/deployd/request/decision.h"
 #include "libjaco/api/deployment.h"
 #include "libjaco/api/masked.h"
 #include "libjaco/api/masked.h"
@@ -44,16 +44,14 @@ static void forget(struct draft *txn, const char *deployment)
 
 /* They stay as long as the data, whose passwords they may be.  A repository keeps its .env.
  * Maintenance always ends. */
-static void operate_forget_values(struct raftd *raftd, struct draft *txn, struct api_facts *facts,
+static void operate_forget_values(struct draft *txn, const struct api_facts *facts,
 				  const char *deployment, bool with_data)
 {
 	struct env env;
 
 	if (with_data)
-		draft_delete_prefix(txn, edits_key(deployment, "", txn->arena));
-	if (api_facts_add_sealed(facts, &raftd->node.store, env_key(deployment, txn->arena),
-				 &JACO_ERR_INIT) < 0 ||
-	    env_read(facts, deployment, &env, &JACO_ERR_INIT) < 0)
+		draft_delete_prefix(txn, deploy_edit_key(deployment, "", txn->arena));
+	if (env_read(facts, deployment, &env, &JACO_ERR_INIT) < 0)
 		return;
 	env.is_changed = env.overrides.maintenance;
 	env.overrides.maintenance = false;
@@ -77,18 +75,16 @@ static bool is_expired(const struct wire_deployment *deployment)
 
 /* What runs ends first, in the scheduler's order and with its names and networks; who has seen the
  * last of it asks again, and then the deployment goes. */
-int raftd_on_deploy_delete(struct raftd *raftd, struct jaco_call *call,
-			   const struct wire_delete *req, struct jaco_err *err)
+int deployd_on_deploy_delete(struct deployd *deployd, struct jaco_call *call,
+			     const struct wire_delete *req, struct jaco_err *err)
 {
-	struct draft txn = api_begin(raftd, call);
-	struct api_facts *facts = api_facts_salvage(raftd, req->deployment, call->arena, err);
+	struct draft txn = decision_begin(call);
+	const struct api_facts *facts = basis_salvage_facts(deployd, call->arena);
 	const char *key = deploy_key(call->arena, req->deployment);
-	const struct jaco_view_entry *entry = facts ? jaco_view_entry(facts->view, key) : NULL;
+	const struct jaco_view_entry *entry = jaco_view_entry(facts->view, key);
 	struct wire_deployment deployment;
 	bool runs; /* a replica is on the books: its container runs, or may */
 
-	if (!facts)
-		return jaco_err_pass(err);
 	if (!entry)
 		return jaco_err_set(err, JACO_DEPLOYMENT_NOT_FOUND, "there is no deployment %s",
 				    req->deployment);
@@ -98,10 +94,8 @@ int raftd_on_deploy_delete(struct raftd *raftd, struct jaco_call *call,
 	/* it only finishes a deletion, and begins that of a preview whose time is over */
 	if (call->role == ROLE_SCHEDD && !deployment.deleting && !is_expired(&deployment))
 		return jaco_err_set(err, JACO_CONFLICT, "%s was applied again", req->deployment);
-	if (runs && deployment.deleting) {
-		api_reply_changed(raftd, call, raftd->node.store.machine.applied, NULL);
-		return 0;
-	}
+	if (runs && deployment.deleting)
+		return decision_reply_unchanged(call, facts, err);
 	draft_compare(&txn, key, entry->revision);
 	if (!deployment.deleting)
 		draft_audit(&txn, JACO_AUDIT_DELETE, call->identity,
@@ -114,7 +108,7 @@ int raftd_on_deploy_delete(struct raftd *raftd, struct jaco_call *call,
 				    deploy_read_manifest(facts, &deployment, &JACO_ERR_INIT));
 	/* a password that was set since the deletion began is for the next apply */
 	if (call->role != ROLE_SCHEDD || !deployment.deleting)
-		operate_forget_values(raftd, &txn, facts, req->deployment,
+		operate_forget_values(&txn, facts, req->deployment,
 				      req->volumes || deployment.expires);
 	deployment.deleting = true;
 	deployment.updated = (uint64_t)jaco_time_wall_ms();
@@ -123,7 +117,7 @@ int raftd_on_deploy_delete(struct raftd *raftd, struct jaco_call *call,
 	else
 		forget(&txn, req->deployment);
 	claim_release(&txn, facts, req->deployment, &(struct wire_strs){.n = 0});
-	return api_commit(&txn, call, req, api_reply_changed, NULL, err);
+	return decision_commit_changed(&txn, call, err);
 }
 
 static struct wire_service *need_service(const struct wire_deployment *deployment, const char *name,
@@ -179,22 +173,16 @@ static const char *scale_describe_tie(const struct api_facts *facts,
 	return manifest ? colocate_describe_tie(&copies, manifest, service) : NULL;
 }
 
-static void scale_reply(struct raftd *raftd, struct jaco_call *call, uint64_t revision, void *ctx)
+int deployd_on_deploy_scale(struct deployd *deployd, struct jaco_call *call,
+			    const struct wire_scale *req, struct jaco_err *err)
 {
-	struct wire_changed changed = {.revision = revision, .effect = ctx};
-
-	jaco_call_reply(call, raftd_deploy_scale, &changed);
-}
-
-int raftd_on_deploy_scale(struct raftd *raftd, struct jaco_call *call, const struct wire_scale *req,
-			  struct jaco_err *err)
-{
-	const struct api_facts *facts = api_facts_read(raftd, req->deployment, call->arena, err);
-	struct draft txn = api_begin(raftd, call);
+	const struct api_facts *facts =
+		basis_read_facts(deployd, req->deployment, call->arena, err);
+	struct draft txn = decision_begin(call);
 	struct wire_deployment deployment;
 	struct wire_service *service;
 	uint32_t replicas = req->replicas;
-	const char *tie;
+	struct wire_changed answer = {};
 	uint64_t revision;
 
 	if (!req->reset && !JACO_HAS(req, scale, replicas))
@@ -224,16 +212,16 @@ int raftd_on_deploy_scale(struct raftd *raftd, struct jaco_call *call, const str
 		    (const char *const[]){"deployment", req->deployment, "service", req->service,
 					  "replicas",
 					  jaco_arena_printf(call->arena, "%u", replicas), NULL});
-	tie = scale_describe_tie(facts, &deployment, service);
-	return api_commit(&txn, call, req, scale_reply,
-			  tie ? jaco_arena_strdup(call->arena, tie) : NULL, err);
+	answer.effect = scale_describe_tie(facts, &deployment, service);
+	return decision_commit(&txn, call, raftd_deploy_scale, &answer, err);
 }
 
-int raftd_on_deploy_restart(struct raftd *raftd, struct jaco_call *call,
-			    const struct wire_deployment_ref *req, struct jaco_err *err)
+int deployd_on_deploy_restart(struct deployd *deployd, struct jaco_call *call,
+			      const struct wire_deployment_ref *req, struct jaco_err *err)
 {
-	const struct api_facts *facts = api_facts_read(raftd, req->deployment, call->arena, err);
-	struct draft txn = api_begin(raftd, call);
+	const struct api_facts *facts =
+		basis_read_facts(deployd, req->deployment, call->arena, err);
+	struct draft txn = decision_begin(call);
 	struct wire_deployment deployment;
 	const bool *is_restarted;
 	uint64_t revision;
@@ -260,14 +248,15 @@ int raftd_on_deploy_restart(struct raftd *raftd, struct jaco_call *call,
 	draft_audit(&txn, JACO_AUDIT_RESTART, call->identity,
 		    (const char *const[]){"deployment", req->deployment, "service",
 					  req->service ? req->service : "*", NULL});
-	return api_commit(&txn, call, req, api_reply_changed, NULL, err);
+	return decision_commit_changed(&txn, call, err);
 }
 
-static int set_stopped(struct raftd *raftd, struct jaco_call *call,
+static int set_stopped(struct deployd *deployd, struct jaco_call *call,
 		       const struct wire_deployment_ref *req, bool is_stopped, struct jaco_err *err)
 {
-	const struct api_facts *facts = api_facts_read(raftd, req->deployment, call->arena, err);
-	struct draft txn = api_begin(raftd, call);
+	const struct api_facts *facts =
+		basis_read_facts(deployd, req->deployment, call->arena, err);
+	struct draft txn = decision_begin(call);
 	struct wire_deployment deployment;
 	uint64_t revision;
 
@@ -284,10 +273,8 @@ static int set_stopped(struct raftd *raftd, struct jaco_call *call,
 				    req->deployment, req->service);
 	if (!facts || deploy_read(facts, req->deployment, &deployment, &revision, err) < 0)
 		return -(int)err->code;
-	if (deployment.stopped == is_stopped) {
-		api_reply_changed(raftd, call, raftd->node.store.machine.applied, NULL);
-		return 0;
-	}
+	if (deployment.stopped == is_stopped)
+		return decision_reply_unchanged(call, facts, err);
 	if (!is_stopped && foresee_change(facts, &deployment, NULL, err) < 0)
 		return jaco_err_pass(err);
 	deployment.stopped = is_stopped;
@@ -297,26 +284,27 @@ static int set_stopped(struct raftd *raftd, struct jaco_call *call,
 	draft_audit(&txn, JACO_AUDIT_SCALE, call->identity,
 		    (const char *const[]){"deployment", req->deployment, "stopped",
 					  is_stopped ? "true" : "false", NULL});
-	return api_commit(&txn, call, req, api_reply_changed, NULL, err);
+	return decision_commit_changed(&txn, call, err);
 }
 
-int raftd_on_deploy_stop(struct raftd *raftd, struct jaco_call *call,
-			 const struct wire_deployment_ref *req, struct jaco_err *err)
+int deployd_on_deploy_stop(struct deployd *deployd, struct jaco_call *call,
+			   const struct wire_deployment_ref *req, struct jaco_err *err)
 {
-	return set_stopped(raftd, call, req, true, err);
+	return set_stopped(deployd, call, req, true, err);
 }
 
-int raftd_on_deploy_start(struct raftd *raftd, struct jaco_call *call,
-			  const struct wire_deployment_ref *req, struct jaco_err *err)
+int deployd_on_deploy_start(struct deployd *deployd, struct jaco_call *call,
+			    const struct wire_deployment_ref *req, struct jaco_err *err)
 {
-	return set_stopped(raftd, call, req, false, err);
+	return set_stopped(deployd, call, req, false, err);
 }
 
-int raftd_on_deploy_start_empty(struct raftd *raftd, struct jaco_call *call,
-				const struct wire_part_ref *req, struct jaco_err *err)
+int deployd_on_deploy_start_empty(struct deployd *deployd, struct jaco_call *call,
+				  const struct wire_part_ref *req, struct jaco_err *err)
 {
-	const struct api_facts *facts = api_facts_read(raftd, req->deployment, call->arena, err);
-	struct draft txn = api_begin(raftd, call);
+	const struct api_facts *facts =
+		basis_read_facts(deployd, req->deployment, call->arena, err);
+	struct draft txn = decision_begin(call);
 	struct wire_deployment deployment;
 	uint64_t revision;
 
@@ -327,14 +315,15 @@ int raftd_on_deploy_start_empty(struct raftd *raftd, struct jaco_call *call,
 	draft_audit(&txn, JACO_AUDIT_RESTART, call->identity,
 		    (const char *const[]){"deployment", req->deployment, "start_empty", req->part,
 					  NULL});
-	return api_commit(&txn, call, req, api_reply_changed, NULL, err);
+	return decision_commit_changed(&txn, call, err);
 }
 
-int raftd_on_job_run(struct raftd *raftd, struct jaco_call *call,
-		     const struct wire_deployment_ref *req, struct jaco_err *err)
+int deployd_on_job_run(struct deployd *deployd, struct jaco_call *call,
+		       const struct wire_deployment_ref *req, struct jaco_err *err)
 {
-	const struct api_facts *facts = api_facts_read(raftd, req->deployment, call->arena, err);
-	struct draft txn = api_begin(raftd, call);
+	const struct api_facts *facts =
+		basis_read_facts(deployd, req->deployment, call->arena, err);
+	struct draft txn = decision_begin(call);
 	struct wire_deployment deployment;
 	struct wire_service *service;
 	uint64_t revision;
@@ -348,7 +337,7 @@ int raftd_on_job_run(struct raftd *raftd, struct jaco_call *call,
 		return jaco_err_set(err, JACO_VALIDATION_FAILED, "%s is a service, not a job",
 				    req->service);
 	if (deploy_refuse_stopped(&deployment, err) < 0 ||
-	    storage_require(raftd, call->arena, &deployment, service, err) < 0)
+	    deploy_require_storage(facts, &deployment, service, err) < 0)
 		return -(int)err->code;
 	((struct wire_job *)service->job)->asked++;
 	draft_replace(&txn, deploy_key(call->arena, req->deployment), revision,
@@ -356,15 +345,16 @@ int raftd_on_job_run(struct raftd *raftd, struct jaco_call *call,
 	draft_audit(
 		&txn, JACO_AUDIT_JOB_RUN, call->identity,
 		(const char *const[]){"deployment", req->deployment, "job", req->service, NULL});
-	return api_commit(&txn, call, req, api_reply_changed, NULL, err);
+	return decision_commit_changed(&txn, call, err);
 }
 
-static int operate_set_schedule(struct raftd *raftd, struct jaco_call *call,
+static int operate_set_schedule(struct deployd *deployd, struct jaco_call *call,
 				const struct wire_deployment_ref *req, bool is_off,
 				struct jaco_err *err)
 {
-	const struct api_facts *facts = api_facts_read(raftd, req->deployment, call->arena, err);
-	struct draft txn = api_begin(raftd, call);
+	const struct api_facts *facts =
+		basis_read_facts(deployd, req->deployment, call->arena, err);
+	struct draft txn = decision_begin(call);
 	struct wire_deployment deployment;
 	const struct wire_service *job = NULL;
 	uint64_t revision;
@@ -385,19 +375,19 @@ static int operate_set_schedule(struct raftd *raftd, struct jaco_call *call,
 		    (const char *const[]){"deployment", req->deployment, "job",
 					  req->service ? req->service : "*", "schedule",
 					  is_off ? "off" : "on", NULL});
-	return api_commit(&txn, call, req, api_reply_changed, NULL, err);
+	return decision_commit_changed(&txn, call, err);
 }
 
-int raftd_on_job_enable(struct raftd *raftd, struct jaco_call *call,
-			const struct wire_deployment_ref *req, struct jaco_err *err)
+int deployd_on_job_enable(struct deployd *deployd, struct jaco_call *call,
+			  const struct wire_deployment_ref *req, struct jaco_err *err)
 {
-	return operate_set_schedule(raftd, call, req, false, err);
+	return operate_set_schedule(deployd, call, req, false, err);
 }
 
-int raftd_on_job_disable(struct raftd *raftd, struct jaco_call *call,
-			 const struct wire_deployment_ref *req, struct jaco_err *err)
+int deployd_on_job_disable(struct deployd *deployd, struct jaco_call *call,
+			   const struct wire_deployment_ref *req, struct jaco_err *err)
 {
-	return operate_set_schedule(raftd, call, req, true, err);
+	return operate_set_schedule(deployd, call, req, true, err);
 }
 
 static int newest_first(const void *a, const void *b)
@@ -407,11 +397,13 @@ static int newest_first(const void *a, const void *b)
 	return (x->number < y->number) - (x->number > y->number);
 }
 
-int raftd_on_deploy_history(struct raftd *raftd, struct jaco_call *call,
-			    const struct wire_deployment_ref *req, struct jaco_err *err)
+int deployd_on_deploy_history(struct deployd *deployd, struct jaco_call *call,
+			      const struct wire_deployment_ref *req, struct jaco_err *err)
 {
-	const char *prefix = jaco_arena_printf(call->arena, "/revision/%s/", req->deployment);
-	const struct api_facts *facts = api_facts_read(raftd, req->deployment, call->arena, err);
+	const char *prefix = jaco_keys_revision(
+		call->arena, jaco_arena_printf(call->arena, "%s/", req->deployment));
+	const struct api_facts *facts =
+		basis_read_facts(deployd, req->deployment, call->arena, err);
 	struct wire_deployment deployment;
 	struct wire_history history = {.has = 0};
 
@@ -431,27 +423,27 @@ int raftd_on_deploy_history(struct raftd *raftd, struct jaco_call *call,
 			history.revisions.v[history.revisions.n++] = revision;
 	}
 	qsort(history.revisions.v, history.revisions.n, sizeof(*history.revisions.v), newest_first);
-	jaco_call_reply(call, raftd_deploy_history, &history);
-	return 0;
+	return decision_reply(call, raftd_deploy_history, &history, err);
 }
 
 /* Nothing changes, so the audit log has no entry. */
-int raftd_on_deploy_report(struct raftd *raftd, struct jaco_call *call,
-			   const struct wire_deploy_report *req, struct jaco_err *err)
+int deployd_on_deploy_report(struct deployd *deployd, struct jaco_call *call,
+			     const struct wire_deploy_report *req, struct jaco_err *err)
 {
 	const char *key = deploy_revision_key(call->arena, req->deployment, req->revision);
-	struct draft txn = api_begin(raftd, call);
+	struct draft txn = decision_begin(call);
+	const struct api_facts *facts =
+		basis_read_facts(deployd, req->deployment, call->arena, err);
+	const struct jaco_view_entry *entry = facts ? jaco_view_entry(facts->view, key) : NULL;
 	struct wire_revision record;
-	uint64_t revision;
-	int rc = store_get(&raftd->node.store, key, &wire_revision_desc, call->arena, &record,
-			   &revision, err);
 
-	if (rc < 0)
-		return rc;
-	if (rc == 0)
+	if (!facts)
+		return jaco_err_pass(err);
+	if (!entry)
 		return jaco_err_set(err, JACO_REVISION_NOT_FOUND, "%s has no revision %llu",
 				    req->deployment, (unsigned long long)req->revision);
+	record = *(const struct wire_revision *)entry->msg;
 	record.traffic = req->traffic;
-	draft_replace(&txn, key, revision, &wire_revision_desc, &record);
-	return api_commit(&txn, call, req, api_reply_changed, NULL, err);
+	draft_replace(&txn, key, entry->revision, &wire_revision_desc, &record);
+	return decision_commit_changed(&txn, call, err);
 }

@@ -9,7 +9,8 @@
 #include "daemons/deployd/admission/revision.h"
 #include "daemons/deployd/data/volume.h"
 #include "daemons/deployd/deploy/deploy.h"
-#include "daemons/raftd/request/api.h"
+#include "daemons/deployd/request/basis.h"
+#include "daemons/deployd/request/decision.h"
 #include "libjaco/api/deployment.h"
 #include "libjaco/base/str.h"
 #include "libjaco/rules/operation.h"
@@ -78,8 +79,8 @@ int redeploy_read_rollback_target(const struct api_facts *facts, const struct wi
 	return 0;
 }
 
-int raftd_on_deploy_rollback(struct raftd *raftd, struct jaco_call *call,
-			     const struct wire_rollback *req, struct jaco_err *err)
+int deployd_on_deploy_rollback(struct deployd *deployd, struct jaco_call *call,
+			       const struct wire_rollback *req, struct jaco_err *err)
 {
 	struct wire_rolled_back *rolled_back = jaco_arena_alloc(call->arena, sizeof(*rolled_back));
 	struct wire_revision restored = {.number = 0};
@@ -89,7 +90,8 @@ int raftd_on_deploy_rollback(struct raftd *raftd, struct jaco_call *call,
 				     .undoes = req->undoes,
 				     .may_discard = req->discard,
 				     .req = req};
-	const struct api_facts *facts = api_facts_read(raftd, req->deployment, call->arena, err);
+	const struct api_facts *facts =
+		basis_read_facts(deployd, req->deployment, call->arena, err);
 	struct wire_apply apply = {.has = 0};
 
 	if (!facts || redeploy_read_rollback_target(facts, req, &restored, rolled_back, err) < 0)
@@ -104,14 +106,15 @@ int raftd_on_deploy_rollback(struct raftd *raftd, struct jaco_call *call,
 	apply.seen.n = req->seen.n;
 	apply.message = jaco_arena_printf(call->arena, "rollback to revision %llu",
 					  (unsigned long long)rolled_back->revision);
-	return deploy_run(raftd, call, &apply, &cause, err);
+	return deploy_run(deployd, call, &apply, &cause, err);
 }
 
-int raftd_on_secret_set(struct raftd *raftd, struct jaco_call *call,
-			const struct wire_secret_set *req, struct jaco_err *err)
+int deployd_on_secret_set(struct deployd *deployd, struct jaco_call *call,
+			  const struct wire_secret_set *req, struct jaco_err *err)
 {
 	struct deploy_cause cause = {.audit = JACO_AUDIT_APPLY, .secret = req, .req = req};
-	const struct api_facts *facts = api_facts_read(raftd, req->deployment, call->arena, err);
+	const struct api_facts *facts =
+		basis_read_facts(deployd, req->deployment, call->arena, err);
 	struct wire_apply apply = {.has = 0};
 	struct wire_deployment now;
 	struct wire_revision text;
@@ -127,7 +130,7 @@ int raftd_on_secret_set(struct raftd *raftd, struct jaco_call *call,
 	apply.provenance = req->provenance;
 	apply.confirmed = req->confirmed;
 	apply.message = jaco_arena_printf(call->arena, "secret %s changed", req->name);
-	return deploy_run(raftd, call, &apply, &cause, err);
+	return deploy_run(deployd, call, &apply, &cause, err);
 }
 
 /* A new image waits until the deployment's rollouts have finished, so that there is a working
@@ -161,11 +164,12 @@ static int redeploy_check_follow(const struct wire_deployment *now, const struct
 }
 
 /* Each image is tried only once, even if it was rolled back. */
-int raftd_on_deploy_follow(struct raftd *raftd, struct jaco_call *call,
-			   const struct wire_follow *req, struct jaco_err *err)
+int deployd_on_deploy_follow(struct deployd *deployd, struct jaco_call *call,
+			     const struct wire_follow *req, struct jaco_err *err)
 {
 	struct deploy_cause cause = {.audit = JACO_AUDIT_APPLY, .moved = req, .req = req};
-	const struct api_facts *facts = api_facts_read(raftd, req->deployment, call->arena, err);
+	const struct api_facts *facts =
+		basis_read_facts(deployd, req->deployment, call->arena, err);
 	struct wire_apply apply = {.has = 0};
 	struct wire_deployment now;
 	struct wire_applied answer;
@@ -176,8 +180,7 @@ int raftd_on_deploy_follow(struct raftd *raftd, struct jaco_call *call,
 		return -(int)err->code;
 	if (jaco_str_eq(deploy_service(&now, req->service)->followed, req->digest)) {
 		answer = (struct wire_applied){.deployment = now.name, .revision = now.revision};
-		jaco_call_reply(call, raftd_deploy_follow, &answer);
-		return 0;
+		return decision_reply(call, raftd_deploy_follow, &answer, err);
 	}
 	if (redeploy_check_no_rollout(facts, now.name, err) < 0 ||
 	    deploy_read_revision(facts, now.name, now.revision, &text, err) < 0)
@@ -188,5 +191,5 @@ int raftd_on_deploy_follow(struct raftd *raftd, struct jaco_call *call,
 	apply.message = jaco_arena_printf(
 		call->arena, "%s: %s moved%s%.12s to sha256:%.12s", req->service, req->image,
 		req->from ? " from sha256:" : "", req->from ? req->from : "", req->digest);
-	return deploy_run(raftd, call, &apply, &cause, err);
+	return deploy_run(deployd, call, &apply, &cause, err);
 }

@@ -11,7 +11,8 @@
 #include "daemons/deployd/operation/promotion.h"
 #include "daemons/deployd/operation/rewind.h"
 #include "daemons/deployd/operation/rollback_data.h"
-#include "daemons/raftd/request/api.h"
+#include "daemons/deployd/request/basis.h"
+#include "daemons/deployd/request/decision.h"
 #include "libjaco/api/deployment.h"
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"
@@ -108,19 +109,14 @@ static int operation_find_running(const struct api_facts *facts, const struct wi
 			    asked->deployment, n);
 }
 
-static void operation_on_submitted(struct raftd *raftd, struct jaco_call *call, uint64_t revision,
-				   void *ctx)
-{
-	jaco_call_reply(call, raftd_operation_submit, (struct wire_operation_submitted *)ctx);
-}
-
 /* Every submit changes the serial number, so two on the same data cannot both commit. */
-int raftd_on_operation_submit(struct raftd *raftd, struct jaco_call *call,
-			      const struct wire_operation_submit *req, struct jaco_err *err)
+int deployd_on_operation_submit(struct deployd *deployd, struct jaco_call *call,
+				const struct wire_operation_submit *req, struct jaco_err *err)
 {
 	struct wire_operation_submitted *answer = jaco_arena_alloc(call->arena, sizeof(*answer));
-	struct draft txn = api_begin(raftd, call);
-	const struct api_facts *facts = api_facts_read(raftd, req->deployment, call->arena, err);
+	struct draft txn = decision_begin(call);
+	const struct api_facts *facts =
+		basis_read_facts(deployd, req->deployment, call->arena, err);
 	const struct wire_counter *last =
 		facts ? jaco_view_get(facts->view, JACO_OPERATION_SERIAL) : NULL;
 	struct wire_counter serial = last ? *last : (struct wire_counter){.next = 1};
@@ -133,20 +129,17 @@ int raftd_on_operation_submit(struct raftd *raftd, struct jaco_call *call,
 	if (call->role == ROLE_SCHEDD && req->kind != JACO_OPERATION_PROMOTE)
 		return jaco_err_set(err, JACO_PERMISSION_DENIED,
 				    "schedd may only promote standbys");
-	if (!facts ||
-	    deploy_read(facts, req->deployment, &deployment, &revision, err) < 0 ||
-	    operation_draft(raftd, facts, call, req, &deployment, serial.next, &operation,
-			    &questions, &answer->warnings, err) < 0)
+	if (!facts || deploy_read(facts, req->deployment, &deployment, &revision, err) < 0 ||
+	    operation_draft(facts, call, req, &deployment, serial.next, &operation, &questions,
+			    &answer->warnings, err) < 0)
 		return -(int)err->code;
 	rc = operation_find_running(facts, &operation, answer, err);
 	if (rc == 0 && questions.n > 0 && !req->confirmed) {
 		answer->questions = questions;
 		rc = 1;
 	}
-	if (rc > 0)
-		operation_on_submitted(raftd, call, 0, answer);
 	if (rc != 0)
-		return JACO_MIN(rc, 0);
+		return rc < 0 ? rc : decision_reply(call, raftd_operation_submit, answer, err);
 	if (operation.standby && promotion_claim(&txn, facts, &operation, err) < 0)
 		return -(int)err->code;
 	answer->id = serial.next++;
@@ -157,22 +150,23 @@ int raftd_on_operation_submit(struct raftd *raftd, struct jaco_call *call,
 	draft_put(&txn, jaco_operation_key(req->deployment, operation.id, call->arena),
 		  &wire_operation_desc, &operation);
 	operation_audit(&txn, call->identity, &operation, "start");
-	return api_commit(&txn, call, req, operation_on_submitted, answer, err);
+	return decision_commit(&txn, call, raftd_operation_submit, answer, err);
 }
 
-int raftd_on_operation_database(struct raftd *raftd, struct jaco_call *call,
-				const struct wire_operation_submit *req, struct jaco_err *err)
+int deployd_on_operation_database(struct deployd *deployd, struct jaco_call *call,
+				  const struct wire_operation_submit *req, struct jaco_err *err)
 {
 	if (!req->database)
 		return jaco_err_set(err, JACO_VALIDATION_FAILED, "name the database");
-	return raftd_on_operation_submit(raftd, call, req, err);
+	return deployd_on_operation_submit(deployd, call, req, err);
 }
 
 /* The drafts of other kinds tell more than a read-only token may know. */
-int raftd_on_operation_plan(struct raftd *raftd, struct jaco_call *call,
-			    const struct wire_operation_submit *req, struct jaco_err *err)
+int deployd_on_operation_plan(struct deployd *deployd, struct jaco_call *call,
+			      const struct wire_operation_submit *req, struct jaco_err *err)
 {
-	const struct api_facts *facts = api_facts_read(raftd, req->deployment, call->arena, err);
+	const struct api_facts *facts =
+		basis_read_facts(deployd, req->deployment, call->arena, err);
 	struct wire_strs questions = {.n = 0}, warnings = {.n = 0};
 	struct wire_deployment deployment;
 	struct wire_operation plan;
@@ -180,26 +174,26 @@ int raftd_on_operation_plan(struct raftd *raftd, struct jaco_call *call,
 	if (req->kind != JACO_OPERATION_PROMOTE)
 		return jaco_err_set(err, JACO_VALIDATION_FAILED, "only a promotion has a dry run");
 	if (!facts || deploy_read(facts, req->deployment, &deployment, NULL, err) < 0 ||
-	    operation_draft(raftd, facts, call, req, &deployment, 0, &plan, &questions, &warnings,
-			    err) < 0)
+	    operation_draft(facts, call, req, &deployment, 0, &plan, &questions, &warnings, err) <
+		    0)
 		return jaco_err_pass(err);
-	jaco_call_reply(call, raftd_operation_plan, &plan);
-	return 0;
+	return decision_reply(call, raftd_operation_plan, &plan, err);
 }
 
 /* --- cancel and switch --- */
 
-static int operation_read(struct raftd *raftd, struct jaco_call *call,
-			  const struct wire_operation_ref *req, struct wire_operation *out,
-			  uint64_t *out_revision, struct jaco_err *err)
+static int operation_read(const struct api_facts *facts, const struct wire_operation_ref *req,
+			  struct wire_operation *out, uint64_t *out_revision, struct jaco_err *err)
 {
-	int rc = store_get(&raftd->node.store,
-			   jaco_operation_key(req->deployment, req->id, call->arena),
-			   &wire_operation_desc, call->arena, out, out_revision, err);
+	const struct jaco_view_entry *entry = jaco_view_entry(
+		facts->view, jaco_operation_key(req->deployment, req->id, facts->arena));
 
-	return rc ? rc
-		  : jaco_err_set(err, JACO_PATH_NOT_FOUND, "%s has no operation %" PRIu64,
-				 req->deployment, req->id);
+	if (!entry)
+		return jaco_err_set(err, JACO_PATH_NOT_FOUND, "%s has no operation %" PRIu64,
+				    req->deployment, req->id);
+	*out = *(struct wire_operation *)jaco_view_copy(entry, facts->arena);
+	*out_revision = entry->revision;
+	return 0;
 }
 
 static void operation_fail(struct wire_operation *operation, const char *message)
@@ -216,18 +210,20 @@ static int operation_commit(struct draft *txn, struct jaco_call *call,
 {
 	draft_replace(txn, jaco_operation_key(req->deployment, req->id, call->arena), revision,
 		      &wire_operation_desc, operation);
-	return api_commit(txn, call, req, api_reply_changed, NULL, err);
+	return decision_commit_changed(txn, call, err);
 }
 
 /* The node exchanges directories and databases, and may be half way through in phase switch. */
-int raftd_on_operation_cancel(struct raftd *raftd, struct jaco_call *call,
-			      const struct wire_operation_ref *req, struct jaco_err *err)
+int deployd_on_operation_cancel(struct deployd *deployd, struct jaco_call *call,
+				const struct wire_operation_ref *req, struct jaco_err *err)
 {
-	struct draft txn = api_begin(raftd, call);
+	const struct api_facts *facts =
+		basis_read_facts(deployd, req->deployment, call->arena, err);
+	struct draft txn = decision_begin(call);
 	struct wire_operation operation;
 	uint64_t revision;
 
-	if (operation_read(raftd, call, req, &operation, &revision, err) < 0)
+	if (!facts || operation_read(facts, req, &operation, &revision, err) < 0)
 		return -(int)err->code;
 	if (operation.phase != JACO_PHASE_FAILED &&
 	    (operation.switched || (operation.phase == JACO_PHASE_SWITCH &&
@@ -340,7 +336,7 @@ static int operation_switch(struct draft *txn, const struct api_facts *facts,
 }
 
 /* Apply the staged files with the new volume.  That commits the record too, and replies. */
-static int operation_switch_upgrade(struct raftd *raftd, const struct api_facts *facts,
+static int operation_switch_upgrade(struct deployd *deployd, const struct api_facts *facts,
 				    struct jaco_call *call, const struct wire_operation_ref *req,
 				    const struct wire_operation *operation, uint64_t revision,
 				    struct jaco_err *err)
@@ -356,7 +352,7 @@ static int operation_switch_upgrade(struct raftd *raftd, const struct api_facts 
 		return jaco_err_pass(err);
 	cause.is_pooled = staged.pooled;
 	cause.author = staged.author;
-	return deploy_run(raftd, call,
+	return deploy_run(deployd, call,
 			  &(struct wire_apply){.jaco = staged.jaco,
 					       .compose = staged.compose,
 					       .message = staged.message},
@@ -364,13 +360,13 @@ static int operation_switch_upgrade(struct raftd *raftd, const struct api_facts 
 }
 
 /* If the way back is refused, the services keep the new data. */
-static int operation_switch_back(struct raftd *raftd, const struct api_facts *facts,
-				 struct jaco_call *call, const struct wire_operation_ref *req,
+static int operation_switch_back(const struct api_facts *facts, struct jaco_call *call,
+				 const struct wire_operation_ref *req,
 				 struct wire_operation *operation, uint64_t revision,
 				 struct jaco_err *err)
 {
 	struct wire_operation back = jaco_operation_reverse(operation, call->arena);
-	struct draft txn = api_begin(raftd, call);
+	struct draft txn = decision_begin(call);
 	const char *message = operation->message;
 	struct jaco_err why = JACO_ERR_INIT;
 
@@ -378,7 +374,7 @@ static int operation_switch_back(struct raftd *raftd, const struct api_facts *fa
 	if (operation->reverted) {
 		operation_audit(&txn, call->identity, &back, "revert");
 	} else {
-		txn = api_begin(raftd, call);
+		txn = decision_begin(call);
 		message = jaco_arena_printf(call->arena, "its services do not start, and %.400s",
 					    why.text);
 	}
@@ -387,35 +383,34 @@ static int operation_switch_back(struct raftd *raftd, const struct api_facts *fa
 }
 
 /* The volumes and the record change in one transaction.  A refusal ends the operation. */
-int raftd_on_operation_switch(struct raftd *raftd, struct jaco_call *call,
-			      const struct wire_operation_ref *req, struct jaco_err *err)
+int deployd_on_operation_switch(struct deployd *deployd, struct jaco_call *call,
+				const struct wire_operation_ref *req, struct jaco_err *err)
 {
-	struct draft txn = api_begin(raftd, call);
-	const struct api_facts *facts = api_facts_read(raftd, req->deployment, call->arena, err);
+	struct draft txn = decision_begin(call);
+	const struct api_facts *facts =
+		basis_read_facts(deployd, req->deployment, call->arena, err);
 	struct jaco_err why = JACO_ERR_INIT;
 	struct wire_operation operation;
 	uint64_t revision;
 
-	if (!facts || operation_read(raftd, call, req, &operation, &revision, err) < 0)
+	if (!facts || operation_read(facts, req, &operation, &revision, err) < 0)
 		return -(int)err->code;
 	if (operation.phase == JACO_PHASE_REVERT && operation.switched && !operation.reverted)
-		return operation_switch_back(raftd, facts, call, req, &operation, revision, err);
+		return operation_switch_back(facts, call, req, &operation, revision, err);
 	if (operation.group && operation.phase == JACO_PHASE_HOLD) {
-		if (rollback_data_apply(raftd, facts, call, req, &operation, &why) >= 0)
+		if (rollback_data_apply(deployd, facts, call, req, &operation, &why) >= 0)
 			return 0;
 		operation_fail(&operation, jaco_arena_strdup(call->arena, why.text));
 		return operation_commit(&txn, call, req, &operation, revision, err);
 	}
-	if (operation.phase != JACO_PHASE_SWITCH) {
-		api_reply_changed(raftd, call, raftd->node.store.machine.applied, NULL);
-		return 0;
-	}
+	if (operation.phase != JACO_PHASE_SWITCH)
+		return decision_reply_unchanged(call, facts, err);
 	if (operation.kind == JACO_OPERATION_UPGRADE &&
-	    operation_switch_upgrade(raftd, facts, call, req, &operation, revision, &why) >= 0)
+	    operation_switch_upgrade(deployd, facts, call, req, &operation, revision, &why) >= 0)
 		return 0;
 	if (operation.kind == JACO_OPERATION_UPGRADE ||
 	    operation_switch(&txn, facts, call, &operation, &why) < 0) {
-		txn = api_begin(raftd, call);
+		txn = decision_begin(call);
 		operation.switched = operation.rewound = 0;
 		operation.unrecorded = false;
 		operation_fail(&operation, jaco_arena_strdup(call->arena, why.text));

@@ -4,14 +4,14 @@
  * the data that takes its place. */
 #pragma once
 
-#include "daemons/raftd/request/api.h"
+#include "daemons/deployd/request/basis.h"
+#include "daemons/deployd/request/decision.h"
 #include "libjaco/api/api_facts.h"
 #include "libjaco/model/manifest/manifest.h"
 
 #define OPERATION_VOLUMES_MAX 64 /* of the record */
 
 struct operation_draft {
-	struct raftd *raftd;
 	const struct api_facts *facts;
 	struct jaco_call *call;
 	const struct wire_operation_submit *req;

@@ -7,9 +7,8 @@
 #include "daemons/deployd/data/switch.h"
 #include "daemons/deployd/operation/operation_data.h"
 #include "daemons/deployd/operation/promotion.h"
-#include "daemons/raftd/access/exec.h"
-#include "daemons/raftd/api/storage.h"
 #include "libjaco/api/deployment.h"
+#include "libjaco/api/privilege.h"
 #include "libjaco/base/path.h"
 #include "libjaco/base/skew.h"
 #include "libjaco/base/str.h"
@@ -99,10 +98,11 @@ static const struct jaco_backup *draft_find_backup(const struct operation_draft 
 	const char *name = jaco_arena_printf(draft->call->arena, JACO_BACKUP_JOB "%s", req->part);
 	const struct jaco_manifest *manifest;
 	const struct jaco_service *job;
-	const struct api_facts *facts = api_facts_read(draft->raftd, of, draft->call->arena, err);
+	const struct api_facts *facts = draft->facts;
 	struct wire_deployment record;
 
-	if (!facts || deploy_read(facts, of, &record, NULL, err) < 0)
+	if (api_facts_check(facts->view, of, err) < 0 ||
+	    deploy_read(facts, of, &record, NULL, err) < 0)
 		return NULL;
 	*out_origin = manifest = deploy_read_manifest(facts, &record, err);
 	if (!manifest)
@@ -114,8 +114,7 @@ static const struct jaco_backup *draft_find_backup(const struct operation_draft 
 			     req->part);
 		return NULL;
 	}
-	return storage_require(draft->raftd, draft->call->arena, &record,
-			       deploy_service(&record, name), err) < 0
+	return deploy_require_storage(facts, &record, deploy_service(&record, name), err) < 0
 		       ? NULL
 		       : job->backup;
 }
@@ -510,12 +509,13 @@ static int draft_add_services(const struct operation_draft *draft, struct jaco_e
 		if (draft->out->kind == JACO_OPERATION_PROMOTE) /* the data stays the same */
 			continue;
 		if (!call->allow_privileged && !service->backup &&
-		    exec_is_privileged(call, manifest, service->name, is_own_backup))
+		    privilege_is_needed(call, manifest, service->name, is_own_backup))
 			return jaco_err_set(err, JACO_PERMISSION_DENIED,
 					    "%s/%s has access outside of its deployment, and the "
 					    "token of %s was issued without --allow-privileged",
 					    manifest->deployment, service->name, call->identity);
-		if (exec_check_networks(draft->raftd, call, manifest, service->name, err) < 0)
+		if (privilege_check_networks(draft->facts->view, call, manifest, service->name,
+					     err) < 0)
 			return jaco_err_pass(err);
 	}
 	return 0;
@@ -585,14 +585,13 @@ static void draft_warn_of_guests(const struct operation_draft *draft)
 						    n > 1 ? " and other services use" : " uses"));
 }
 
-int operation_draft(struct raftd *raftd, const struct api_facts *facts, struct jaco_call *call,
+int operation_draft(const struct api_facts *facts, struct jaco_call *call,
 		    const struct wire_operation_submit *req,
 		    const struct wire_deployment *deployment, uint64_t id,
 		    struct wire_operation *out, struct wire_strs *out_questions,
 		    struct wire_strs *out_warnings, struct jaco_err *err)
 {
-	struct operation_draft draft = {.raftd = raftd,
-					.facts = facts,
+	struct operation_draft draft = {.facts = facts,
 					.call = call,
 					.req = req,
 					.deployment = deployment,

@@ -3,13 +3,14 @@
  * operation_draft.h - checks the request for an operation on data, and builds its record. */
 #pragma once
 
-#include "daemons/raftd/request/api.h"
+#include "daemons/deployd/request/basis.h"
+#include "daemons/deployd/request/decision.h"
 #include "libjaco/api/api_facts.h"
 
 /* Fill @out for operation @id on @deployment.  Its texts may be borrowed from @facts.
  * @out_questions gets the consequences that the user must accept, and @out_warnings the others.
  * Errors: VALIDATION_FAILED, PATH_NOT_FOUND, NODE_NOT_FOUND, PERMISSION_DENIED, CONFLICT. */
-int operation_draft(struct raftd *raftd, const struct api_facts *facts, struct jaco_call *call,
+int operation_draft(const struct api_facts *facts, struct jaco_call *call,
 		    const struct wire_operation_submit *req,
 		    const struct wire_deployment *deployment, uint64_t id,
 		    struct wire_operation *out, struct wire_strs *out_questions,

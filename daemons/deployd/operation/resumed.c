@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * resumed.c - serves node.resumed: records what the standbys lack after `jaco node resume`. */
-#include "daemons/raftd/request/api.h"
+#include "daemons/deployd/request/basis.h"
+#include "daemons/deployd/request/decision.h"
 #include "libjaco/api/api_facts.h"
 #include "libjaco/api/draft.h"
 #include "libjaco/base/str.h"
@@ -61,11 +62,11 @@ static int resumed_check_standby(struct draft *txn, const struct api_facts *fact
 	return 0;
 }
 
-int raftd_on_node_resumed(struct raftd *raftd, struct jaco_call *call,
-			  const struct wire_node_resumed *req, struct jaco_err *err)
+int deployd_on_node_resumed(struct deployd *deployd, struct jaco_call *call,
+			    const struct wire_node_resumed *req, struct jaco_err *err)
 {
-	const struct api_facts *facts = api_facts_read(raftd, NULL, call->arena, err);
-	struct draft txn = api_begin(raftd, call);
+	const struct api_facts *facts = basis_read_facts(deployd, NULL, call->arena, err);
+	struct draft txn = decision_begin(call);
 
 	if (!facts)
 		return jaco_err_pass(err);
@@ -78,10 +79,10 @@ int raftd_on_node_resumed(struct raftd *raftd, struct jaco_call *call,
 			return jaco_err_pass(err);
 		JACO_VIEW_FOREACH_RECORD(facts->view, prefix, wire_operation, one)
 			if (one->standby == ref->id && one->abandons && one->switched &&
-			    jaco_str_eq(one->from_node, raftd->node.host))
+			    jaco_str_eq(one->from_node, facts->host))
 				resumed_mark_loss(&txn, facts, one, req->since);
 	}
 	draft_audit_at(&txn, req->since, JACO_AUDIT_OPERATION, req->author,
-		       (const char *const[]){"node", raftd->node.host, "step", "resume", NULL});
-	return api_commit(&txn, call, req, api_reply_changed, NULL, err);
+		       (const char *const[]){"node", facts->host, "step", "resume", NULL});
+	return decision_commit_changed(&txn, call, err);
 }

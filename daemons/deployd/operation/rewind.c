@@ -3,7 +3,8 @@
 
 #include <inttypes.h>
 
-#include "daemons/raftd/request/api.h"
+#include "daemons/deployd/request/basis.h"
+#include "daemons/deployd/request/decision.h"
 #include "libjaco/api/deployment.h"
 #include "libjaco/rules/former.h"
 #include "libjaco/rules/operation.h"
@@ -42,30 +43,30 @@ void rewind_settle_undone(struct draft *txn, const struct api_facts *facts,
 }
 
 /* Read the record, and make @txn fail if that changes first. */
-static int rewind_read(struct raftd *raftd, struct draft *txn, const char *key,
-		       struct wire_operation *out, struct jaco_err *err)
+static int rewind_read(struct deployd *deployd, struct draft *txn, const char *deployment,
+		       const char *key, struct wire_operation *out, struct jaco_err *err)
 {
-	uint64_t revision;
-	int rc = store_get(&raftd->node.store, key, &wire_operation_desc, txn->arena, out,
-			   &revision, err);
+	const struct api_facts *facts = basis_read_facts(deployd, deployment, txn->arena, err);
+	const struct wire_operation *stored = facts ? jaco_view_get(facts->view, key) : NULL;
 
-	if (rc < 0)
-		return rc;
-	if (rc == 0 || !out->rewound)
+	if (!facts)
+		return jaco_err_pass(err);
+	if (!stored || !stored->rewound)
 		return jaco_err_set(err, JACO_PATH_NOT_FOUND, "there is no such loss");
+	*out = *stored;
 	out->has = 0; /* what is cleared is left out */
-	draft_compare(txn, key, revision);
+	draft_compare(txn, key, api_facts_get_version(facts, key));
 	return 0;
 }
 
-int raftd_on_loss_dismiss(struct raftd *raftd, struct jaco_call *call,
-			  const struct wire_operation_ref *req, struct jaco_err *err)
+int deployd_on_loss_dismiss(struct deployd *deployd, struct jaco_call *call,
+			    const struct wire_operation_ref *req, struct jaco_err *err)
 {
 	const char *key = jaco_operation_key(req->deployment, req->id, call->arena);
-	struct draft txn = api_begin(raftd, call);
+	struct draft txn = decision_begin(call);
 	struct wire_operation operation;
 
-	if (rewind_read(raftd, &txn, key, &operation, err) < 0)
+	if (rewind_read(deployd, &txn, req->deployment, key, &operation, err) < 0)
 		return jaco_err_pass(err);
 	operation.settled = true;
 	draft_put(&txn, key, &wire_operation_desc, &operation);
@@ -73,17 +74,17 @@ int raftd_on_loss_dismiss(struct raftd *raftd, struct jaco_call *call,
 		    (const char *const[]){"deployment", req->deployment, "id",
 					  jaco_arena_printf(call->arena, "%" PRIu64, req->id),
 					  "loss", operation.part, "step", "dismiss", NULL});
-	return api_commit(&txn, call, req, api_reply_changed, NULL, err);
+	return decision_commit_changed(&txn, call, err);
 }
 
-int raftd_on_loss_report(struct raftd *raftd, struct jaco_call *call,
-			 const struct wire_loss_report *req, struct jaco_err *err)
+int deployd_on_loss_report(struct deployd *deployd, struct jaco_call *call,
+			   const struct wire_loss_report *req, struct jaco_err *err)
 {
 	const char *key = jaco_operation_key(req->deployment, req->id, call->arena);
-	struct draft txn = api_begin(raftd, call);
+	struct draft txn = decision_begin(call);
 	struct wire_operation operation;
 
-	if (rewind_read(raftd, &txn, key, &operation, err) < 0)
+	if (rewind_read(deployd, &txn, req->deployment, key, &operation, err) < 0)
 		return jaco_err_pass(err);
 	if (req->difference)
 		operation.difference = req->difference;
@@ -92,5 +93,5 @@ int raftd_on_loss_report(struct raftd *raftd, struct jaco_call *call,
 	operation.unrecorded &= !req->recorded;
 	operation.problem = req->problem;
 	draft_put(&txn, key, &wire_operation_desc, &operation);
-	return api_commit(&txn, call, req, api_reply_changed, NULL, err);
+	return decision_commit_changed(&txn, call, err);
 }

@@ -23,7 +23,7 @@ static const char *rollback_data_prefix(const struct api_facts *facts, const cha
 }
 
 /* Let admission decide the rollback to @target.  @apply has the options. */
-static int rollback_data_admit(struct raftd *raftd, struct jaco_call *call,
+static int rollback_data_admit(struct deployd *deployd, struct jaco_call *call,
 			       const struct wire_revision *target, struct wire_apply apply,
 			       struct deploy_cause cause, struct jaco_err *err)
 {
@@ -36,7 +36,7 @@ static int rollback_data_admit(struct raftd *raftd, struct jaco_call *call,
 	apply.compose = target->compose;
 	apply.message = jaco_arena_printf(call->arena, "rollback to revision %" PRIu64 " with data",
 					  cause.rolled_back->revision);
-	return deploy_run(raftd, call, &apply, &cause, err);
+	return deploy_run(deployd, call, &apply, &cause, err);
 }
 
 /* --- the plan and the operations --- */
@@ -135,8 +135,8 @@ static int submission_draft(struct submission *sub, size_t at, uint64_t group, s
 	    (sub->req->current != sub->now.revision || !(part->kept || req.snapshot || req.at)))
 		return jaco_err_set(err, JACO_CONFLICT, "%s has changed in the meantime. Try again",
 				    sub->now.name);
-	if (operation_draft(result->raftd, result->facts, result->call, &req, &sub->now, group + at,
-			    operation, &questions, &warnings, err) < 0) {
+	if (operation_draft(result->facts, result->call, &req, &sub->now, group + at, operation,
+			    &questions, &warnings, err) < 0) {
 		if (!jaco_err_get_detail(err, "hint"))
 			jaco_err_detail(err, "hint",
 					"to return only the code, leave out --with-data");
@@ -187,19 +187,12 @@ static int submission_check_restores(const struct submission *sub, struct jaco_e
 	return jaco_err_pass(err);
 }
 
-static void rollback_data_reply(struct raftd *raftd, struct jaco_call *call, uint64_t revision,
-				void *ctx)
-{
-	jaco_call_reply(call, raftd_deploy_rollback_data, (struct wire_rollback_plan *)ctx);
-}
-
 /* As in operation.submit, the serial number keeps two requests from both committing. */
 static int submission_commit(struct submission *sub, struct wire_counter serial,
 			     struct jaco_err *err)
 {
 	const struct api_facts *facts = sub->result->facts;
 	struct jaco_call *call = sub->result->call;
-	struct wire_rollback_plan *answer = jaco_arena_alloc(call->arena, sizeof(*answer));
 	const char *key = deploy_key(call->arena, sub->now.name), *parts = "";
 	struct draft *txn = sub->result->txn;
 
@@ -221,9 +214,7 @@ static int submission_commit(struct submission *sub, struct wire_counter serial,
 			    "restore", jaco_arena_printf(call->arena, "%.400s", parts), "step",
 			    "start", "revision",
 			    jaco_arena_printf(call->arena, "%" PRIu64, sub->plan.revision), NULL});
-	if (jaco_copy_msg(&wire_rollback_plan_desc, &sub->plan, call->arena, answer, err) < 0)
-		return jaco_err_pass(err);
-	return api_commit(txn, call, sub->req, rollback_data_reply, answer, err);
+	return decision_commit(txn, call, raftd_deploy_rollback_data, &sub->plan, err);
 }
 
 static int rollback_data_check_answers(const struct wire_applied *plan, struct jaco_err *err)
@@ -263,14 +254,14 @@ static int rollback_data_on_checked(const struct deploy_result *result, struct j
 	sub.plan.rolled_back = result->plan->rolled_back;
 	if (!is_running && sub.req->parts.n > 0 && sub.plan.parts.n > 0)
 		return submission_commit(&sub, serial, err);
-	rollback_data_reply(result->raftd, result->call, 0, &sub.plan);
-	return 0;
+	return decision_reply(result->call, raftd_deploy_rollback_data, &sub.plan, err);
 }
 
-int raftd_on_deploy_rollback_data(struct raftd *raftd, struct jaco_call *call,
-				  const struct wire_rollback_data *req, struct jaco_err *err)
+int deployd_on_deploy_rollback_data(struct deployd *deployd, struct jaco_call *call,
+				    const struct wire_rollback_data *req, struct jaco_err *err)
 {
-	const struct api_facts *facts = api_facts_read(raftd, req->deployment, call->arena, err);
+	const struct api_facts *facts =
+		basis_read_facts(deployd, req->deployment, call->arena, err);
 	struct wire_rollback_plan plan = {.has = 0};
 	struct wire_deployment now;
 	struct deploy_cause cause = {.req = req, .finish = rollback_data_on_checked};
@@ -284,14 +275,12 @@ int raftd_on_deploy_rollback_data(struct raftd *raftd, struct jaco_call *call,
 	if (is_running < 0 ||
 	    (!is_running && rollback_parts_plan(facts, &now, req->to, &target, &plan, err) < 0))
 		return jaco_err_pass(err);
-	if (is_running || plan.parts.n == 0) {
-		rollback_data_reply(raftd, call, 0, &plan);
-		return 0;
-	}
+	if (is_running || plan.parts.n == 0)
+		return decision_reply(call, raftd_deploy_rollback_data, &plan, err);
 	for (size_t i = 0; i < plan.parts.n; i++)
 		wire_strs_add(&cause.replaced, jaco_arena_strdup(call->arena, plan.parts.v[i].name),
 			      call->arena);
-	return rollback_data_admit(raftd, call, &target,
+	return rollback_data_admit(deployd, call, &target,
 				   (struct wire_apply){.dry_run = true, .answers = req->answers},
 				   cause, err);
 }
@@ -317,7 +306,7 @@ static int rollback_data_on_admitted(const struct deploy_result *result, struct 
 		one.since = facts->now_ms;
 		draft_replace(result->txn, entry->key, entry->revision, &wire_operation_desc, &one);
 	}
-	return api_commit(result->txn, result->call, req, api_reply_changed, NULL, err);
+	return decision_commit_changed(result->txn, result->call, err);
 }
 
 /* Restored files can stay next to their directory, or be on another node than its services. */
@@ -329,8 +318,8 @@ static bool rollback_data_can_switch(const struct wire_operation *one)
 	       (jaco_operation_exchanges(one) || jaco_str_eq(one->result, one->volumes.v[0].from));
 }
 
-int rollback_data_apply(struct raftd *raftd, const struct api_facts *facts, struct jaco_call *call,
-			const struct wire_operation_ref *req,
+int rollback_data_apply(struct deployd *deployd, const struct api_facts *facts,
+			struct jaco_call *call, const struct wire_operation_ref *req,
 			const struct wire_operation *operation, struct jaco_err *err)
 {
 	const char *prefix = rollback_data_prefix(facts, req->deployment);
@@ -344,10 +333,8 @@ int rollback_data_apply(struct raftd *raftd, const struct api_facts *facts, stru
 	JACO_VIEW_FOREACH_RECORD(facts->view, prefix, wire_operation, one) {
 		if (one->group != operation->group)
 			continue;
-		if (one->phase != JACO_PHASE_HOLD) { /* schedd has yet to see that */
-			api_reply_changed(raftd, call, raftd->node.store.machine.applied, NULL);
-			return 0;
-		}
+		if (one->phase != JACO_PHASE_HOLD) /* schedd has yet to see that */
+			return decision_reply_unchanged(call, facts, err);
 		if (!rollback_data_can_switch(one))
 			return jaco_err_set(err, JACO_CONFLICT,
 					    "%s cannot replace directory %.200s", one->node,
@@ -362,5 +349,6 @@ int rollback_data_apply(struct raftd *raftd, const struct api_facts *facts, stru
 		return jaco_err_set(err, JACO_CONFLICT,
 				    "revision %" PRIu64 " was applied in the meantime",
 				    now.revision);
-	return rollback_data_admit(raftd, call, &target, (struct wire_apply){.has = 0}, cause, err);
+	return rollback_data_admit(deployd, call, &target, (struct wire_apply){.has = 0}, cause,
+				   err);
 }

@@ -9,11 +9,12 @@
  * nothing. */
 #pragma once
 
-#include "daemons/raftd/request/api.h"
+#include "daemons/deployd/request/basis.h"
+#include "daemons/deployd/request/decision.h"
 #include "libjaco/api/api_facts.h"
 
 /* Serve operation.switch for @operation, which has a group and is in phase hold.  A refusal of the
  * revision is returned without a reply, and the caller fails the operation. */
-int rollback_data_apply(struct raftd *raftd, const struct api_facts *facts, struct jaco_call *call,
-			const struct wire_operation_ref *req,
+int rollback_data_apply(struct deployd *deployd, const struct api_facts *facts,
+			struct jaco_call *call, const struct wire_operation_ref *req,
 			const struct wire_operation *operation, struct jaco_err *err);

@@ -5,8 +5,8 @@
 
 #include "daemons/raftd/access/audit.h"
 #include "daemons/raftd/access/redact.h"
-#include "daemons/raftd/access/veil.h"
 #include "daemons/raftd/request/api.h"
+#include "libjaco/api/scope.h"
 #include "libjaco/base/log.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"

@@ -1,11 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "daemons/raftd/access/exec.h"
 
-#include "daemons/raftd/access/veil.h"
 #include "daemons/raftd/forward/relay.h"
 #include "daemons/raftd/forward/submit.h"
 #include "libjaco/api/deployment.h"
-#include "libjaco/api/network_members.h"
+#include "libjaco/api/privilege.h"
 #include "libjaco/base/str.h"
 #include "libjaco/rules/oneoff.h"
 #include "libjaco/wire/records.h"
@@ -23,92 +22,6 @@ static int exec_find_replica(struct raftd *raftd, struct jaco_call *call, const 
 	return rc < 0 ? rc : jaco_err_set(err, JACO_REPLICA_NOT_FOUND, "no replica %s", id);
 }
 
-static bool exec_is_own_data(const struct jaco_service *service, const struct jaco_gate *gate)
-{
-	for (size_t i = 0; gate->bound && i < service->n_mounts; i++)
-		if (service->mounts[i].directory &&
-		    jaco_str_eq(service->mounts[i].source, gate->bound))
-			return true;
-	return false;
-}
-
-/* Same rule as in admission: access that only reaches other deployments needs no privilege if the
- * token is unscoped. */
-static bool exec_has_shut_gate(const struct jaco_service *service, const struct jaco_strings *scope,
-			       bool allows_own_data)
-{
-	for (size_t i = 0; i < service->n_gates; i++)
-		if (!service->gates[i].is_of_engine &&
-		    !(allows_own_data && exec_is_own_data(service, &service->gates[i])) &&
-		    jaco_gate_is_shut(&service->gates[i], scope))
-			return true;
-	return false;
-}
-
-static const char *exec_next_in_chain(const struct jaco_service *service)
-{
-	return service->copy_of           ? service->copy_of
-	       : service->network_service ? service->network_service
-					  : service->beside;
-}
-
-/* A job has the access of its service, and a container has that of the services whose namespaces it
- * joins.  Each of those is one chain, since a service shares with only one other. */
-bool exec_is_privileged(const struct jaco_call *call, const struct jaco_manifest *manifest,
-			const char *name, bool allows_own_data)
-{
-	const struct jaco_strings *scope = scope_names(call);
-
-	for (size_t i = 0; name && i <= manifest->n_services; i++) {
-		const struct jaco_service *service = jaco_manifest_service(manifest, name);
-
-		if (!service || exec_has_shut_gate(service, scope, allows_own_data))
-			return true;
-		name = exec_next_in_chain(service);
-	}
-	return false;
-}
-
-/* As in an apply, a network that leads to nobody needs no right. */
-static int exec_check_network(const struct jaco_view *census, struct jaco_call *call,
-			      const struct wire_deployment *deployment, const char *name,
-			      struct jaco_err *err)
-{
-	const struct wire_network *network = jaco_records_membership(deployment, name);
-	struct network_members others;
-
-	if (!network || scope_has_network(call, network->shared))
-		return 0;
-	others = network_members_read(census, network->shared, deployment->name);
-	return network_members_exist(&others) ? scope_refuse_network(call, network->shared, err)
-					      : 0;
-}
-
-int exec_check_networks(struct raftd *raftd, struct jaco_call *call,
-			const struct jaco_manifest *manifest, const char *name,
-			struct jaco_err *err)
-{
-	const struct wire_deployment *deployment;
-	const struct jaco_view *census;
-
-	if (!call->scope)
-		return 0;
-	census = store_census(&raftd->node.store, err);
-	if (!census)
-		return jaco_err_pass(err);
-	deployment = jaco_keys_find_deployment(census, manifest->deployment);
-	for (size_t i = 0; deployment && name && i <= manifest->n_services; i++) {
-		const struct jaco_service *service = jaco_manifest_service(manifest, name);
-
-		for (size_t k = 0; service && k < service->n_attachments; k++)
-			if (exec_check_network(census, call, deployment,
-					       service->attachments[k].network, err) < 0)
-				return jaco_err_pass(err);
-		name = service ? exec_next_in_chain(service) : NULL;
-	}
-	return 0;
-}
-
 /* Would the caller need privileges to deploy the service as it was in @revision?  Assumes so if the
  * revision is no longer stored.  Fails if the caller may not use one of its networks. */
 static int exec_needs_privilege(struct raftd *raftd, struct jaco_call *call,
@@ -116,6 +29,7 @@ static int exec_needs_privilege(struct raftd *raftd, struct jaco_call *call,
 				struct jaco_err *err)
 {
 	const struct jaco_manifest *manifest;
+	const struct jaco_view *census;
 	struct wire_revision text;
 	int rc = store_get(&raftd->node.store,
 			   deploy_revision_key(call->arena, replica->deployment, revision),
@@ -127,8 +41,12 @@ static int exec_needs_privilege(struct raftd *raftd, struct jaco_call *call,
 	manifest = deploy_manifest(&text, call->arena, err);
 	if (!manifest)
 		return -(int)err->code;
-	*out = exec_is_privileged(call, manifest, replica->service, false);
-	return exec_check_networks(raftd, call, manifest, replica->service, err);
+	*out = privilege_is_needed(call, manifest, replica->service, false);
+	if (!call->scope)
+		return 0;
+	census = store_census(&raftd->node.store, err);
+	return census ? privilege_check_networks(census, call, manifest, replica->service, err)
+		      : jaco_err_pass(err);
 }
 
 static int exec_check_privilege(struct raftd *raftd, struct jaco_call *call,
@@ -166,7 +84,7 @@ static int exec_admit_service(struct raftd *raftd, struct jaco_call *call,
 			      struct jaco_err *err)
 {
 	const char *key = jaco_keys_deployment(call->arena, open->deployment);
-	const struct api_facts *facts = api_facts_read(raftd, NULL, call->arena, err);
+	const struct api_facts *facts = api_read_facts(raftd, NULL, call->arena, err);
 	const struct wire_deployment *deployment = facts ? jaco_view_get(facts->view, key) : NULL;
 	struct draft txn = api_begin(raftd, call);
 

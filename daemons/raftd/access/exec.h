@@ -4,18 +4,6 @@
 #pragma once
 
 #include "daemons/raftd/request/api.h"
-#include "libjaco/model/manifest/manifest.h"
-
-/* Does service @name have access that @call may use only with --allow-privileged?  With
- * @allows_own_data, its relative directories do not count. */
-bool exec_is_privileged(const struct jaco_call *call, const struct jaco_manifest *manifest,
-			const char *name, bool allows_own_data);
-
-/* Check that @call may use the shared networks that service @name is in.
- * Errors: PERMISSION_DENIED, INTERNAL. */
-int exec_check_networks(struct raftd *raftd, struct jaco_call *call,
-			const struct jaco_manifest *manifest, const char *name,
-			struct jaco_err *err);
 
 /* Check that @call may run a command in @service, as it is in @revision.
  * Errors: PERMISSION_DENIED, INTERNAL. */

@@ -5,9 +5,9 @@
 
 #include <string.h>
 
-#include "daemons/raftd/access/veil.h"
 #include "daemons/raftd/request/api.h"
 #include "libjaco/api/node_path.h"
+#include "libjaco/api/scope.h"
 #include "libjaco/base/str.h"
 #include "libjaco/model/imageref.h"
 #include "libjaco/model/name.h"
@@ -179,7 +179,7 @@ static int rights_check_volume(const struct rights *rights, struct jaco_err *err
 	     !jaco_str_starts(rights->volume,
 			      jaco_arena_printf(call->arena, VOLUMES "%s_", rights->deployment))))
 		return rights_deny_name(call, "volume", rights->volume, err);
-	facts = api_facts_read(rights->raftd, NULL, call->arena, err);
+	facts = api_read_facts(rights->raftd, NULL, call->arena, err);
 	return facts ? node_path_check_volume(facts, call, rights->volume, err)
 		     : jaco_err_pass(err);
 }

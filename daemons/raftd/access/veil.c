@@ -1,15 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * scope.c - matches names against a token's deployments, and hides parts of records from it. */
+ * veil.c - finds the parts of a record that a token may not see. */
 #include "daemons/raftd/access/veil.h"
 
 #include <string.h>
 
 #include "daemons/raftd/access/redact.h"
 #include "daemons/raftd/request/api.h"
+#include "libjaco/api/scope.h"
 #include "libjaco/base/log.h"
 #include "libjaco/base/str.h"
-#include "libjaco/model/name.h"
 
 #define REVISIONS "/revision/"
 #define ROUTES    "/route/"
@@ -21,47 +21,6 @@
 #define NODES     "/obs/node/"
 #define AUDIT     "/audit/"
 #define RECORDS   "/deployment/"
-
-const struct jaco_strings *scope_names(const struct jaco_call *call)
-{
-	struct jaco_strings *names;
-
-	if (!call->scope)
-		return NULL;
-	names = jaco_arena_alloc(call->arena, sizeof(*names));
-	*names = (struct jaco_strings){call->scope->v, call->scope->n};
-	return names;
-}
-
-bool scope_covers(const struct jaco_call *call, const char *deployment)
-{
-	return !call->scope ||
-	       (deployment && jaco_name_is_in_scope(call->scope->v, call->scope->n, deployment));
-}
-
-int scope_check(const struct jaco_call *call, const char *deployment, struct jaco_err *err)
-{
-	if (scope_covers(call, deployment))
-		return 0;
-	return jaco_err_set(err, JACO_PERMISSION_DENIED,
-			    "the token of %s does not cover deployment %s", call->identity,
-			    deployment);
-}
-
-bool scope_has_network(const struct jaco_call *call, const char *name)
-{
-	return !call->scope || call->allow_privileged || wire_strs_has(call->networks, name);
-}
-
-int scope_refuse_network(const struct jaco_call *call, const char *name, struct jaco_err *err)
-{
-	return jaco_err_set(err, JACO_PERMISSION_DENIED,
-			    "the token of %s may not use the shared network %s. Use a token issued "
-			    "with --network %s",
-			    call->identity, name, name);
-}
-
-/* --- the veil --- */
 
 #define OWNED_BY(type, field) &type##_desc, offsetof(struct type, field)
 #define UNOWNED(type)         &type##_desc, 0
@@ -136,8 +95,8 @@ static const struct veil *find_veil(const struct jaco_call *call, const struct w
 	} while (0)
 
 /* Some reports of a node have lists about all deployments. */
-static void scope_veil_lists(const struct jaco_call *call, struct wire_entry *entry,
-			     struct jaco_arena *arena)
+static void veil_lists(const struct jaco_call *call, struct wire_entry *entry,
+		       struct jaco_arena *arena)
 {
 	jaco_auto(jaco_buf) struct jaco_buf out = JACO_BUF_INIT;
 	const struct jaco_desc *desc =
@@ -185,7 +144,7 @@ static void scope_veil_lists(const struct jaco_call *call, struct wire_entry *en
 		(struct wire_bin){jaco_arena_memdup(arena, jaco_buf_str(&out), out.n), out.n};
 }
 
-void scope_veil(const struct jaco_call *call, struct wire_entry *entry, struct jaco_arena *arena)
+void veil_entry(const struct jaco_call *call, struct wire_entry *entry, struct jaco_arena *arena)
 {
 	jaco_auto(jaco_buf) struct jaco_buf out = JACO_BUF_BOUND(JACO_VALUE_MAX);
 	struct jaco_err err = JACO_ERR_INIT;
@@ -195,7 +154,7 @@ void scope_veil(const struct jaco_call *call, struct wire_entry *entry, struct j
 	if ((!call->read_only && !call->scope) || !entry->value.data)
 		return;
 	if (jaco_str_starts(entry->key, NODES))
-		scope_veil_lists(call, entry, arena);
+		veil_lists(call, entry, arena);
 	veil = find_veil(call, entry, arena);
 	if (!veil)
 		return;

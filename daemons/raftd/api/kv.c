@@ -203,9 +203,10 @@ void api_veil(const struct jaco_call *call, struct wire_entry *entry, struct jac
 {
 	const struct raftd *raftd = call->server->hook_ctx;
 
-	if (entry->value.data && jaco_str_starts(entry->key, "/revision/"))
+	if (entry->value.data && jaco_str_starts(entry->key, "/revision/") &&
+	    call->role != ROLE_DEPLOYD)
 		masked_deliver(raftd->seal_key, call->role == ROLE_RUNTIMED, entry, arena);
-	scope_veil(call, entry, arena);
+	veil_entry(call, entry, arena);
 }
 
 /* A switch of data makes no revision.  So the current one in @entry gets the names of the current

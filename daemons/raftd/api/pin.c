@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * pin.c - deploy.pin: completes a revision with the image of a service's first container. */
-#include "daemons/deployd/deploy/deploy.h"
 #include "daemons/raftd/request/api.h"
 #include "libjaco/api/deployment.h"
 #include "libjaco/wire/pins.h"

@@ -27,7 +27,7 @@ static const char *protect_find_confined(struct raftd *raftd, uint64_t now_ms,
  * must neither give it those, nor make each of its applies fail. */
 static int protect_check(struct raftd *raftd, struct jaco_arena *arena, struct jaco_err *err)
 {
-	const struct api_facts *facts = api_facts_read(raftd, "", arena, err);
+	const struct api_facts *facts = api_read_facts(raftd, "", arena, err);
 	const char *token;
 
 	if (!facts)

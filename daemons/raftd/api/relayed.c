@@ -3,14 +3,11 @@
  * relayed.c - passes calls on to other daemons, and audits those that reach data or images. */
 #include "daemons/raftd/api/relayed.h"
 
-#include "daemons/deployd/data/expected.h"
-#include "daemons/deployd/data/ledger.h"
-#include "daemons/deployd/operation/operation_draft.h"
 #include "daemons/raftd/access/exec.h"
 #include "daemons/raftd/access/rights.h"
 #include "daemons/raftd/forward/relay.h"
 #include "daemons/raftd/request/api.h"
-#include "libjaco/api/deployment.h"
+#include "daemons/raftd/request/decided.h"
 #include "libjaco/api/node_path.h"
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/keys.h"
@@ -28,29 +25,11 @@ static void relayed_on_audited(struct raftd *raftd, struct jaco_call *call, uint
 		jaco_call_fail(call, &err);
 }
 
-/* Removing volumes is irreversible and leaves no other trace, so audit it and drop their
- * records.  A deployment that was applied again keeps its data, even on nodes without replicas. */
+/* deployd drafts the audit record, and drops the records of the volumes. */
 static int relayed_audit_removal(struct raftd *raftd, struct jaco_call *call, const void *request,
 				 struct jaco_err *err)
 {
-	const struct wire_volume_query *query = request;
-	struct draft txn = api_begin(raftd, call);
-	const struct api_facts *facts = api_facts_read(raftd, NULL, call->arena, err);
-	const char *key = jaco_keys_deployment(call->arena, query->deployment);
-	const struct wire_deployment *record;
-
-	if (!facts)
-		return jaco_err_pass(err);
-	record = jaco_view_get(facts->view, key);
-	if (record && !record->deleting)
-		return jaco_err_set(err, JACO_CONFLICT, "%s is deployed and keeps its volumes",
-				    query->deployment);
-	draft_compare(&txn, key, api_facts_get_version(facts, key));
-	draft_audit(&txn, JACO_AUDIT_DELETE, call->identity,
-		    (const char *const[]){"volumes_of", query->deployment, NULL});
-	ledger_forget(&txn, facts, query->deployment);
-	expected_delete_volumes(&txn, facts, query->deployment);
-	return api_commit(&txn, call, query, relayed_on_audited, NULL, err);
+	return decided_begin(raftd, call, request, relayed_on_audited, err);
 }
 
 /* Write an audit record, then pass the call on. */
@@ -122,7 +101,7 @@ static int relayed_audit_former(struct raftd *raftd, struct jaco_call *call, con
 				struct jaco_err *err)
 {
 	const struct wire_volume_former *req = request;
-	const struct api_facts *facts = api_facts_read(raftd, req->deployment, call->arena, err);
+	const struct api_facts *facts = api_read_facts(raftd, req->deployment, call->arena, err);
 	const struct wire_operation *takeover;
 
 	if (!facts)
@@ -164,41 +143,10 @@ static int relayed_audit_users(struct raftd *raftd, struct jaco_call *call, cons
 			 : relay_pass(raftd->relay, call, err);
 }
 
-/* Writing a file of a backup needs the rights for a restore of the whole part.  An operation on the
- * same data could drop the file. */
-static int relayed_check_put(struct raftd *raftd, struct jaco_call *call,
-			     const struct wire_backup_open *open, struct jaco_err *err)
-{
-	const struct wire_operation_submit req = {
-		.deployment = open->deployment, .kind = JACO_OPERATION_RESTORE, .part = open->part};
-	const struct api_facts *facts = api_facts_read(raftd, open->deployment, call->arena, err);
-	struct wire_strs questions = {.n = 0}, warnings = {.n = 0};
-	struct wire_deployment deployment;
-	struct wire_operation plan;
-
-	if (!facts ||
-	    deploy_read(facts, open->deployment, &deployment, NULL, err) < 0 ||
-	    operation_draft(raftd, facts, call, &req, &deployment, 0, &plan, &questions, &warnings,
-			    err) < 0)
-		return jaco_err_pass(err);
-	JACO_VIEW_FOREACH_RECORD(facts->view, "/operation/", wire_operation, other)
-		for (size_t i = 0; jaco_operation_is_pending(other) && i < plan.volumes.n; i++)
-			if (JACO_FIND(other->volumes.v, other->volumes.n, .from,
-				      plan.volumes.v[i].from))
-				return jaco_err_set(
-					err, JACO_CONFLICT,
-					"the %s of %s/%s is in progress. Try again when it has "
-					"ended",
-					jaco_enum_word(&jaco_operation_kind_enum, other->kind),
-					other->deployment, other->part);
-	return 0;
-}
-
 /* A backup gives access to the data of the deployment. */
-static int relayed_audit_backup(struct raftd *raftd, struct jaco_call *call, const void *request,
-				struct jaco_err *err)
+static int relayed_audit_open(struct raftd *raftd, struct jaco_call *call,
+			      const struct wire_backup_open *open, struct jaco_err *err)
 {
-	const struct wire_backup_open *open = request;
 	const char *what = open->volume    ? "write_volume"
 			   : !open->path   ? NULL
 			   : !open->put    ? "path"
@@ -206,13 +154,29 @@ static int relayed_audit_backup(struct raftd *raftd, struct jaco_call *call, con
 					   : "write_path";
 	const char *which = open->volume ? open->volume : open->path;
 
-	if (open->put && relayed_check_put(raftd, call, open, err) < 0)
-		return jaco_err_pass(err);
 	return relayed_audit(raftd, call, JACO_AUDIT_EXEC,
 			     (const char *const[]){"deployment", open->deployment, "node",
 						   open->node, "read_backup", open->part, what,
 						   which, NULL},
 			     err);
+}
+
+static void relayed_on_put_checked(struct raftd *raftd, struct jaco_call *call, uint64_t revision,
+				   void *open)
+{
+	struct jaco_err err = JACO_ERR_INIT;
+
+	if (relayed_audit_open(raftd, call, open, &err) < 0)
+		jaco_call_fail(call, &err);
+}
+
+static int relayed_audit_backup(struct raftd *raftd, struct jaco_call *call, const void *request,
+				struct jaco_err *err)
+{
+	const struct wire_backup_open *open = request;
+
+	return open->put ? decided_begin(raftd, call, open, relayed_on_put_checked, err)
+			 : relayed_audit_open(raftd, call, open, err);
 }
 
 /* Pass on @req instead of what the caller has sent. */

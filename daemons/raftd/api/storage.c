@@ -36,27 +36,7 @@ static int storage_read(struct raftd *raftd, struct jaco_arena *arena,
 {
 	int rc = api_get_sealed(raftd, KEY, &wire_backup_storage_desc, arena, out, NULL, err);
 
-	return rc != 0 ? rc
-		       : jaco_err_set(err, JACO_PATH_NOT_FOUND,
-				      "the cluster has no storage for backups. Run: jaco backup "
-				      "setup REPOSITORY");
-}
-
-int storage_require(struct raftd *raftd, struct jaco_arena *arena,
-		    const struct wire_deployment *deployment, const struct wire_service *job,
-		    struct jaco_err *err)
-{
-	const char *name = job->name;
-	const struct wire_service *backup;
-	struct wire_backup_storage storage;
-
-	if (jaco_str_starts(name, JACO_DRILL_JOB))
-		name = jaco_arena_printf(arena, JACO_BACKUP_JOB "%s",
-					 name + strlen(JACO_DRILL_JOB));
-	backup = deploy_service(deployment, name);
-	return backup && backup->job && backup->job->backup
-		       ? storage_read(raftd, arena, &storage, err)
-		       : 0;
+	return rc != 0 ? rc : deploy_refuse_storage(err);
 }
 
 bool storage_exists(struct raftd *raftd)

@@ -3,19 +3,15 @@
  * node.c - changes a member's record: cordon, drain, handover, labels and SSH address. */
 #include <string.h>
 
-#include "daemons/deployd/operation/promotion.h"
 #include "daemons/raftd/member/absence.h"
 #include "daemons/raftd/member/member.h"
 #include "daemons/raftd/request/api.h"
-#include "libjaco/api/deployment.h"
+#include "libjaco/api/drain_check.h"
 #include "libjaco/base/buf.h"
 #include "libjaco/base/limits.h"
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"
 #include "libjaco/daemon/keys.h"
-#include "libjaco/rules/drain.h"
-#include "libjaco/rules/sites.h"
-#include "libjaco/rules/standby.h"
 
 #define AUDIT_BYTES 4096 /* of labels changed at once; more are not all named */
 
@@ -28,100 +24,6 @@ static int read_node(struct raftd *raftd, struct jaco_call *call, const char *ho
 	if (rc == 0)
 		return jaco_err_set(err, JACO_NODE_NOT_FOUND, "there is no node %s", host);
 	return rc;
-}
-
-/* --- may it be drained? --- */
-
-static struct jaco_drain_facts drain_read_facts(const struct api_facts *facts, const char *host,
-						const struct wire_deployment *deployment,
-						const struct wire_service *service, bool is_done)
-{
-	jaco_auto(jaco_arena) struct jaco_arena scratch = JACO_ARENA_INIT;
-	struct jaco_copies copies = jaco_copies_read(facts->view, deployment, &scratch);
-	bool is_early;
-	const struct jaco_site *site =
-		&jaco_sites_decide(&copies, &is_early)[service - deployment->services.v];
-	bool is_here = !is_done && jaco_sites_has(&copies, site->nodes, host);
-	struct jaco_drain_facts out = {
-		.has_data =
-			(service->stateful && !service->reschedule) || (site->is_bound && is_here),
-		.is_promotable = jaco_standby_find(facts->view, deployment, service->name)
-					 .takeover.serves_drain,
-		.is_tied = site->is_tied && is_here,
-		.need = site->need ? jaco_needs_name(site->need, facts->arena) : NULL,
-		.is_pinned = service->hosts.n > 0};
-
-	for (size_t i = 0; i < service->hosts.n; i++)
-		out.is_pinned &= jaco_str_eq(service->hosts.v[i], host) ||
-				 !jaco_keys_find_node(facts->view, service->hosts.v[i]);
-	return out;
-}
-
-/* Add @replica to @names if it is bound to @host.  A person may get further with its standby. */
-static void drain_add_name(const struct api_facts *facts, const char *host,
-			   const struct wire_replica *replica, struct jaco_buf *names)
-{
-	const struct wire_deployment *deployment =
-		jaco_keys_find_deployment(facts->view, replica->deployment);
-	const struct wire_service *service =
-		deployment ? deploy_service(deployment, replica->service) : NULL;
-	struct jaco_standby_seen seen =
-		jaco_standby_find(facts->view, deployment, replica->service);
-	const char *why = NULL;
-
-	if (service && service->placement != JACO_PLACE_GLOBAL && !(service->job && replica->done))
-		why = jaco_drain_why_bound(
-			drain_read_facts(facts, host, deployment, service, replica->done),
-			facts->arena);
-	if (!why)
-		return;
-	if (seen.takeover.refusal == JACO_TAKEOVER_UNFIT)
-		why = jaco_needs_describe(&seen.gap, seen.record->node, facts->arena);
-	else if (!seen.takeover.refusal && (seen.is_primary_away || seen.facts.is_local))
-		why = jaco_arena_printf(facts->arena, "%s%s; first run `jaco promote %s/%s`", why,
-					seen.is_primary_away ? ", which is unreachable" : "",
-					replica->deployment, seen.record->service);
-	jaco_buf_printf(names, "%s%s (%s)", names->n ? ", " : "", replica->id, why);
-}
-
-/* Refuse with the list of what cannot move.  Errors: CONFLICT. */
-static int drain_check(struct raftd *raftd, struct jaco_arena *arena, const char *host,
-		       struct jaco_err *err)
-{
-	jaco_auto(jaco_buf) struct jaco_buf names = JACO_BUF_BOUND(JACO_TEXT_MAX / 2);
-	const struct api_facts *facts = api_facts_read(raftd, NULL, arena, err);
-
-	if (!facts)
-		return jaco_err_pass(err);
-	JACO_VIEW_FOREACH_RECORD(facts->view, "/replica/", wire_replica, replica) {
-		size_t n = replica->generations.n;
-
-		if (n && strcmp(replica->generations.v[n - 1].host, host) == 0)
-			drain_add_name(facts, host, replica, &names);
-	}
-	if (names.n == 0)
-		return 0;
-	return jaco_err_set(
-		err, JACO_CONFLICT,
-		"cannot move from %s: %s. To drain the rest and leave these, add --force", host,
-		jaco_buf_str(&names));
-}
-
-int raftd_on_node_drain_plan(struct raftd *raftd, struct jaco_call *call,
-			     const struct wire_node_ref *req, struct jaco_err *err)
-{
-	const struct api_facts *facts = api_facts_read(raftd, NULL, call->arena, err);
-	struct wire_drain_plan plan = {.has = 0};
-	struct jaco_err why = JACO_ERR_INIT;
-	struct wire_node node;
-
-	if (!facts || read_node(raftd, call, req->host, &node, NULL, err) < 0)
-		return jaco_err_pass(err);
-	promotion_list_for_drain(facts, req->host, &plan);
-	if (drain_check(raftd, call->arena, req->host, &why) < 0)
-		plan.refusal = why.text;
-	jaco_call_reply(call, raftd_node_drain_plan, &plan);
-	return 0;
 }
 
 static int set_intent(struct raftd *raftd, struct jaco_call *call, const struct wire_node_ref *req,
@@ -139,8 +41,12 @@ static int set_intent(struct raftd *raftd, struct jaco_call *call, const struct 
 		api_reply_changed(raftd, call, revision, NULL);
 		return 0;
 	}
-	if (is_drain && !req->force && drain_check(raftd, call->arena, req->host, err) < 0)
-		return -(int)err->code;
+	if (is_drain && !req->force) {
+		const struct api_facts *facts = api_read_facts(raftd, NULL, call->arena, err);
+
+		if (!facts || drain_check(facts, req->host, err) < 0)
+			return jaco_err_pass(err);
+	}
 	absence_reset_node(&node, intent);
 	if (is_drain) {
 		node.drain_started = (uint64_t)jaco_time_wall_ms();

@@ -17,6 +17,7 @@ static int denied(struct jaco_err *err, const char *what, const char *key)
 
 int access_read(uint32_t role, const char *prefix, struct jaco_err *err)
 {
+	const struct jaco_keyspace *own = jaco_keyspace_find(prefix);
 	size_t n_found = 0;
 
 	/* Topics of nodes are no keyspace rows of their own; everybody may look (state.def). */
@@ -25,8 +26,7 @@ int access_read(uint32_t role, const char *prefix, struct jaco_err *err)
 	for (size_t i = 0; i < jaco_n_keyspaces; i++) {
 		const struct jaco_keyspace *space = &jaco_keyspaces[i];
 
-		if (!jaco_str_starts(prefix, space->prefix) &&
-		    !jaco_str_starts(space->prefix, prefix))
+		if (space != own && !jaco_str_starts(space->prefix, prefix))
 			continue;
 		n_found++;
 		if (!(space->read_roles & role))

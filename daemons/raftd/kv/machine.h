@@ -99,6 +99,5 @@ int machine_load_pair(struct kv_space *space, enum kv_table table, struct kv_byt
 /* Recompute digest and count from the data and compare.  Errors: INTERNAL - they differ. */
 int machine_verify(struct machine *machine, struct jaco_err *err);
 
-#define KV_TEXT(text) ((struct kv_bytes){.data = (text), .n = strlen(text)})
 bool kv_bytes_start(struct kv_bytes bytes, struct kv_bytes prefix);
 int kv_bytes_compare(struct kv_bytes a, struct kv_bytes b);

@@ -9,6 +9,7 @@
 
 #include <stddef.h>
 
+#include "libjaco/api/txn.h"
 #include "libjaco/base/err.h"
 
 enum kv_table {
@@ -16,11 +17,6 @@ enum kv_table {
 	KV_TABLE_REQUEST, /* request id -> outcome, and the order they came in */
 	KV_TABLE_META,    /* what the machine itself must remember across a restart */
 	KV_TABLE_END
-};
-
-struct kv_bytes {
-	const void *data;
-	size_t n;
 };
 
 struct kv_space;

@@ -9,8 +9,25 @@
 
 #include "libjaco/base/digest.h"
 #include "libjaco/base/log.h"
+#include "libjaco/base/time.h"
 #include "libjaco/crypto/seal.h"
 #include "libjaco/daemon/keys.h"
+
+const struct api_facts *api_read_facts(struct raftd *raftd, const char *deployment,
+				       struct jaco_arena *arena, struct jaco_err *err)
+{
+	struct store *store = &raftd->node.store;
+	struct api_facts facts = {.view = census_view(&store->census, &store->machine, err),
+				  .arena = arena,
+				  .config = &raftd->node.daemon->config,
+				  .host = raftd->node.host,
+				  .now_ms = (uint64_t)jaco_time_wall_ms()};
+
+	if (!facts.view || api_facts_check(facts.view, deployment, err) < 0)
+		return NULL;
+	census_observe(&store->census, &raftd->node.records);
+	return jaco_arena_memdup(arena, &facts, sizeof(facts));
+}
 
 /* A write of a remote person depends on the token first of all: see remote.h. */
 struct draft api_begin(struct raftd *raftd, struct jaco_call *call)

@@ -10,9 +10,15 @@
 
 #include "daemons/raftd/raftd.h"
 #include "daemons/raftd/store/read.h"
+#include "libjaco/api/api_facts.h"
 #include "libjaco/api/draft.h"
 
 #define API_TRIES 5
+
+/* The census with the reports, as facts without revisions and variables.  @deployment is as for
+ * api_facts_check(); "": only the members matter.  NULL: a record cannot be read. */
+const struct api_facts *api_read_facts(struct raftd *raftd, const char *deployment,
+				       struct jaco_arena *arena, struct jaco_err *err);
 
 struct draft api_begin(struct raftd *raftd, struct jaco_call *call);
 

@@ -3,22 +3,14 @@
 
 #include <string.h>
 
-#include "libjaco/base/mem.h"
+#include "libjaco/api/api_facts.h"
 #include "libjaco/base/str.h"
-#include "libjaco/rules/data.h"
 #include "libjaco/wire/wire.h"
 
 #define OBSERVED "/obs/"
 
-static const char *const census_prefixes[] = {
-	"/cluster/domain", "/cluster/protect", "/counter/",  "/cron/",     "/deployment/",
-	"/domain/",        "/expected/",       "/network/",  "/node/",     "/operation/",
-	"/publishing/",    "/replica/",        "/rollout/",  "/route/",    "/serial/",
-	"/standby/",       "/subnet/",         "/tcproute/", "/upgraded/", "/edit/",
-	JACO_DATA_PREFIXES};
-
-static const char *const census_topics[] = {"archives", "engine",   "ingress",  "liveness",
-					    "places",   "requests", "standbys", "volumes"};
+static const char *const census_prefixes[] = {API_FACTS_PREFIXES};
+static const char *const census_topics[] = {API_FACTS_TOPICS("")};
 
 /* --- stored records --- */
 
@@ -27,30 +19,17 @@ static void census_copy_key(char out[static JACO_KEY_MAX + 1], struct kv_bytes k
 	(void)jaco_str_format(out, JACO_KEY_MAX + 1, "%.*s", (int)key.n, (const char *)key.data);
 }
 
-static void census_forget_unreadable(struct census *census, const char *key)
-{
-	for (size_t i = census->n_unreadable; i-- > 0;)
-		if (!key || jaco_str_eq(census->unreadable[i], key)) {
-			jaco_free(census->unreadable[i]);
-			census->unreadable[i] = census->unreadable[--census->n_unreadable];
-		}
-}
-
 /* Take over a record, or its deletion. */
 static void census_take(struct census *census, const char *key, const struct machine_change *change)
 {
 	const struct kv_bytes *value = &change->value;
 
-	census_forget_unreadable(census, key);
-	if (value->data && jaco_view_put(&census->view, key, change->revision, value->data,
-					 value->n, &JACO_ERR_INIT) >= 0)
-		return;
-	jaco_view_remove(&census->view, key);
-	if (!value->data)
-		return;
-	census->unreadable = jaco_grow(census->unreadable, &census->cap_unreadable,
-				       census->n_unreadable + 1, sizeof(*census->unreadable));
-	census->unreadable[census->n_unreadable++] = jaco_strdup(key);
+	census->view.is_strict = true;
+	if (value->data)
+		(void)jaco_view_put(&census->view, key, change->revision, value->data, value->n,
+				    &JACO_ERR_INIT);
+	else
+		jaco_view_remove(&census->view, key);
 }
 
 static int census_fill(struct census *census, struct machine *machine, const char *prefix,
@@ -97,32 +76,6 @@ void census_clear(struct census *census)
 	jaco_view_close(&census->view);
 	census->view.is_loaded = false;
 	census->n_observed = 0;
-	census_forget_unreadable(census, NULL);
-	jaco_free(census->unreadable);
-	census->unreadable = NULL;
-	census->cap_unreadable = 0;
-}
-
-/* The keys of a deployment have its name as their second part. */
-static bool census_concerns(const char *key, const char *deployment)
-{
-	const char *name = strchr(key + 1, '/') + 1;
-	size_t n = strcspn(name, "/");
-
-	return jaco_str_starts(key, "/node/") ||
-	       (n == strlen(deployment) && jaco_str_starts(name, deployment));
-}
-
-int census_check(const struct census *census, const char *deployment, struct jaco_err *err)
-{
-	for (size_t i = 0; i < census->n_unreadable; i++)
-		if (!deployment || census_concerns(census->unreadable[i], deployment))
-			return jaco_err_set(
-				err, JACO_VALIDATION_FAILED,
-				"the record %s cannot be read. If a newer version of JACO "
-				"has written it, upgrade this node",
-				census->unreadable[i]);
-	return 0;
 }
 
 /* --- reports --- */

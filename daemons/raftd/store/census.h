@@ -14,8 +14,6 @@
 /* Zero-initialized: not filled yet. */
 struct census {
 	struct jaco_view view;
-	char **unreadable; /* keys of the records that are missing from @view */
-	size_t n_unreadable, cap_unreadable;
 	uint64_t n_observed; /* records.changes at the last census_observe() */
 };
 
@@ -23,10 +21,6 @@ struct census {
  * It lacks the records that this version cannot read.  NULL: @err is INTERNAL. */
 const struct jaco_view *census_view(struct census *census, struct machine *machine,
 				    struct jaco_err *err);
-
-/* Fail if the view lacks a record of a node or of @deployment; if that is NULL, any record.
- * Errors: VALIDATION_FAILED - names the key. */
-int census_check(const struct census *census, const char *deployment, struct jaco_err *err);
 
 /* Bring the reports in the view up to date: those of replicas, and those of nodes about their
  * liveness, engine, ingress, data and standbys.  One that this version cannot read is missing.

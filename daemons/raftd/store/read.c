@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "daemons/raftd/observed/record.h"
+#include "libjaco/api/api_facts.h"
 
 int store_get(struct store *store, const char *key, const struct jaco_desc *desc,
 	      struct jaco_arena *arena, void *out_msg, uint64_t *out_revision, struct jaco_err *err)
@@ -45,7 +46,7 @@ const struct jaco_view *store_census(struct store *store, struct jaco_err *err)
 {
 	const struct jaco_view *view = census_view(&store->census, &store->machine, err);
 
-	return view && census_check(&store->census, NULL, err) == 0 ? view : NULL;
+	return view && api_facts_check(view, NULL, err) == 0 ? view : NULL;
 }
 
 bool read_observed(const struct records *records, const char *host, const char *topic,

@@ -345,14 +345,32 @@ static void pump_reader(struct watch_reader *reader)
 	}
 }
 
+/* deployd acts only through transactions, whose conditions the leader checks. */
+static bool watch_is_held(const struct watch_reader *reader)
+{
+	return reader->hub->is_held && reader->call->role != ROLE_DEPLOYD;
+}
+
 void watch_pump(struct watch_hub *hub)
 {
 	struct watch_reader *reader, *next;
 
-	for (reader = TAILQ_FIRST(&hub->readers); reader && !hub->is_held; reader = next) {
+	for (reader = TAILQ_FIRST(&hub->readers); reader; reader = next) {
 		next = TAILQ_NEXT(reader, link);
-		pump_reader(reader);
+		if (!watch_is_held(reader))
+			pump_reader(reader);
 	}
+}
+
+bool watch_flush(struct watch_hub *hub, const struct jaco_conn *conn)
+{
+	const struct watch_reader *reader;
+
+	watch_pump(hub);
+	TAILQ_FOREACH(reader, &hub->readers, link)
+		if (reader->call->conn == conn)
+			return reader->is_synced && reader->next == hub->next;
+	return false;
 }
 
 void watch_hold(struct watch_hub *hub, bool on)
@@ -392,9 +410,9 @@ void watch_reset(struct watch_hub *hub)
 	while (hub->first < hub->next)
 		drop_first(hub);
 	hub->known_from = hub->machine->applied;
-	if (hub->is_held)
-		return;
 	TAILQ_FOREACH (reader, &hub->readers, link) {
+		if (watch_is_held(reader))
+			continue;
 		(void)send_mark(reader, JACO_WATCH_RESYNC);
 		begin_snapshot(reader);
 	}
@@ -453,7 +471,7 @@ void watch_serve(struct watch_hub *hub, struct jaco_call *call, const struct wir
 		reader->next = position_after(hub, req->from_revision);
 	}
 	jaco_call_on_cancel(call, on_cancel, reader);
-	if (!hub->is_held)
+	if (!watch_is_held(reader))
 		pump_reader(reader);
 }
 

@@ -60,7 +60,7 @@ struct watch_hub {
 	uint64_t known_from; /* desired revisions above this one are all in the history */
 	struct watch_readers readers;
 	size_t n_readers;
-	bool is_held;        /* nobody is sent anything */
+	bool is_held; /* only deployd is sent anything */
 	struct jaco_loop *loop;
 	struct jaco_time began;
 	struct jaco_timer lag;
@@ -81,6 +81,9 @@ void watch_note_record(struct watch_hub *hub, const struct record *record);
 
 /* Deliver what was noted. */
 void watch_pump(struct watch_hub *hub);
+
+/* The same.  Returns true if @conn has a watch, and that has been sent every change. */
+bool watch_flush(struct watch_hub *hub, const struct jaco_conn *conn);
 
 /* Begin or end a time in which the state is not to be believed; at its end all hear what is. */
 void watch_hold(struct watch_hub *hub, bool on);

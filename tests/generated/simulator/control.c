@@ -4,7 +4,6 @@
  * members.  A transaction is committed at once, to a state machine in memory. */
 #include <string.h>
 
-#include "daemons/deployd/operation/refresh.h"
 #include "daemons/raftd/access/rights.h"
 #include "daemons/raftd/api/relayed.h"
 #include "daemons/raftd/cluster/leave.h"
@@ -480,7 +479,6 @@ static void control_open_raftd(void)
 	TAILQ_INIT(&raftd.leader_readers);
 	TAILQ_INIT(&raftd.waits);
 	TAILQ_INIT(&raftd.audit_readers);
-	refresh_init(&raftd);
 	submit_init(&raftd.submits, node, &raftd.link);
 	raftd.relay = relay_new(node, &raftd.link, NULL);
 	SIM_MUST(jaco_daemon_serve(&raftd_daemon, &raftd, &err));
@@ -490,6 +488,7 @@ static void control_open_raftd(void)
 	server->find = jaco_method_find;
 	server->hook_ctx = &raftd;
 	control_listen("jaco", ROLE_ADMIN);
+	control_listen("raftd/deployd", ROLE_DEPLOYD);
 	control_listen("raftd/schedd", ROLE_SCHEDD);
 	control_listen("raftd/proxyd", ROLE_PROXYD);
 	for (size_t i = 0; i < SIM_NODES; i++)
@@ -508,6 +507,7 @@ void control_open(void)
 						.ca_cert = "none",
 						.created = (uint64_t)jaco_time_wall_ms(),
 						.cluster_epoch = 1});
+	decider_open(HOST);
 	sim_begin_daemon(&schedd_daemon, sim_directory, HOST);
 	SIM_MUST(schedd_open(&schedd, &schedd_daemon, &err));
 	SIM_MUST(jaco_daemon_subscribe(&schedd_daemon, schedd_on_view, &schedd, &err));

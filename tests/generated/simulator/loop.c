@@ -22,7 +22,7 @@ struct event {
 static TAILQ_HEAD(events, event) timers = TAILQ_HEAD_INITIALIZER(timers); /* the next one first */
 static int poller = -1;
 static struct jaco_io *blocked[FDS_MAX]; /* by descriptor: not polled during a cut */
-static struct jaco_loop *loops[2 * SIM_NODES + 6];
+static struct jaco_loop *loops[2 * SIM_NODES + 8];
 static int64_t now_ms = 1000;
 static unsigned n_passes;
 static const struct jaco_loop *woken; /* whose callback ran last */

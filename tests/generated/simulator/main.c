@@ -251,6 +251,8 @@ static int sim_obey(const json_t *words)
 	else if (jaco_str_eq(verb, "store"))
 		return control_store(json_string_value(json_array_get(words, 1)),
 				     json_array_get(words, 2));
+	else if (jaco_str_eq(verb, "doom"))
+		decider_doom();
 	else if (jaco_str_eq(verb, "quiet"))
 		ingress_report_quiet();
 	else if (jaco_str_eq(verb, "push"))

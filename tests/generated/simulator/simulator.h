@@ -62,6 +62,12 @@ void sim_wait(int64_t ms);
 /* Check again which descriptors network_blocks(). */
 void loop_unblock(void);
 
+/* --- decider.c: the leader's deployd --- */
+
+void decider_open(const char *host);
+/* It dies during its next decision, and is restarted. */
+void decider_doom(void);
+
 /* --- control.c: the leader, which is on none of the nodes and never fails --- */
 
 void control_open(void);

@@ -1,4 +1,4 @@
-decisions = executable('decisions', 'decisions.c', dependencies: dep_raftd)
+decisions = executable('decisions', 'decisions.c', dependencies: dep_deployd)
 foreach t : ['01-releases', '02-rollbacks', '03-upgrade-of-a-database', '04-what-others-have',
              '06-images', '09-data-of-a-token', '10-password-of-old-data']
     test('admission ' + t, find_program('../compare'), suite: 'golden',

@@ -11,7 +11,7 @@ foreach t : ['access', 'census', 'store', 'watch']
     test('raftd ' + t, executable('test_raftd_' + t, 'test_' + t + '.c',
          dependencies: [dep_raftd_store, dep_memspace, dep_cmocka]), suite: 'unit')
 endforeach
-foreach t : ['doubt', 'foresee', 'member_plan', 'redact', 'removed', 'scale', 'secrets', 'volume']
+foreach t : ['doubt', 'member_plan', 'redact', 'removed', 'secrets']
     test('raftd ' + t, executable('test_raftd_' + t, 'test_' + t + '.c',
          dependencies: [dep_raftd, dep_memspace, dep_cmocka]), suite: 'unit')
 endforeach

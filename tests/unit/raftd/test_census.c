@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "libjaco/api/api_facts.h"
 #include "libjaco/wire/codec.h"
 #include "libjaco/wire/wire.h"
 #include "tests/lib/memspace.h"
@@ -114,11 +115,11 @@ JT_CASE(an_unreadable_record_is_an_error_until_it_is_replaced)
 	world_begin();
 	expect_filled_anew(0);
 	apply((struct txn_op){.kind = TXN_PUT, .key = KV_TEXT("/route/a/"), .value = KV_TEXT("x")});
-	JT_FAILS_WITH(census_check(&world.census, NULL, &err), VALIDATION_FAILED, "/route/a/",
-		      &err);
+	JT_FAILS_WITH(api_facts_check(&world.census.view, NULL, &err), VALIDATION_FAILED,
+		      "/route/a/", &err);
 	put_route("/route/a/", "shop");
 	expect_filled_anew(1);
-	JT_OK(census_check(&world.census, NULL, &err), &err);
+	JT_OK(api_facts_check(&world.census.view, NULL, &err), &err);
 	world_end();
 }
 
@@ -131,11 +132,12 @@ JT_CASE(an_unreadable_record_of_one_deployment_blocks_no_other)
 	world_begin();
 	apply(junk);
 	expect_filled_anew(0);
-	JT_FAILS_WITH(census_check(&world.census, "shop", &err), VALIDATION_FAILED, "/cron/", &err);
-	JT_OK(census_check(&world.census, "sho", &err), &err);
-	JT_OK(census_check(&world.census, "", &err), &err);
+	JT_FAILS_WITH(api_facts_check(&world.census.view, "shop", &err), VALIDATION_FAILED,
+		      "/cron/", &err);
+	JT_OK(api_facts_check(&world.census.view, "sho", &err), &err);
+	JT_OK(api_facts_check(&world.census.view, "", &err), &err);
 	apply((struct txn_op){.kind = TXN_DELETE_PREFIX, .key = KV_TEXT("/cron/shop/")});
-	JT_OK(census_check(&world.census, "shop", &err), &err);
+	JT_OK(api_facts_check(&world.census.view, "shop", &err), &err);
 	world_end();
 }
 

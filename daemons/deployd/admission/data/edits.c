@@ -14,18 +14,6 @@
 
 #define RECORDS_MAX 32 /* of a deployment; those of earlier releases make room */
 
-const char *edits_key(const char *deployment, const char *name, struct jaco_arena *arena)
-{
-	return jaco_keys_edit(arena, jaco_arena_printf(arena, "%s/%s", deployment, name));
-}
-
-int edits_open(const uint8_t *seal_key, const struct wire_edit *record, struct jaco_arena *arena,
-	       struct wire_edit_content *out, struct jaco_err *err)
-{
-	return masked_open(seal_key, record->deployment, &wire_edit_content_desc, record->sealed,
-			   arena, out, err);
-}
-
 static bool edits_is_mounted(const struct jaco_manifest *manifest, const char *name)
 {
 	char own[JACO_EDITS_NAME_BYTES];
@@ -43,7 +31,7 @@ static bool edits_is_mounted(const struct jaco_manifest *manifest, const char *n
 static int edits_make_room(struct draft *txn, const struct api_facts *facts,
 			   const struct wire_deployment *deployment, struct jaco_err *err)
 {
-	const char *prefix = edits_key(deployment->name, "", txn->arena);
+	const char *prefix = deploy_edit_key(deployment->name, "", txn->arena);
 	const struct jaco_manifest *manifest;
 	const struct wire_edit *oldest = NULL;
 
@@ -58,7 +46,7 @@ static int edits_make_room(struct draft *txn, const struct api_facts *facts,
 	if (!oldest)
 		return jaco_err_set(err, JACO_LIMIT_EXCEEDED, "%s has changed %d files already",
 				    deployment->name, RECORDS_MAX);
-	draft_delete(txn, edits_key(deployment->name, oldest->name, txn->arena));
+	draft_delete(txn, deploy_edit_key(deployment->name, oldest->name, txn->arena));
 	return 0;
 }
 
@@ -67,7 +55,7 @@ int edits_put(struct draft *txn, const struct api_facts *facts, const struct wir
 {
 	const struct wire_deployment *deployment =
 		jaco_keys_find_deployment(facts->view, req->deployment);
-	const char *key = edits_key(req->deployment, req->name, txn->arena);
+	const char *key = deploy_edit_key(req->deployment, req->name, txn->arena);
 	const struct wire_edit *old = jaco_view_get(facts->view, key);
 	struct wire_edit record = {.deployment = req->deployment,
 				   .name = req->name,
@@ -125,13 +113,13 @@ static int edits_read_own(struct apply *apply, const struct jaco_service *servic
 		return 0;
 	jaco_edits_name(service, file, name);
 	record = jaco_view_get(apply->facts->view,
-			       edits_key(apply->manifest->deployment, name, apply->arena));
+			       deploy_edit_key(apply->manifest->deployment, name, apply->arena));
 	if (!record || wire_strs_has(seen, name))
 		return 0;
 	wire_strs_add(seen, record->name, apply->arena);
 	if (edits_is_mounted(other, name))
 		return 0;
-	if (edits_open(apply->facts->seal_key, record, apply->arena, out, err) < 0)
+	if (masked_open_edit(apply->facts->seal_key, record, apply->arena, out, err) < 0)
 		return jaco_err_pass(err);
 	return !edits_has_content(file, out->content.data, out->content.n);
 }

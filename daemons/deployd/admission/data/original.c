@@ -2,7 +2,7 @@
 #include "daemons/deployd/admission/data/original.h"
 
 #include "daemons/deployd/admission/guard.h"
-#include "daemons/raftd/access/veil.h"
+#include "libjaco/api/scope.h"
 #include "libjaco/base/str.h"
 #include "libjaco/model/manifest/data/mounts.h"
 #include "libjaco/model/manifest/data/pieces.h"

@@ -4,7 +4,7 @@
 #include <inttypes.h>
 
 #include "daemons/deployd/admission/variables/variables.h"
-#include "daemons/raftd/access/exec.h"
+#include "libjaco/api/privilege.h"
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"
 #include "libjaco/daemon/keys.h"
@@ -233,7 +233,7 @@ static int upgrade_check_database(const struct apply *apply, const struct databa
 				    "volume %s changes too. Apply that first",
 				    apply->req->volumes.v[0].key);
 	if (!apply->cause->upgrade && !apply->call->allow_privileged &&
-	    exec_is_privileged(apply->call, apply->old_manifest, db->before->name, false))
+	    privilege_is_needed(apply->call, apply->old_manifest, db->before->name, false))
 		return jaco_err_set(
 			err, JACO_PERMISSION_DENIED,
 			"it has access outside of its deployment, and the token of %s was "

@@ -10,9 +10,6 @@
 #include "libjaco/model/manifest/manifest.h"
 #include "libjaco/wire/rpc.h"
 
-/* Written with each new domain, so that two applies cannot reserve the same one. */
-#define CERTIFICATE_MARKER "/publishing/certificates"
-
 /* Check that the certificates and routes of @manifest take no domain from another deployment.
  *
  * A confined token cannot add a domain.  Its stored certificate may be left from a deleted

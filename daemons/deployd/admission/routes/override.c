@@ -4,8 +4,8 @@
 #include <string.h>
 
 #include "daemons/deployd/admission/routes/exposure.h"
-#include "daemons/raftd/access/veil.h"
 #include "libjaco/api/deployment.h"
+#include "libjaco/api/scope.h"
 #include "libjaco/base/str.h"
 #include "libjaco/model/ingress.h"
 #include "libjaco/model/name.h"

@@ -11,9 +11,9 @@
 #define RECORD_MAX  65536 /* of sealed.data */
 #define NAMES_SHOWN 3
 
-const char *env_key(const char *deployment, struct jaco_arena *arena)
+static const char *env_key(const char *deployment, struct jaco_arena *arena)
 {
-	return jaco_keys_secret(arena, jaco_arena_printf(arena, "variables/%s", deployment));
+	return jaco_keys_variables(arena, deployment);
 }
 
 /* A seal covers the name of its message, and this record has always had that of variables. */

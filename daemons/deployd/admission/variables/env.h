@@ -16,9 +16,7 @@ struct env {
 	bool is_changed;
 };
 
-const char *env_key(const char *deployment, struct jaco_arena *arena);
-
-/* @facts must have the record, if it exists.  Errors: INTERNAL. */
+/* Errors: INTERNAL. */
 int env_read(const struct api_facts *facts, const char *deployment, struct env *out,
 	     struct jaco_err *err);
 

@@ -3,8 +3,8 @@
 
 #include "daemons/deployd/admission/data/original.h"
 #include "daemons/deployd/admission/variables/authors.h"
-#include "daemons/raftd/access/veil.h"
 #include "libjaco/api/masked.h"
+#include "libjaco/api/scope.h"
 #include "libjaco/base/str.h"
 
 #define KEYS_MAX 256 /* bounds the work */

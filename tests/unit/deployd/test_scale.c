@@ -29,8 +29,8 @@ JT_CASE(jobs_and_global_services_cannot_be_scaled)
 
 	JT_FAILS_WITH(deploy_may_scale(&shop, &tidy, 1, &err), VALIDATION_FAILED,
 		      "jaco run shop/tidy", &err);
-	JT_FAILS_WITH(deploy_may_scale(&shop, &agent, 1, &err), VALIDATION_FAILED,
-		      "on every node", &err);
+	JT_FAILS_WITH(deploy_may_scale(&shop, &agent, 1, &err), VALIDATION_FAILED, "on every node",
+		      &err);
 }
 
 JT_MAIN(JT_RUN(single_service_scales_only_to_zero_or_one),
