@@ -45,7 +45,17 @@ def test_metric_and_report_on_a_lost_node_show_the_standby(shop):
                                        shop.by.get("status", "--without", primary.name)["replicas"]))
 
 
-def test_standby_takes_over_after_a_power_cut_and_no_row_is_lost(shop):
+def kill_deployd_during_decision(pids):
+    """@pids are those of the paused deployd of each host.  raftd makes a connection for each decision."""
+    def count_waiting(host):
+        return int(sh(*host.enter("ss", "-xlH", "src", host.root + "/run/deployd/*")).split()[2])
+
+    wait_for("the request for the promotion", lambda: any(map(count_waiting, pids)))
+    for pid in pids.values():
+        os.kill(pid, signal.SIGKILL)
+
+
+def test_standby_takes_over_after_a_power_cut_and_a_crash_of_deployd_and_no_row_is_lost(shop):
     primary, standby = shop.wait_synchronous()
     shop.by = standby
     shop.wait_commits(primary)
@@ -53,8 +63,10 @@ def test_standby_takes_over_after_a_power_cut_and_no_row_is_lost(shop):
     shop.cluster.each(lambda host: wait_for("the note", lambda: host.condition("logical_slots_at_risk")))
     assert "logical replication slots" in shop.by.do("promote", "shop/db", "--dry-run")
     shop.wait_synchronous(primary)
+    paused = {host: host.pause("deployd") for host in shop.cluster if host is not primary}
     primary.power_cut()
     try:
+        kill_deployd_during_decision(paused)
         shop.assert_nothing_lost(standby)
         wait_for("the note on the slot", lambda: shop.by.condition("logical_slots_dropped", name="shop/db"))
     finally:
