@@ -8,7 +8,8 @@
  *            other members on cluster_addr over mutual TLS (link/), metrics_addr over HTTP
  *   touches  its own disk, TCP 7001                needs no capability
  *   keeps    the raft log (disk/wal.c) and the state in LMDB (disk/state.c): acknowledged = durable
- *   decides  in core/ (consensus), kv/machine.c (transactions), deploy/deploy.c (admission)
+ *   decides  in core/ (consensus), kv/machine.c (transactions), access/rights.c (tokens);
+ *            deployd decides about deployments (request/decided.h)
  */
 #include "daemons/raftd/api/dashboard.h"
 #include "daemons/raftd/raftd.h"

@@ -15,7 +15,7 @@
 #include "libjaco/rules/liveness.h"
 #include "libjaco/rules/operation.h"
 
-/* A node exchanges directories, and raftd switches volumes.  No step does both at once. */
+/* A node exchanges directories, and deployd switches volumes.  No step does both at once. */
 static int operation_data_add(const struct operation_draft *draft, struct wire_operation_volume one,
 			      struct jaco_err *err)
 {
