@@ -45,7 +45,7 @@ JT_CASE(volume_is_in_use_while_a_deleted_service_runs_for_its_dependents)
 				  .spec = &spec};
 	struct jaco_err err = JACO_ERR_INIT;
 
-	rt.parts.stale = jaco_alloc(stale_part.size);
+	rt.parts.slot = jaco_alloc(slot_part.size);
 	JT_OK(jaco_loop_open(&host.loop, &err), &err);
 	jaco_view_open(&host.view, &host.loop, &host.raftd, prefixes, 20, "", NULL, NULL);
 	TAILQ_INIT(&rt.slots);
@@ -60,7 +60,7 @@ JT_CASE(volume_is_in_use_while_a_deleted_service_runs_for_its_dependents)
 
 	jaco_view_close(&host.view);
 	jaco_loop_close(&host.loop);
-	jaco_free(rt.parts.stale);
+	jaco_free(rt.parts.slot);
 }
 
 JT_MAIN(JT_RUN(volume_is_in_use_while_a_deleted_service_runs_for_its_dependents))
