@@ -23,7 +23,8 @@ foreach page, tables : {
         '../daemons/ipamd/ipamd.c', '../daemons/meshd/metrics.c', '../daemons/proxyd/control/live.c',
         '../daemons/proxyd/control/proxy.c', '../daemons/proxyd/pass/stats.c', '../daemons/raftd/raftd.c',
         '../daemons/runtimed/reconcile/runtimed.c', '../daemons/runtimed/telemetry/log_export.c',
-        '../daemons/runtimed/slot/space.c', '../daemons/runtimed/telemetry/usage.c', '../daemons/schedd/schedd.c'),
+        '../daemons/runtimed/slot/space.c', '../daemons/runtimed/telemetry/usage.c', '../daemons/schedd/schedd.c',
+        '../daemons/deployd/deployd.c'),
 }
     man_generated += custom_target(page, output: page, capture: true, input: [page + '.in', tables],
         command: [find_program('generate.py'), '@INPUT@'], depend_files: 'generate.py',

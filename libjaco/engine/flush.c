@@ -21,56 +21,32 @@
 struct flush {
 	int (*work)(const struct flush *flush, struct jaco_err *err);
 	char path[JACO_PATH_MAX + 1];
-	char others[2][JACO_PATH_MAX + 1]; /* directories that may have disks of their own, or "" */
+	const char *others[2]; /* directories that may have disks of their own; NULL: none */
 	struct jaco_buf text;
 	struct jaco_err err;
 	atomic_int n_owners; /* the call, and the thread until it has a result */
 };
 
-/* A directory on the disk @device: @path, or one above it.  imaged cannot open the engine's. */
-static int flush_open_disk(const char *path, dev_t device)
-{
-	char at[JACO_PATH_MAX + 1], *slash;
-	struct stat st;
-	int fd;
-
-	(void)jaco_str_copy(at, sizeof(at), path);
-	while (stat(at[0] ? at : "/", &st) == 0 && st.st_dev == device) {
-		fd = open(at[0] ? at : "/", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-		slash = strrchr(at, '/');
-		if (fd >= 0 || !slash)
-			return fd;
-		*slash = '\0';
-	}
-	return -1;
-}
-
-static int flush_disk(const char *path, dev_t device, struct jaco_err *err)
-{
-	jaco_auto(jaco_fd) int fd = flush_open_disk(path, device);
-
-	if (fd < 0)
-		sync();
-	else if (syncfs(fd) < 0)
-		return jaco_err_errno(err, "cannot flush %s to disk", path);
-	return 0;
-}
-
 static int flush_disks(const struct flush *flush, struct jaco_err *err)
 {
+	const char *const *others = flush->others;
+	jaco_auto(jaco_fd) int top = open(flush->path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	struct stat own, st;
 
 	CHAOS(engine_flush);
-	if (stat(flush->path, &own) < 0) { /* the directory is hidden from us */
+	if (top < 0 || fstat(top, &own) < 0) { /* the directory is hidden from us */
 		sync();
 		return 0;
 	}
-	if (flush_disk(flush->path, own.st_dev, err) < 0)
-		return jaco_err_pass(err);
-	for (size_t i = 0; i < JACO_ARRAY_SIZE(flush->others); i++)
-		if (stat(flush->others[i], &st) == 0 && st.st_dev != own.st_dev &&
-		    flush_disk(flush->others[i], st.st_dev, err) < 0)
-			return jaco_err_pass(err);
+	if (syncfs(top) < 0)
+		return jaco_err_errno(err, "cannot flush %s to disk", flush->path);
+	for (size_t i = 0; i < JACO_ARRAY_SIZE(flush->others); i++) {
+		jaco_auto(jaco_fd) int fd =
+			others[i] ? openat(top, others[i], O_RDONLY | O_DIRECTORY | O_CLOEXEC) : -1;
+
+		if (fd >= 0 && fstat(fd, &st) == 0 && st.st_dev != own.st_dev && syncfs(fd) < 0)
+			return jaco_err_errno(err, "cannot flush %s to disk", others[i]);
+	}
 	return 0;
 }
 
@@ -159,13 +135,9 @@ static struct flush *flush_new_for_disks(const struct engine *engine, const char
 	struct flush *flush = jaco_alloc(sizeof(*flush));
 
 	flush->work = flush_disks;
+	flush->others[0] = engine_may_use_containerd(&engine->info) ? ENGINE_CONTAINERD_DIR : NULL;
+	flush->others[1] = other;
 	(void)jaco_str_copy(flush->path, sizeof(flush->path), flush_choose_directory(engine));
-	if (engine_may_use_containerd(&engine->info))
-		(void)jaco_str_copy(flush->others[0], sizeof(flush->others[0]),
-				    ENGINE_CONTAINERD_DIR);
-	if (other)
-		(void)jaco_str_format(flush->others[1], sizeof(flush->others[1]), "%s/%s",
-				      flush_choose_directory(engine), other);
 	return flush;
 }
 
