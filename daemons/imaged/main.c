@@ -5,7 +5,7 @@
  *   asks     raftd: replicas, revisions (watch), registry credentials, the images of other nodes;
  *            the engine, over its socket; registries, for the digests of tags
  *   answers  runtimed (image.need), raftd (uploads, copies) on /run/jaco/imaged/imaged.sock
- *   touches  images, and one container that checks them       needs no capability
+ *   touches  images, and one container that checks them       needs CAP_DAC_READ_SEARCH
  *   reads    the free space of the engine's disks
  *   keeps    which images are flushed, in its state directory; which it has added, in its cache
  *   decides  in archive/verify.c and store/ledger.c           start reading at transfer/pull.h
@@ -15,10 +15,6 @@
 
 #define DEBOUNCE_MS 100
 
-static const struct jaco_option imaged_options[] = {
-	{"migrate", NULL, "copy the records that jaco-runtimed kept before 0.3.0, and exit"},
-	{NULL, NULL, NULL}};
-
 static const struct jaco_daemon_spec imaged_spec = {
 	.name = "imaged",
 	.summary = "Pulls, receives, checks and prunes the images of this node.",
@@ -27,9 +23,8 @@ static const struct jaco_daemon_spec imaged_spec = {
 	.topics = imaged_topics,
 	.trim = imaged_trim,
 	.debounce_ms = DEBOUNCE_MS,
-	.caps = JACO_CAP_NONE,
+	.caps = JACO_CAP_DAC_READ_SEARCH,
 	.sandbox = JACO_SANDBOX_PLAIN,
-	.options = imaged_options,
 };
 
 int main(int argc, char **argv)
@@ -41,8 +36,6 @@ int main(int argc, char **argv)
 	if (jaco_daemon_begin(&daemon, argc, argv, &err) < 0)
 		return jaco_daemon_exit(&daemon, &err);
 	migrate_records(&daemon);
-	if (jaco_daemon_option(&daemon, "migrate"))
-		return jaco_daemon_exit(&daemon, NULL);
 	imaged_open(&imaged, &daemon);
 	if (jaco_daemon_run(&daemon, imaged_on_view, &imaged, &err) < 0)
 		return jaco_daemon_exit(&daemon, &err);

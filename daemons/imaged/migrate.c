@@ -20,7 +20,6 @@
 struct migrate {
 	struct jaco_arena *arena;
 	const char *state_dir;
-	struct stat owner; /* of the daemon's files */
 };
 
 static const char *migrate_join(const struct migrate *m, const char *dir, const char *name)
@@ -34,14 +33,9 @@ static const char *migrate_old_path(const struct migrate *m, const char *dir, co
 	return jaco_arena_printf(m->arena, "%s/../runtimed/%s", dir, name);
 }
 
-static int migrate_write(const struct migrate *m, const char *path, const char *text,
-			 struct jaco_err *err)
+static int migrate_write(const char *path, const char *text, struct jaco_err *err)
 {
-	if (jaco_fs_replace(path, text, strlen(text), 0600, err) < 0)
-		return jaco_err_pass(err);
-	if (geteuid() != m->owner.st_uid && lchown(path, m->owner.st_uid, m->owner.st_gid) < 0)
-		return jaco_err_errno(err, "cannot change the owner of %s", path);
-	return 0;
+	return jaco_fs_replace(path, text, strlen(text), 0600, err);
 }
 
 /* A mark is an empty file, and its absence counts too. */
@@ -49,9 +43,10 @@ static int migrate_mark(const struct migrate *m, const char *dir, const char *na
 			struct jaco_err *err)
 {
 	const char *path = migrate_join(m, dir, name);
+	struct stat st;
 
-	if (jaco_fs_exists(migrate_old_path(m, dir, name)))
-		return migrate_write(m, path, "", err);
+	if (stat(migrate_old_path(m, dir, name), &st) == 0) /* access(2) ignores capabilities */
+		return migrate_write(path, "", err);
 	if (unlink(path) < 0 && errno != ENOENT)
 		return jaco_err_errno(err, "cannot remove %s", path);
 	return 0;
@@ -77,8 +72,8 @@ static int migrate_file(const struct migrate *m, const char *dir, const char *na
 	if (run_dir && (migrate_mark(m, dir, DURABLE_WRITE_MARK, err) < 0 ||
 			migrate_mark(m, run_dir, DURABLE_BOOT_MARK, err) < 0))
 		return jaco_err_pass(err);
-	if (migrate_write(m, migrate_join(m, dir, name), jaco_buf_str(&text), err) < 0 ||
-	    migrate_write(m, receipt, hash, err) < 0)
+	if (migrate_write(migrate_join(m, dir, name), jaco_buf_str(&text), err) < 0 ||
+	    migrate_write(receipt, hash, err) < 0)
 		return jaco_err_pass(err);
 	jaco_log_info("record copied from runtimed", KV_STR(path, migrate_join(m, dir, name)));
 	return 0;
@@ -91,8 +86,6 @@ void migrate_records(const struct jaco_daemon *daemon)
 	const char *run_dir = migrate_join(&m, daemon->run_dir, daemon->spec->name);
 	struct jaco_err err = JACO_ERR_INIT;
 
-	if (stat(daemon->state_dir, &m.owner) < 0)
-		return;
 	if (migrate_file(&m, daemon->state_dir, DURABLE_LEDGER, run_dir, &err) < 0 ||
 	    migrate_file(&m, daemon->cache_dir, PRUNE_LIST, NULL, &err) < 0)
 		JACO_LOG_FAILURE(JACO_LOG_WARNING, "cannot copy the records of runtimed", &err);

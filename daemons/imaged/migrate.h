@@ -3,7 +3,7 @@
  * migrate.h - copies the ledger and the prune list that runtimed kept before 0.3.0.
  *
  * The originals stay, so an upgrade can be undone.  They are copied again only if an older runtimed
- * has changed them since.  Under systemd only root can read them, so the unit runs --migrate. */
+ * has changed them since. */
 #pragma once
 
 struct jaco_daemon;

@@ -202,8 +202,14 @@ def test_new_login_ends_the_backoff_after_a_failed_pull(engine, tmp_path):  # no
 
 def test_records_are_copied_once_and_stay_for_an_undone_upgrade(tmp_path):
     def migrate():
-        subprocess.run([BUILD + "/daemons/imaged/jaco-imaged", "--root", tmp_path, "--migrate"], check=True,
-                       env=dict(os.environ, ASAN_OPTIONS="detect_leaks=0"))
+        """As in its unit: another user, who may read everything."""
+        process = subprocess.Popen(
+            ["setpriv", "--reuid=%d" % NOBODY, "--regid=%d" % NOBODY, "--clear-groups", "--inh-caps=+dac_read_search",
+             "--ambient-caps=+dac_read_search", BUILD + "/daemons/imaged/jaco-imaged", "--root", tmp_path],
+            stderr=subprocess.PIPE, text=True, env=dict(os.environ, ASAN_OPTIONS="detect_leaks=0"))
+        with process:
+            assert any(line.split()[-1] == "ready" for line in process.stderr)
+            process.kill()
 
     def read(daemon):
         return {name: path.read_text() for name in records if (path := tmp_path / (name % daemon)).exists()}
@@ -214,7 +220,10 @@ def test_records_are_copied_once_and_stay_for_an_undone_upgrade(tmp_path):
         for daemon in "imaged", "runtimed":
             (tmp_path / (name % daemon)).parent.mkdir(parents=True, exist_ok=True)
         (tmp_path / (name % "runtimed")).write_text(text)
-    os.chown(tmp_path / "lib/imaged", NOBODY, NOBODY)
+    (tmp_path / "jacod.yaml").write_text("engine_socket: %s/none.sock\n" % tmp_path)
+    for top in "lib", "cache", "run":
+        os.chown(tmp_path / top / "imaged", NOBODY, NOBODY)
+        (tmp_path / top / "runtimed").chmod(0o700)
     migrate()
     assert read("imaged") == read("runtimed") == records
     assert {(tmp_path / (name % "imaged")).stat().st_uid for name in records} == {NOBODY}
