@@ -1,5 +1,10 @@
 # SPDX-License-Identifier: Apache-2.0
 """What follows when a replica keeps exiting, in the simulator."""
+import base64
+import json
+
+import msgpack
+
 from generated_deployment import server
 from test_release_order import gen  # noqa: F401 - the fixture
 
@@ -30,3 +35,17 @@ def test_advice_fixes_a_revision_that_does_not_start(gen):
     gen.apply({"web": server(role="crash", expose=[80])},
               "services: [{name: web, rollout: {timeout: 5s, on_failure: pause}}]", status=1)
     gen.follow(gen.advice("gen", "paused")[:1], "gen")
+
+
+def test_rollout_and_run_store_their_fault_as_values(gen):
+    def read(key):
+        entry = json.loads(gen.run("rpc", "kv.get", json.dumps({"key": key})))["entry"]
+        return msgpack.unpackb(base64.b64decode(entry["value"]["base64"]))
+    gen.apply({"web": server(expose=[80])})
+    gen.apply({"web": server(role="crash", expose=[80])},
+              "services: [{name: web, rollout: {on_failure: pause}}]\n"
+              "jobs: [{name: bill, schedule: '0 0 29 2 *', service: web}]", status=1)
+    gen.run("rpc", "job.run", json.dumps({"deployment": "gen", "service": "bill"}))
+    gen.cluster.ask("wait", 30)
+    assert read("/rollout/gen/web")["fault"]["code"] == "exited"
+    assert read("/cron/gen/bill")["runs"][-1]["fault"]["code"] == "exited"

@@ -2,6 +2,7 @@
 """Each folder of tests/released is a release: the state directory of a node, two backups, and what that release's own
 command said of them.  The data of all of them still opens.  Only the latest has its interface too: names, exit statuses
 and manifests."""
+import base64
 import contextlib
 import json
 import os
@@ -10,6 +11,7 @@ import signal
 import subprocess
 import sys
 
+import msgpack
 import pytest
 
 RELEASED = pathlib.Path(__file__).parents[2] / "released"
@@ -154,6 +156,19 @@ def test_released_state_is_loaded_completely(release, tmp_path):
             assert jaco("--root", root, *command).returncode == int(status), command
         assert jaco("--root", root, "node", "label", "n1", "after=upgrade").returncode == 0
         wait_for("the conversion of the records of volumes", lambda: not node.keys("/volume/"))
+
+
+def test_released_password_and_maintenance_outlast_new_revisions(tmp_path):
+    root = tmp_path / "node"
+    root.mkdir()
+    subprocess.run(["tar", "-C", root, "-xJf", RELEASED / "edfa5f5f/lib.tar.xz"], check=True)
+    with Node(root):
+        for value in "first", "second":     # the first one rewrites the record
+            request = json.dumps({"deployment": "ninth", "set": {"KEY": value}})
+            wait_for("a new revision", lambda: jaco("--root", root, "rpc", "env.set", request).returncode == 0)
+            done = jaco("--root", root, "rpc", "kv.get", json.dumps({"key": "/route/ninth.app.example.com/"}))
+            route = msgpack.unpackb(base64.b64decode(json.loads(done.stdout)["entry"]["value"]["base64"]))
+            assert route["basic_auth"] and route["maintenance"]
 
 
 def test_latest_manifests_stay_valid_and_resolve_the_same():

@@ -328,3 +328,19 @@ def test_confined_token_sets_a_password_of_which_only_the_hash_is_stored(node, h
     assert "keeps the login of jaco.yaml" in ann.ok("password", "shop", "--off")
     ann.ok("env", "unset", "shop", "LOGINS")
     assert not read_route(node).get("basic_auth")
+
+
+def test_released_names_of_the_overrides_still_work_in_env_set(node, hire):
+    ann = hire("ann", "KEY=old\n")
+    pathlib.Path(ann.home, "jaco.yaml").write_text(GUARDED)
+    ann.ok("apply")
+    call = node.rpc().call
+    call("env.set", deployment="shop", set={"routes.basic_auth": LOGIN})
+    call("env.set", deployment="shop", set={"routes.maintenance": "on"}, dry_run=True)
+    assert read_route(node)["password"] and not read_route(node).get("maintenance")
+    call("env.set", deployment="shop", set={"routes.maintenance": "on"})
+    call("env.set", deployment="shop", unset=["routes.basic_auth"])
+    assert read_route(node)["maintenance"] and not read_route(node).get("basic_auth")
+    fails("validation_failed", "on, or unset", call, "env.set", deployment="shop", set={"routes.maintenance": "off"})
+    fails("validation_failed", "password hash", call, "route.override", deployment="shop", password=True, on=True)
+    fails("validation_failed", "need both", call, "route.override", deployment="shop", on=True, user="ops")

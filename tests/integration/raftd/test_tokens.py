@@ -708,3 +708,20 @@ def test_confined_token_keeps_a_certificate_and_cannot_add_one(three):
     apply("deploy.apply", **mounting("mx", own, own))
     apply("deploy.apply", **mounting("mx", own))
     fails("route_conflict", 'deployment "mx"', apply, "deploy.apply", **mounting("mx2", route="*.own.example"))
+
+
+def test_fault_of_a_run_or_rollout_is_hidden_with_its_message(three):
+    node = three.nodes[0]
+    fault = {"code": "exited", "output": WORDS.decode()}
+    run = {"state": "failed", "started": 1, "message": "failed", "fault": fault}
+    records = {
+        "/cron/faulty/bill": {"deployment": "faulty", "job": "bill", "clock": "-", "runs": [run],
+                              "hourly": {"run": run}},
+        "/rollout/faulty/web": {"deployment": "faulty", "service": "web", "state": "paused", "to_revision": 1,
+                                "done": 0, "total": 1, "started": 1, "updated": 1, "fault": fault}}
+    node.rpc("schedd").call("kv.txn", puts=[{"key": key, "value": msgpack.packb(value)}
+                                            for key, value in records.items()])
+    for name in "faulty", "other":
+        far = Remote(node, issue(node, "fault-of-" + name, deployments=[name]))
+        for key in records:
+            assert (WORDS in far.call("kv.get", key=key)["entry"]["value"]) == (name == "faulty"), key

@@ -269,6 +269,16 @@ def test_node_of_a_stopped_service_is_kept_in_the_expected_record(lab):
     lab.store.wait(lambda: not lab.store.keys("/expected/"), why="no record without copies")
 
 
+def test_preview_has_a_last_node_but_no_copies(lab):
+    lab.node("n1", 1, knows=LEVEL)
+    lab.service(replicas=1, stateful=True)
+    lab.store.put("/deployment/shop", {**lab.store.get("/deployment/shop"), "preview_of": "site"})
+    lab.daemon()
+    lab.store.wait(lambda: lab.store.get("/expected/shop/-"))
+    record = lab.store.get("/expected/shop/-")
+    assert record["homes"] == {"web": "n1"} and not record.get("copies")
+
+
 def test_home_in_a_counter_is_converted_once_no_member_needs_it(lab):
     def homes():
         record = lab.store.get("/expected/shop/-") or {}
