@@ -10,7 +10,7 @@
 #include "libjaco/model/manifest/yaml/read.h"
 #include "libjaco/rules/copies.h"
 
-#define WAIT_MS 30000 /* raftd looks every 3 seconds */
+#define WAIT_MS 30000 /* deployd looks every 3 seconds */
 
 static bool protect_all_is_pending(const struct wire_deployment *record)
 {

@@ -25,7 +25,7 @@
 #include "libjaco/model/manifest/data/pieces.h"
 #include "libjaco/rules/operation.h"
 
-/* raftd warns about a standby too, but only after --yes has answered all questions. */
+/* deployd warns about a standby too, but only after --yes has answered all questions. */
 static const char *restore_mention_standby(struct cli *cli, const struct restore *restore)
 {
 	if (!restore->service || !restore->service->standby_of)

@@ -16,7 +16,7 @@ static int restore_check_target(struct cli *cli, const struct restore *restore, 
 	struct wire_deployment record;
 
 	if (!revision_current(cli, name, true, &record))
-		return 0; /* raftd reports that */
+		return 0; /* deployd reports that */
 	if (revision_read(cli, name, record.revision, NULL, &target.manifest, err) < 0)
 		return jaco_err_pass(err);
 	if (restore->backup->kind == JACO_BACKUP_DUMP) {

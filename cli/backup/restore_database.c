@@ -276,7 +276,7 @@ void restore_database_explain_copies(struct cli *cli, const struct wire_operatio
 
 /* --- the operation --- */
 
-/* raftd asks about an undo. */
+/* deployd asks about an undo. */
 static int database_confirm(const struct database *database, struct jaco_err *err)
 {
 	struct cli *cli = database->cli;

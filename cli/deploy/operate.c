@@ -254,7 +254,7 @@ int operate_stop(struct cli *cli, struct jaco_err *err)
 	if (wait_asked(cli, &ms, err) < 0 ||
 	    cli_split_ref(cli, cli_arg(cli, 0), &req.deployment, &req.service, err) < 0)
 		return jaco_err_pass(err);
-	if (!req.service) /* raftd refuses to stop one service */
+	if (!req.service) /* deployd refuses to stop one service */
 		users_warn(cli, req.deployment);
 	if (cli_call(cli, &wire_raftd_deploy_stop, &req, &got, err) < 0 ||
 	    (ms >= 0 && gone_wait(cli, req.deployment, ms, NULL, err) < 0))

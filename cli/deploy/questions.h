@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * questions.h - shows what raftd asks about data, and collects the answers. */
+ * questions.h - shows what deployd asks about data, and collects the answers. */
 #pragma once
 
 #include "cli/deploy/deploy.h"

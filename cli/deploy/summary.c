@@ -2,7 +2,7 @@
  *
  * summary.c - see summary.h.
  *
- * raftd marks the rows with a routine effect, so any other is never hidden.
+ * deployd marks the rows with a routine effect, so any other is never hidden.
  * The table of data, which follows the plan, describes the standbys. */
 #include "cli/deploy/summary.h"
 

@@ -15,7 +15,8 @@
 
 /* --- from the cluster --- */
 
-/* After an error there are none.  raftd fills in those that were set anyway, and blanks nothing. */
+/* After an error there are none.  deployd fills in those that were set anyway, and blanks
+ * nothing. */
 static const struct wire_variables *variables_fetch(struct cli *cli, const char *deployment)
 {
 	struct wire_variables *got = jaco_arena_alloc(&cli->arena, sizeof(*got));
@@ -52,7 +53,7 @@ struct jaco_variables variables_list_stored(void *ctx, const char *deployment)
 		const struct wire_variable *one = &all->list.v[i];
 
 		if (jaco_variables_find_service(one->name, &cli->arena))
-			continue; /* only raftd fills it in */
+			continue; /* only deployd fills it in */
 		if (one->origin == JACO_ORIGIN_SET ||
 		    (all->complete && (had_file || one->passed || one->required)))
 			*JACO_ARENA_APPEND(&cli->arena, out.items, out.n) =

@@ -479,7 +479,7 @@ int server_gather(struct cli *cli, struct fleet *fleet, const char *const *hosts
 	return 0;
 }
 
-/* Prints nothing without deployments.  raftd looks for more data to protect every 3 seconds.  The
+/* Prints nothing without deployments.  deployd looks for more data to protect every 3 seconds.  The
  * first copy of a standby may take hours, so this waits only for its node. */
 static const char protection_script[] =
 	"[ -n \"$(jaco get deployments -o name)\" ] || exit 0\n"

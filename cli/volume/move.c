@@ -2,7 +2,8 @@
  *
  * move.c - jaco volume move: submits the moves of data to another node, and follows them.
  *
- * raftd decides what moves along and whether it may (data/move.h), and the nodes copy the data. */
+ * deployd decides what moves along and whether it may (data/move.h), and the nodes copy the
+ * data. */
 #include <string.h>
 
 #include "cli/command/deployment_view.h"

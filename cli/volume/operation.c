@@ -427,7 +427,7 @@ int operation_check_reachable(struct cli *cli, const char *node, struct jaco_err
 	return 0;
 }
 
-/* Repeating the request is safe: raftd answers with the operation that it has started. */
+/* Repeating the request is safe: deployd answers with the operation that it has started. */
 /* Wait for an election: the loss of a node is a common reason to submit or cancel. */
 static int operation_call(struct cli *cli, const struct jaco_method *method, const void *req,
 			  void *out, struct jaco_err *err)
@@ -449,7 +449,7 @@ int operation_plan(struct cli *cli, const struct wire_operation_submit *req,
 	return operation_call(cli, &wire_raftd_operation_plan, req, out, err);
 }
 
-/* Request the operation, and let the user answer the questions that raftd has. */
+/* Request the operation, and let the user answer the questions that deployd has. */
 static int operation_request_confirmed(struct cli *cli, const struct wire_operation_submit *req,
 				       struct wire_operation_submitted *out, struct jaco_err *err)
 {

@@ -8,7 +8,7 @@
 #include "libjaco/wire/wire.h"
 
 /* Submit @req, and set the deployment, id, kind and part of @out.  If the same request is running,
- * that one is returned; if another operation has the data, this waits for it.  If raftd has
+ * that one is returned; if another operation has the data, this waits for it.  If deployd has
  * questions, this asks them unless --yes is given. */
 int operation_submit(struct cli *cli, const struct wire_operation_submit *req,
 		     struct wire_operation *out, struct jaco_err *err);

@@ -5,8 +5,8 @@
  * Pure over a view.  The deployment's record lists its pieces of data, nodes report what they have,
  * and /expected/<deployment>/- remembers each copy, the services that have used it, and the last
  * node of each stateful service.  The rule: a service never starts without a copy that it has used.
- * schedd keeps the record current, runtimed enforces the rule, and raftd changes the record when a
- * person replaces or gives up data. */
+ * schedd keeps the record current, runtimed enforces the rule, and deployd changes the record when
+ * a person replaces or gives up data. */
 #pragma once
 
 #include "libjaco/daemon/view.h"

@@ -10,7 +10,8 @@
  * 4. Each container belongs to an epoch, and mounts the copies of that epoch.  schedd replaces one
  *    that is older than its service's, and runtimed does not start it.
  *
- * raftd writes the records, with switch.h.  copies.h adds what containers and nodes have shown. */
+ * deployd writes the records, with switch.h.  copies.h adds what containers and nodes have
+ * shown. */
 #pragma once
 
 #include "libjaco/daemon/view.h"
@@ -69,7 +70,7 @@ void jaco_data_switch(struct wire_data *record, const char *place, const char *n
 bool jaco_data_is_replaced(const struct jaco_view *view, const struct wire_deployment *deployment,
 			   const struct wire_service *service, const struct wire_replica_gen *gen);
 
-/* --- data_legacy.c: the records of earlier releases, until raftd has converted them --- */
+/* --- data_legacy.c: the records of earlier releases, until deployd has converted them --- */
 
 /* What a view needs for the records in either form. */
 #define JACO_DATA_PREFIXES "/data/", "/volume/"

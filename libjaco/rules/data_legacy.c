@@ -3,7 +3,7 @@
  * data_legacy.c - reads /volume/<deployment>/<volume> as records of data.
  *
  * That form has one record for each name in a deployment, and the number of a revision in place of
- * the epoch.  Earlier releases stored it, and raftd converts it (data/legacy.h). */
+ * the epoch.  Earlier releases stored it, and deployd converts it (data/legacy.h). */
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/keys.h"
 #include "libjaco/rules/data.h"

@@ -66,7 +66,7 @@ static bool depends_replica_meets(const struct jaco_view *view, const struct wir
 	return false;
 }
 
-/* Prefer the stored hash: another JACO version may compute a different one, and only raftd can
+/* Prefer the stored hash: another JACO version may compute a different one, and only deployd can
  * compute it for a service with secrets. */
 static const char *depends_spec_hash(const struct jaco_view *view,
 				     const struct jaco_manifest *manifest, uint64_t revision,

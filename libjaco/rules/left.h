@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * left.h - describes data that a revision leaves behind.  raftd asks with this sentence, and the
+ * left.h - describes data that a revision leaves behind.  deployd asks with this sentence, and the
  * command adds its options. */
 #pragma once
 

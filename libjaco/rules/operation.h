@@ -3,7 +3,7 @@
  * operation.h - interprets the record of an operation on data, such as a restore or a move.
  * Pure.
  *
- * raftd writes the record (operation/operation.c), schedd advances its phase (data/operation.h),
+ * deployd writes the record (operation/operation.c), schedd advances its phase (data/operation.h),
  * and the runtimed of its node fills the volumes (operation/operation.h). */
 #pragma once
 
@@ -22,8 +22,8 @@
 	"Change its files with jaco cp or jaco exec; jaco backup restore --output FILE "           \
 	"downloads a backup"
 
-/* What differs between the kinds.  raftd has a table of their drafts, and runtimed one of how each
- * source fills the data. */
+/* What differs between the kinds.  deployd has a table of their drafts, and runtimed one of how
+ * each source fills the data. */
 struct jaco_operation_type {
 	const char *command; /* that cancels it with --cancel */
 	const char *done;    /* "moved" */

@@ -5,8 +5,8 @@
 
 #include "libjaco/wire/wire.h"
 
-/* What raftd records for the caller @identity, who may have sent the @claim.  The commit is that of
- * @code.  Both may be NULL, and are not trusted. */
+/* What deployd records for the caller @identity, who may have sent the @claim.  The commit is that
+ * of @code.  Both may be NULL, and are not trusted. */
 struct wire_provenance *jaco_provenance_make(const char *identity,
 					     const struct wire_provenance *claim,
 					     const struct wire_provenance *code,

@@ -3,7 +3,7 @@
  * reversal.c - after a promotion, the two nodes swap their roles.
  *
  * The old primary's data becomes the new standby's copy, so only the differences are sent.  The id
- * derives from the promotion alone, so raftd and the promoted node arrive at the same one. */
+ * derives from the promotion alone, so deployd and the promoted node arrive at the same one. */
 #include "libjaco/rules/reversal.h"
 
 #include <inttypes.h>

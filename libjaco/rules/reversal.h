@@ -2,8 +2,8 @@
  *
  * reversal.h - describes the standby that the old primary becomes after a promotion.  Pure.
  *
- * raftd stores it with the switch.  The promoted PostgreSQL needs its name before that, to keep the
- * WAL for it. */
+ * deployd stores it with the switch.  The promoted PostgreSQL needs its name before that, to keep
+ * the WAL for it. */
 #pragma once
 
 #include "libjaco/base/arena.h"

@@ -3,7 +3,7 @@
  * standby.h - interprets the records of standbys.  Pure.
  *
  * schedd writes the record (schedd/data/standby.h), the runtimed of its two nodes keep the copy
- * current (runtimed/standby/driver.h), and an operation promotes it (raftd's promotion.h). */
+ * current (runtimed/standby/driver.h), and an operation promotes it (deployd's promotion.h). */
 #pragma once
 
 #include "libjaco/base/arena.h"

@@ -2,7 +2,7 @@
  *
  * switch.h - computes what a switch to other copies of data changes in a deployment.  Pure.
  *
- * raftd stores the result (data/switch.h), with all that needs the deployment's files.  schedd's
+ * deployd stores the result (data/switch.h), with all that needs the deployment's files.  schedd's
  * forecast applies it to a copy of its view. */
 #pragma once
 

@@ -7,7 +7,7 @@
  * 3. The value of a variable may contain others, as in a .env file.
  * 4. A value that was set as SERVICE/NAME wins over all, in the environment of that service alone.
  *
- * The command records a use only if this yields the text that it has read, and raftd computes the
+ * The command records a use only if this yields the text that it has read, and deployd computes the
  * uses again when a value changes.  Pure. */
 #pragma once
 

@@ -228,7 +228,7 @@ static int send_snapshot(struct watch_reader *reader, struct jaco_err *err)
 static bool send_changes(struct watch_reader *reader)
 {
 	struct watch_hub *hub = reader->hub;
-	/* mostly one or two, for each of ten daemons */
+	/* mostly one or two, for each daemon */
 	size_t most = JACO_MIN((size_t)(hub->next - reader->next), (size_t)BATCH_ENTRIES);
 	struct wire_entry *entries = jaco_arena_alloc_n(&hub->arena, most, sizeof(*entries));
 	struct wire_watch_event event = {.kind = reader->is_synced ? JACO_WATCH_CHANGE

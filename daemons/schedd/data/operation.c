@@ -275,7 +275,7 @@ static void step_choose_node(struct step *step)
 	}
 }
 
-/* --- a rollback with data: raftd's operation/rollback_data.h --- */
+/* --- a rollback with data: deployd's operation/rollback_data.h --- */
 
 /* A replica that still runs, or NULL.  One on an unreachable node stops when that returns. */
 static const struct world_replica *step_find_running(const struct step *step)

@@ -4,7 +4,7 @@
  *
  *   fill     the node fills new volumes and checks them; the services keep running
  *   hold     the writers are stopped: a move copies what has changed, an upgrade converts the data
- *   switch   raftd makes the deployment use the new volumes; the node exchanges directories first
+ *   switch   deployd makes the deployment use the new volumes; the node exchanges directories first
  *   watch    the services start on the new data
  *   revert   they do not, so a move or an import takes the same switch in the other direction
  *

@@ -194,8 +194,8 @@ static struct wire_strs actors_put_deployment(struct future *future, const char 
 	return users;
 }
 
-/* What raftd stores for a switch.  Without the files, a volume cannot get its new name, on which no
- * decision depends. */
+/* What deployd stores for a switch.  Without the files, a volume cannot get its new name, on which
+ * no decision depends. */
 static void actors_switch(struct future *future, struct wire_operation *operation)
 {
 	const struct jaco_view *view = &future->view;

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * actors.h - does in a future what the scheduler expects of raftd and the nodes.  They take no
+ * actors.h - does in a future what the scheduler expects of deployd and the nodes.  They take no
  * time, and nothing fails that works now. */
 #pragma once
 

@@ -6,7 +6,7 @@
  *
  * 1. A container that serves is never ended for one that does not, unless it must stop first.
  * 2. A failure with a known cause elsewhere is no verdict.
- * 3. A rollback goes to the last release that served and that nobody rejected.  raftd chooses it,
+ * 3. A rollback goes to the last release that served and that nobody rejected.  deployd chooses it,
  *    in admission/revision.c.  It is automatic only if that release can still use the data.
  * 4. A release that exits at once is taken back within 15 seconds.
  * 5. Advice names a release only if the fault began with it: verdict_is_troubled().

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * manifest.h - a deployment read from its pair of files: the one implementation used by the CLI, by
- * raftd's admission, by schedd, runtimed and proxyd, and by tests/tools/jaco-probe.
+ * deployd's admission, by schedd, runtimed and proxyd, and by tests/tools/jaco-probe.
  *
  *   client   jaco_manifest_resolve()  files on disk -> manifest + the bytes to send
  *   server   jaco_manifest_load()     the bytes that were sent -> the same manifest
@@ -35,7 +35,7 @@
 #define JACO_STANDBY_NO_DATA  "the service writes to no data that a standby can cover"
 #define JACO_SENT_TYPE        "x-jaco-files"       /* of a mount whose files the client sent */
 #define JACO_ENCODING_KEY     "x-jaco-encoding" /* of content: base64, or */
-#define JACO_SEALED           "sealed"          /* a secret as raftd stores it */
+#define JACO_SEALED           "sealed"          /* a secret as deployd stores it */
 #define JACO_PRIVILEGED_LABEL "jaco.io/allow-privileged"
 #define JACO_PRIVILEGED_REMEDY                                                                     \
 	"use a token issued with --allow-privileged, or run jaco apply on a node"

@@ -22,7 +22,7 @@ static void load_error(struct jaco_client *client, struct jaco_pos pos, const ch
 			    message);
 }
 
-/* A file from `jaco get deployment` has the cluster's additions.  raftd recognises them by their
+/* A file from `jaco get deployment` has the cluster's additions.  deployd recognises them by their
  * comment, which is lost when the file is resolved.  Keys that the user added after them stay. */
 static void load_drop_appended(const struct jaco_document *document, struct jaco_yaml_node *root)
 {

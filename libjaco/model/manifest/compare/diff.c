@@ -136,8 +136,8 @@ static bool diff_has_new_check(const struct jaco_probe *old, const struct jaco_p
 }
 
 /* A container also gets health.cmd and the files from Git when it is created.  Its hash lacks them,
- * so that it is that of earlier versions; raftd derives a new one (admission/rerun.h).  A database
- * in ./db does not restart for the files of a service that mounts the whole project. */
+ * so that it is that of earlier versions; deployd derives a new one (admission/rerun.h).  A
+ * database in ./db does not restart for the files of a service that mounts the whole project. */
 static void diff_find_unhashed(struct differ *differ, struct jaco_change_item *item,
 			       const struct jaco_service *before, const struct jaco_service *after)
 {

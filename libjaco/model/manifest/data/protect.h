@@ -43,7 +43,7 @@ bool jaco_protect_is_exclusive(const struct jaco_service *service);
 bool jaco_protect_may_share(const struct jaco_service *service);
 
 /* Do the files let replicas of @service run on several nodes?  If not, the cluster may still have
- * such replicas, see raftd's together.h. */
+ * such replicas, see deployd's together.h. */
 bool jaco_protect_has_copies(const struct jaco_service *service);
 
 /* Why the data of @service can have no standby, or NULL. */
