@@ -99,7 +99,7 @@ int foresee_check(const struct foresee *foresee, struct jaco_err *err)
 				    "the cluster would publish %" PRIu64 " ports, at most %" PRIu64
 				    " fit into %" PRIu64
 				    " file descriptors. Publish fewer ports, or raise the limit of "
-				    "jaco-deployd and jaco-proxyd (LimitNOFILE, ulimit -n)",
+				    "jaco-raftd and jaco-proxyd (LimitNOFILE, ulimit -n)",
 				    ports, ports_max, foresee->descriptors);
 	/* ipamd refuses a prefix that is not longer than the pool's */
 	return foresee->bits > foresee->pool.bits ? foresee_check_addresses(foresee, err) : 0;

@@ -2,7 +2,6 @@
 #include "daemons/deployd/request/basis.h"
 
 #include <string.h>
-#include <sys/resource.h>
 
 #include "libjaco/base/assert.h"
 #include "libjaco/base/str.h"
@@ -174,14 +173,6 @@ static void basis_add_levels(struct api_facts *facts, const struct wire_basis *b
 	}
 }
 
-/* The units of deployd and proxyd have the same limit, and `jaco supervise` passes on its own. */
-static uint64_t basis_count_descriptors(void)
-{
-	struct rlimit limit;
-
-	return getrlimit(RLIMIT_NOFILE, &limit) < 0 ? UINT64_MAX : limit.rlim_max;
-}
-
 struct api_facts *basis_salvage_facts(struct deployd *deployd, struct jaco_arena *arena)
 {
 	const struct wire_basis *basis = deployd->basis;
@@ -194,7 +185,7 @@ struct api_facts *basis_salvage_facts(struct deployd *deployd, struct jaco_arena
 				    .seal_key = basis->seal_key.data,
 				    .host = deployd->daemon->host,
 				    .now_ms = (uint64_t)jaco_time_wall_ms(),
-				    .descriptors = basis_count_descriptors(),
+				    .descriptors = basis->descriptors,
 				    .has_storage = basis->has_storage,
 				    .exposes_storage_password = basis->exposes_password};
 	basis_add_levels(facts, basis);

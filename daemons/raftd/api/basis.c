@@ -4,8 +4,18 @@
  *
  * The answer follows the changes of deployd's watch on the same connection.  So its view then has
  * all that this node knew when it was asked, reports included. */
+#include <sys/resource.h>
+
 #include "daemons/raftd/api/storage.h"
 #include "daemons/raftd/request/api.h"
+
+/* The units of raftd and proxyd have the same limit, and `jaco supervise` passes on its own. */
+static uint64_t basis_count_descriptors(void)
+{
+	struct rlimit limit;
+
+	return getrlimit(RLIMIT_NOFILE, &limit) < 0 ? UINT64_MAX : limit.rlim_max;
+}
 
 static void basis_add_levels(struct wire_basis *basis, struct raftd *raftd,
 			     struct jaco_arena *arena)
@@ -27,6 +37,7 @@ int raftd_on_deploy_basis(struct raftd *raftd, struct jaco_call *call,
 	struct wire_basis basis = {.current = watch_flush(&raftd->node.hub, call->conn),
 				   .revision = raftd->node.store.machine.applied,
 				   .seal_key = {raftd->seal_key, sizeof(raftd->seal_key)},
+				   .descriptors = basis_count_descriptors(),
 				   .has_storage = storage_exists(raftd),
 				   .exposes_password = storage_exposes_password(raftd)};
 

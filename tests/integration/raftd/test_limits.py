@@ -57,10 +57,10 @@ def test_scale_and_start_meet_the_limits_of_the_pool(node):  # noqa: F811
 
 def test_ports_beyond_the_descriptor_limit_are_refused(node):  # noqa: F811
     rpc = node.rpc()
-    resource.prlimit(node.deployd.pid, resource.RLIMIT_NOFILE, (1024, 1024))
+    resource.prlimit(node.process.pid, resource.RLIMIT_NOFILE, (1024, 1024))
     apply(rpc, b"a", more=b"ports: ['40000-40399:40000-40399/udp']")
     fails("limit_exceeded", "800 ports, at most 512", apply, rpc, b"b", more=b"ports: ['41000-41399:41000-41399/udp']")
-    resource.prlimit(node.deployd.pid, resource.RLIMIT_NOFILE, (512, 512))
+    resource.prlimit(node.process.pid, resource.RLIMIT_NOFILE, (512, 512))
     apply(rpc, b"a", more=b"ports: ['40000-40399:40000-40399/udp']", image=b"x:2")
 
 
