@@ -32,12 +32,12 @@ static const struct api_facts *deploy_read_facts(struct deployd *deployd,
 
 	/* any other deployment may have what the files ask for */
 	if (!facts || api_facts_check(facts->view, NULL, err) < 0 ||
-	    (copied && api_facts_check(facts->view, copied, err) < 0))
+	    (copied && basis_add_revisions(facts, copied, err) < 0))
 		return NULL;
 	original = original_find_any(
 		request->options, &request->files,
 		jaco_keys_find_deployment(facts->view, request->files.deployment));
-	if (original && api_facts_check(facts->view, original, err) < 0)
+	if (original && basis_add_revisions(facts, original, err) < 0)
 		return NULL;
 	deploy_add_looks(facts, request);
 	if (call->role & ROLE_ADMIN)

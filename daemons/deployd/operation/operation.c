@@ -221,7 +221,7 @@ int deployd_on_operation_cancel(struct deployd *deployd, struct jaco_call *call,
 		basis_read_facts(deployd, req->deployment, call->arena, err);
 	struct draft txn = decision_begin(call);
 	struct wire_operation operation;
-	uint64_t revision;
+	uint64_t revision = 0;
 
 	if (!facts || operation_read(facts, req, &operation, &revision, err) < 0)
 		return -(int)err->code;
@@ -391,7 +391,7 @@ int deployd_on_operation_switch(struct deployd *deployd, struct jaco_call *call,
 		basis_read_facts(deployd, req->deployment, call->arena, err);
 	struct jaco_err why = JACO_ERR_INIT;
 	struct wire_operation operation;
-	uint64_t revision;
+	uint64_t revision = 0;
 
 	if (!facts || operation_read(facts, req, &operation, &revision, err) < 0)
 		return -(int)err->code;

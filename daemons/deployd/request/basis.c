@@ -192,6 +192,18 @@ struct api_facts *basis_salvage_facts(struct deployd *deployd, struct jaco_arena
 	return facts;
 }
 
+int basis_add_revisions(struct api_facts *facts, const char *deployment, struct jaco_err *err)
+{
+	const char *prefix = jaco_keys_revision(facts->arena,
+						jaco_arena_printf(facts->arena, "%s/", deployment));
+	const struct jaco_view_entry *entry;
+
+	JACO_VIEW_FOREACH(facts->view, prefix, entry)
+		basis_put(facts, entry->key, entry->revision, entry->desc,
+			  jaco_view_copy(entry, facts->arena));
+	return api_facts_check(facts->view, deployment, err);
+}
+
 /* The records of earlier releases lack deployment.sharers, so the others are searched. */
 static int basis_add_group(struct api_facts *facts, const char *deployment, struct jaco_err *err)
 {
@@ -207,7 +219,7 @@ static int basis_add_group(struct api_facts *facts, const char *deployment, stru
 			more = jaco_group_list_sharers(facts->view, record, facts->arena);
 		for (size_t k = 0; k < more.n; k++)
 			wire_strs_add(&all, more.v[k], facts->arena);
-		if (api_facts_check(facts->view, all.v[i], err) < 0)
+		if (basis_add_revisions(facts, all.v[i], err) < 0)
 			return jaco_err_pass(err);
 	}
 	facts->sharers = (struct wire_strs){all.v + 1, all.n - 1};

@@ -37,6 +37,11 @@ void basis_await_call(struct deployd *deployd, struct jaco_call *call, basis_res
 struct api_facts *basis_read_facts(struct deployd *deployd, const char *deployment,
 				   struct jaco_arena *arena, struct jaco_err *err);
 
+/* Copy the revisions of @deployment to the arena, so that what a decision takes from them outlives
+ * an inquiry.  basis_read_facts() does that for its deployment and the sharers.
+ * Errors: those of api_facts_check(). */
+int basis_add_revisions(struct api_facts *facts, const char *deployment, struct jaco_err *err);
+
 /* The facts without the records that cannot be read.  Only for a deletion, which removes them. */
 struct api_facts *basis_salvage_facts(struct deployd *deployd, struct jaco_arena *arena);
 
