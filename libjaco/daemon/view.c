@@ -545,7 +545,7 @@ static void adopt_snapshot(struct jaco_view *view, const struct wire_watch_event
 	struct jaco_view *next = view->next;
 
 	/* A view that was only saved may be older than the last start of the machine. */
-	if (view->is_current && synced->young_ms > 0) {
+	if (view->is_current && !view->is_strict && synced->young_ms > 0) {
 		carry_observed(view, next);
 		jaco_timer_arm(&view->uncarry, (int64_t)JACO_MIN(synced->young_ms, CARRY_MAX_MS));
 	}

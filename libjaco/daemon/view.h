@@ -63,8 +63,8 @@ struct jaco_view {
 	jaco_view_trim_fn *trim;       /* NULL: whole records */
 	const char *host;              /* for @trim */
 	const char *routes_of;         /* raftd may leave out the routes of other deployments */
-	bool is_strict;                /* a record that cannot be read replaces the one before */
-	char **unreadable;             /* with @is_strict: the stored keys that it lacks for that */
+	bool is_strict;                /* keeps no record that raftd has replaced or forgotten */
+	char **unreadable;             /* with @is_strict: the stored keys that it cannot read */
 	size_t n_unreadable, cap_unreadable;
 	uint64_t n_changes;            /* of its records */
 	struct jaco_changes changes;   /* since the daemon last took them */
