@@ -56,9 +56,14 @@ static void refresh_on_reply(void *ctx, const void *out, const struct jaco_err *
 	struct refresh *refresh = ctx;
 
 	refresh->rpc = NULL;
-	if (err && refresh_is_passing(err)) {
-		refresh->is_rebuilt &= !refresh->step.rebuild;
-	} else if (err) {
+	if (out && ((const struct wire_changed *)out)->effect)
+		jaco_log_notice("record updated", KV_STR(deployment, refresh->step.deployment));
+	if (err && refresh_is_passing(err) && refresh->step.rebuild) {
+		refresh->n_asked--;
+		jaco_timer_arm(&refresh->timer, IDLE_MS);
+		return;
+	}
+	if (err && !refresh_is_passing(err)) {
 		JACO_LOG_FAILURE(JACO_LOG_WARNING, "cannot update the deployment's record", err,
 				 KV_STR(deployment, refresh->step.deployment));
 		refresh->pause_ms = refresh->step.rebuild ? SOON_MS : RETRY_MS;
@@ -99,7 +104,10 @@ static void refresh_on_timer(struct jaco_timer *timer, void *ctx)
 {
 	struct refresh *refresh = ctx;
 
-	basis_await(&refresh->wait, refresh->deployd, refresh_on_basis, refresh);
+	if (refresh->n_asked < refresh->due.n)
+		refresh_ask_next(refresh);
+	else
+		basis_await(&refresh->wait, refresh->deployd, refresh_on_basis, refresh);
 }
 
 /* --- who leads --- */
@@ -110,6 +118,7 @@ static void refresh_set_leader(struct refresh *refresh, bool is_leader)
 		return;
 	refresh->is_leader = is_leader;
 	refresh->is_rebuilt = false;
+	refresh->n_asked = refresh->due.n;
 	basis_cancel(&refresh->wait);
 	jaco_client_cancel(refresh->rpc);
 	refresh->rpc = NULL;

@@ -9,7 +9,6 @@
 #include "daemons/deployd/request/basis.h"
 #include "daemons/deployd/request/decision.h"
 #include "libjaco/api/deployment.h"
-#include "libjaco/base/log.h"
 #include "libjaco/base/str.h"
 #include "libjaco/rules/group.h"
 #include "libjaco/wire/records.h"
@@ -80,7 +79,6 @@ static void refresh_rebuild(struct draft *txn, const struct api_facts *facts,
 	now.sharers = jaco_group_list_sharers(facts->view, &now, txn->arena);
 	if (refresh_is_equal(old, &now))
 		return;
-	jaco_log_notice("record updated", KV_STR(deployment, old->name));
 	draft_replace(txn, key, api_facts_get_version(facts, key), &wire_deployment_desc, &now);
 }
 
@@ -122,6 +120,9 @@ int deployd_on_deploy_refresh(struct deployd *deployd, struct jaco_call *call,
 	if (!req->rebuild && !req->convert && record && cover_is_due(facts, record) &&
 	    cover_put(&txn, facts, req->deployment, err) < 0)
 		return jaco_err_pass(err);
-	return txn.txn.n_ops > 0 ? decision_commit_changed(&txn, call, err)
-				 : decision_reply_unchanged(call, facts, err);
+	if (txn.txn.n_ops == 0)
+		return decision_reply_unchanged(call, facts, err);
+	return decision_commit(&txn, call, raftd_deploy_refresh,
+			       &(struct wire_changed){.effect = req->rebuild ? "rebuilt" : NULL},
+			       err);
 }
