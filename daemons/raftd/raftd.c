@@ -173,6 +173,8 @@ int raftd_open(struct raftd *raftd, struct jaco_daemon *daemon, struct jaco_err 
 	raftd->daemon_health =
 		daemon_health_new(&raftd->node, raftd->relay, &raftd->selfcheck.trouble);
 	TAILQ_INIT(&raftd->waits);
+	TAILQ_INIT(&raftd->asked);
+	TAILQ_INIT(&raftd->unasked);
 	submit_init(&raftd->submits, &raftd->node, &raftd->link);
 	member_init(raftd);
 	gossip_init(&raftd->gossip, &raftd->node, &raftd->link);

@@ -90,6 +90,7 @@ struct raftd {
 	uint8_t seal_key[RAFTD_SEAL_KEY_BYTES];
 	TAILQ_HEAD(, raftd_leader_reader) leader_readers;
 	TAILQ_HEAD(, audit_reader) audit_readers;
+	TAILQ_HEAD(decided_list, decided) asked, unasked; /* calls of users, for deployd */
 	struct jaco_timer retention;
 	struct jaco_timer certificates; /* api/certificate.h */
 	char api_addr[JACO_ADDR_MAX + 1];

@@ -4,16 +4,24 @@
 #include "daemons/raftd/kv/access.h"
 #include "libjaco/base/log.h"
 #include "libjaco/base/mem.h"
+#include "libjaco/base/str.h"
 #include "libjaco/io/life.h"
 
 #define ABSENCE_MS 5000 /* for deployd to return; systemd restarts it after 500 ms */
 #define RETRY_MS   20
 #define DEATHS_MAX 3 /* of deployd during one call, which may be their cause */
 
+/* Questions of users at once; more wait their turn.  deployd's other connections are for daemons,
+ * so that no takeover waits behind applies that pull images. */
+#define OPEN_MAX     (JACO_CONNS_PER_SOCKET * 3 / 4)
+#define IDENTITY_MAX (JACO_CONNS_PER_SOCKET / 4)
+
 /* One question to deployd.  It has its own connection: closing that ends a pull for a caller who
  * has left. */
 struct decided {
 	struct jaco_life life;
+	TAILQ_ENTRY(decided) link;
+	struct decided_list *list; /* that has it; NULL for a daemon's */
 	struct raftd *raftd;
 	struct jaco_call *call;
 	const void *req;
@@ -132,6 +140,58 @@ static int decided_finish(const struct decided *decided, struct jaco_err *err)
 	return 0;
 }
 
+/* --- taking turns --- */
+
+static void decided_move(struct decided *decided, struct decided_list *list)
+{
+	if (decided->list)
+		TAILQ_REMOVE(decided->list, decided, link);
+	decided->list = list;
+	if (list)
+		TAILQ_INSERT_TAIL(list, decided, link);
+}
+
+static bool decided_has_room(const struct raftd *raftd, const char *identity)
+{
+	const struct decided *other;
+	size_t n = 0, n_own = 0;
+
+	TAILQ_FOREACH(other, &raftd->asked, link) {
+		n++;
+		n_own += jaco_str_eq(other->call->identity, identity);
+	}
+	return n < OPEN_MAX && n_own < IDENTITY_MAX;
+}
+
+static void decided_wait(struct decided *decided)
+{
+	decided->due =
+		jaco_time_add_ms(jaco_loop_now(&decided->raftd->node.daemon->loop), ABSENCE_MS);
+}
+
+/* Give the place of @decided to the first question that may have it. */
+static void decided_leave(struct decided *decided)
+{
+	struct raftd *raftd = decided->raftd;
+	bool had_place = decided->list == &raftd->asked;
+	const char *refused = NULL;
+	struct decided *next;
+
+	decided_move(decided, NULL);
+	jaco_life_end(&decided->life);
+	for (next = TAILQ_FIRST(&raftd->unasked); had_place && next;
+	     next = TAILQ_NEXT(next, link)) {
+		if (!jaco_str_eq(refused, next->call->identity) &&
+		    decided_has_room(raftd, next->call->identity)) {
+			decided_move(next, &raftd->asked);
+			decided_wait(next);
+			jaco_timer_arm(&next->retry, 0);
+			return;
+		}
+		refused = next->call->identity;
+	}
+}
+
 /* --- asking --- */
 
 static void decided_free(struct jaco_life *life)
@@ -150,13 +210,13 @@ static void decided_on_cancel(struct jaco_call *call, void *ctx)
 	struct decided *decided = ctx;
 
 	jaco_client_cancel(decided->rpc);
-	jaco_life_end(&decided->life);
+	decided_leave(decided);
 }
 
 static void decided_end(struct decided *decided)
 {
 	jaco_call_on_cancel(decided->call, NULL, NULL);
-	jaco_life_end(&decided->life);
+	decided_leave(decided);
 }
 
 static void decided_on_part(void *ctx, const void *event)
@@ -171,12 +231,6 @@ static void decided_on_part(void *ctx, const void *event)
 	if (part->request_id)
 		decided->request_id = jaco_arena_strdup(decided->call->arena, part->request_id);
 	decided->is_repeatable |= part->again;
-}
-
-static void decided_wait(struct decided *decided)
-{
-	decided->due =
-		jaco_time_add_ms(jaco_loop_now(&decided->raftd->node.daemon->loop), ABSENCE_MS);
 }
 
 static void decided_on_end(void *ctx, const void *out, const struct jaco_err *failure)
@@ -271,8 +325,12 @@ int decided_begin(struct raftd *raftd, struct jaco_call *call, const void *req,
 				    .answer = JACO_BUF_SECRET(JACO_MESSAGE_MAX)};
 	jaco_life_begin(&decided->life, &raftd->node.daemon->loop, decided_free);
 	jaco_life_timer(&decided->life, &decided->retry, decided_on_retry, decided);
+	if (call->role == ROLE_ADMIN)
+		decided_move(decided, decided_has_room(raftd, call->identity) ? &raftd->asked
+									      : &raftd->unasked);
 	decided_wait(decided);
-	decided_ask(decided);
+	if (decided->list != &raftd->unasked)
+		decided_ask(decided);
 	jaco_call_on_cancel(call, decided_on_cancel, decided);
 	return 0;
 }

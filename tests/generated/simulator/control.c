@@ -478,6 +478,8 @@ static void control_open_raftd(void)
 	TAILQ_INIT(&raftd.link.peers);
 	TAILQ_INIT(&raftd.leader_readers);
 	TAILQ_INIT(&raftd.waits);
+	TAILQ_INIT(&raftd.asked);
+	TAILQ_INIT(&raftd.unasked);
 	TAILQ_INIT(&raftd.audit_readers);
 	submit_init(&raftd.submits, node, &raftd.link);
 	raftd.relay = relay_new(node, &raftd.link, NULL);

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """deployd decides, and only raftd commits: its death, its absence and its work cost neither a change nor an election."""
 import json
+import os
 import signal
 import socket
 
@@ -102,6 +103,59 @@ def test_deployd_reaches_no_credential_and_no_caller_reaches_deployd(node):  # n
     fails("unknown_method", "", node.rpc().call, "deployd.decide", **question)
     fails("unknown_method", "", node.rpc().call, "daemon.call", daemon="deployd", method="deployd.decide",
           params=msgpack.packb(question))
+
+
+def test_rollback_keeps_its_files_if_their_record_changes_while_a_node_is_asked(node):  # noqa: F811
+    rpc, other = node.rpc(), node.rpc()
+    for name in b"a", b"b":
+        rpc.call("deploy.apply", jaco=FILES["jaco"], confirmed=True,
+                 compose=b"services: {web: {image: 'x:1', volumes: ['/srv/%s:/d']}}\n" % name + b"# filler\n" * 3000)
+    os.mkdir(node.root + "/run/runtimed")
+    with socket.socket(socket.AF_UNIX) as silent:
+        silent.settimeout(30)
+        silent.bind(node.root + "/run/runtimed/runtimed.sock")
+        silent.listen()
+        asked, heard = rpc.request("deploy.rollback", deployment="shop", to=1, confirmed=True), []
+        while not heard or b"volume.look" not in heard[-1].recv(65536):
+            heard.append(silent.accept()[0])
+        for n in range(5):
+            other.call("deploy.report", deployment="shop", revision=1, traffic={"requests": n, "failures": 0})
+            other.call("env.set", deployment="other", set={"FILLER": str(n) * 27000})
+    for connection in heard:
+        connection.close()
+    assert rpc.reply(asked)["revision"] == 3
+    assert b"/srv/a" in msgpack.unpackb(rpc.call("kv.get", key="/revision/shop/3")["entry"]["value"])["compose"]
+
+
+def test_decision_forgets_the_reports_that_a_restarted_raftd_lacks(node):  # noqa: F811
+    def plan():
+        return str(node.rpc().call("deploy.apply", pull=True, dry_run=True, **FILES))
+
+    host, start_deployd = node.rpc().call("cluster.status")["host"], node.start_deployd
+    before = fails("image_pull_failed", "", plan).message
+    node.rpc("runtimed").call("obs.put", key="/obs/node/%s/engine" % host, value=msgpack.packb({"state": "ready"}))
+    assert fails("image_pull_failed", "", plan).message != before
+    node.process.kill()
+    node.process.wait()
+    node.start_deployd = lambda: None
+    node.start().wait_leader()
+    node.start_deployd = start_deployd
+    assert fails("image_pull_failed", "", plan).message == before
+
+
+def test_burst_of_requests_waits_its_turn_and_leaves_room_for_schedd(node):  # noqa: F811
+    node.rpc().call("deploy.apply", **FILES)
+    node.deployd.send_signal(signal.SIGSTOP)
+    callers = [node.rpc() for _ in range(8)]
+    asked = [(rpc, rpc.request("deploy.history", deployment="shop")) for rpc in callers for _ in range(200)]
+    for rpc in callers:
+        rpc.call("hello")
+    schedd = node.rpc("schedd")
+    switch = schedd.request("operation.switch", deployment="shop", id=7)
+    schedd.call("hello")
+    node.deployd.send_signal(signal.SIGCONT)
+    fails("path_not_found", "no operation 7", schedd.reply, switch)
+    assert all(rpc.recv()[2] is None for rpc, _ in asked)
 
 
 def test_decision_sees_the_write_before_it_on_every_member(three):  # noqa: F811
