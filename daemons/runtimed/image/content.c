@@ -292,6 +292,8 @@ static bool content_check_tag(const struct slot *slot, struct image *named, cons
 {
 	if (!own->info.is_from_registry || !content_may_fall_behind(slot->service))
 		return true;
+	if (named->asked < slot->asked && !image_is_imaged_up(slot->rt))
+		return false;
 	if (named->asked < slot->asked && !image_is_busy(named)) {
 		named->asked = slot->asked;
 		content_query_tag(named, slot->made_of);
