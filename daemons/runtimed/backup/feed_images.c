@@ -18,6 +18,7 @@
 #include "libjaco/wire/records.h"
 
 #define BUSY_MS     2000 /* before a node that sends too many images is asked again */
+#define SILENCES_MAX 15   /* of this node's imaged, BUSY_MS apart */
 #define REGISTRY_MS 100  /* polling interval while a registry is being asked */
 
 struct feed_holder {
@@ -30,6 +31,8 @@ struct feed_image {
 	struct wire_pin pin;  /* what its revision records; without content: nothing */
 	const char *names[3]; /* by which the nodes are asked for it in turn; each may be NULL */
 	size_t n_asked;
+	const char *silence; /* why this node has not answered the last question */
+	unsigned n_silences;
 	struct feed_holder *holders; /* all have the same id */
 	size_t n_holders, n_failed;
 	uint64_t created;
@@ -141,6 +144,8 @@ static void feed_images_on_holder(void *ctx, const void *event)
 	struct feed *feed = ctx;
 	struct feed_image *image = feed->image;
 
+	if (row->problem && jaco_str_eq(row->node, feed->slot->rt->daemon->host))
+		image->silence = feed_images_copy(feed, row->problem);
 	if (!row->id ||
 	    (feed_images_is_exact(image) && row->pin && !jaco_pins_is_same(&image->pin, row->pin)))
 		return;
@@ -190,6 +195,20 @@ static void feed_images_decide(struct jaco_timer *timer, void *ctx)
 		feed_images_next(feed);
 }
 
+/* This node may be the only one with the image, so the backup waits for a restart of imaged. */
+static void feed_images_wait_for_imaged(struct feed *feed)
+{
+	struct feed_image *image = feed->image;
+
+	if (++image->n_silences > SILENCES_MAX) {
+		feed_close(feed, image->silence);
+		return;
+	}
+	image->silence = NULL;
+	image->n_asked = 0;
+	jaco_timer_arm(&feed->busy, BUSY_MS);
+}
+
 /* Ask the nodes by each name in turn, until one has the image. */
 static void feed_images_ask(void *ctx, const void *reply, const struct jaco_err *err)
 {
@@ -204,12 +223,24 @@ static void feed_images_ask(void *ctx, const void *reply, const struct jaco_err 
 		feed_close(feed, err->text);
 	else if (image->n_holders)
 		feed_images_decide(&feed->busy, feed);
+	else if (image->silence)
+		feed_images_wait_for_imaged(feed);
 	else if (!query.image)
 		feed_images_next(feed);
 	else
 		feed->rpc =
 			jaco_client_stream(&feed->slot->rt->daemon->raftd, &wire_imaged_image_list,
 					   &query, feed_images_on_holder, feed_images_ask, feed);
+}
+
+static void feed_images_on_timer(struct jaco_timer *timer, void *ctx)
+{
+	struct feed *feed = ctx;
+
+	if (feed->image->n_holders)
+		feed_images_decide(timer, feed);
+	else
+		feed_images_ask(feed, NULL, NULL);
 }
 
 static const char *feed_images_find_next(struct feed *feed)
@@ -271,7 +302,7 @@ static void feed_images_list(struct feed *feed)
 {
 	feed->image = jaco_arena_alloc(&feed->arena, sizeof(*feed->image));
 	feed->image->owner = "";
-	jaco_life_timer(&feed->life, &feed->busy, feed_images_decide, feed);
+	jaco_life_timer(&feed->life, &feed->busy, feed_images_on_timer, feed);
 	feed_images_next(feed);
 }
 
