@@ -298,7 +298,11 @@ void redact_cron(void *record, struct jaco_arena *arena)
 	redact_image(&cron->tested);
 	for (size_t i = 0; i < cron->runs.n; i++)
 		redact_run(&cron->runs.v[i]);
-	if (cron->hourly && cron->hourly->run)
+	if (!cron->hourly)
+		return;
+	hide_words(&cron->hourly->shrank);
+	cron->hourly->shrank_fault = NULL;
+	if (cron->hourly->run)
 		redact_run(cron->hourly->run);
 }
 
