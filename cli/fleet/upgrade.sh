@@ -210,7 +210,8 @@ note_way_back() {
 	*.deb) way="dpkg --force-confold -i $previous" ;;
 	*) way="cd \$(mktemp -d) && tar -xzf $previous --strip-components=1 && sh install" ;;
 	esac
-	note advice "to go back to $installed, run on this server: $way && systemctl restart jaco.target"
+	stop=$(new_daemons | xargs)
+	note advice "to go back to $installed, run on this server: ${stop:+systemctl stop $stop && }$way && systemctl restart jaco.target"
 }
 
 # Without the trial, raftd may store what the previous version would misread.  So a person decides about going back.

@@ -39,6 +39,7 @@
 #include "libjaco/status/report/report.h"
 
 #define RUNTIMED_USER "jaco-runtimed"
+#define IMAGED_USER   "jaco-imaged"
 
 static const struct out_column doctor_columns[] = {
 	{"CHECK", "check"},   {"RESULT", "result"}, {"FOUND", "message"},
@@ -167,10 +168,10 @@ static bool ask_version(const char *path, char out[static 64])
 	return text != NULL;
 }
 
-/* Root reaches every socket; runtimed runs as a user of its own, where it is installed. */
-static bool is_open_to_runtimed(const char *path)
+/* Root reaches every socket; an installed daemon runs as the user @name. */
+static bool doctor_is_open_to(const char *name, const char *path)
 {
-	const struct passwd *user = geteuid() == 0 ? getpwnam(RUNTIMED_USER) : NULL;
+	const struct passwd *user = geteuid() == 0 ? getpwnam(name) : NULL;
 	char version[64];
 	int status;
 	pid_t pid;
@@ -212,7 +213,8 @@ static struct wire_doctor_row check_engine(struct doctor *doctor)
 		if (!*paths[i] || !ask_version(paths[i], version))
 			continue;
 		doctor_read_engine(doctor, paths[i]);
-		is_open = is_open_to_runtimed(paths[i]);
+		is_open = doctor_is_open_to(RUNTIMED_USER, paths[i]) &&
+			  doctor_is_open_to(IMAGED_USER, paths[i]);
 		if (doctor->engine_root && jaco_str_starts(doctor->engine_root, "/var/snap/"))
 			return row(is_open ? "warning" : "failed",
 				   "Docker is a snap, which cannot mount directories such as /srv",
@@ -227,7 +229,7 @@ static struct wire_doctor_row check_engine(struct doctor *doctor)
 	if (closed)
 		return row("failed",
 			   jaco_arena_printf(arena,
-					     "user " RUNTIMED_USER
+					     "user " RUNTIMED_USER " or " IMAGED_USER
 					     " has no access to the engine at %s",
 					     closed),
 			   "give its socket to group docker; for Podman: systemctl daemon-reload "
