@@ -7,6 +7,7 @@
 #include "daemons/deployd/request/basis.h"
 #include "daemons/deployd/request/decision.h"
 #include "libjaco/api/deployment.h"
+#include "libjaco/base/str.h"
 #include "libjaco/rules/operation.h"
 
 /* Removing volumes is irreversible and leaves no other trace, so audit it and drop their
