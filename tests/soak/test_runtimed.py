@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """jaco-runtimed between an engine that is late, wrong or silent and a store that says anything, under rude callers and
-a clock that jumps; ipamd and imaged are real.  It does not end, and runs what it should once all are in their senses."""
+a clock that jumps; ipamd and imaged are real.  It does not end, and runs what it should once all behave again."""
 import os
 import signal
 import subprocess

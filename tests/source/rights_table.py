@@ -24,7 +24,7 @@ def read_calls():
 
 
 def read_methods():
-    """The methods of the control socket by name.  It also relays those that raftd itself may call, except to deployd."""
+    """The methods of the control socket by name.  It also relays those that raftd may call, except to deployd."""
     text = "".join(map(source.text, source.tracked(".def", under="libjaco/wire/def/")))
     rows = re.findall(r'^METHOD\s*\(\s*(\w+),\s*(\w+),\s*"([^"]+)",\s*(\w+),\s*\w+,([^,]+),([^)]+)\)', text, re.M)
     assert len(rows) == len(re.findall(r"^\s*METHOD\b", text, re.M)), "a METHOD row has an unknown form"

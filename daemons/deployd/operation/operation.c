@@ -123,7 +123,7 @@ int deployd_on_operation_submit(struct deployd *deployd, struct jaco_call *call,
 	struct wire_strs questions = {.n = 0};
 	uint64_t revision;
 	struct wire_deployment deployment;
-	struct wire_operation operation;
+	struct wire_operation operation = {.id = 0};
 	int rc;
 
 	if (call->role == ROLE_SCHEDD && req->kind != JACO_OPERATION_PROMOTE)
@@ -220,7 +220,7 @@ int deployd_on_operation_cancel(struct deployd *deployd, struct jaco_call *call,
 	const struct api_facts *facts =
 		basis_read_facts(deployd, req->deployment, call->arena, err);
 	struct draft txn = decision_begin(call);
-	struct wire_operation operation;
+	struct wire_operation operation = {.id = 0};
 	uint64_t revision = 0;
 
 	if (!facts || operation_read(facts, req, &operation, &revision, err) < 0)
@@ -390,7 +390,7 @@ int deployd_on_operation_switch(struct deployd *deployd, struct jaco_call *call,
 	const struct api_facts *facts =
 		basis_read_facts(deployd, req->deployment, call->arena, err);
 	struct jaco_err why = JACO_ERR_INIT;
-	struct wire_operation operation;
+	struct wire_operation operation = {.id = 0};
 	uint64_t revision = 0;
 
 	if (!facts || operation_read(facts, req, &operation, &revision, err) < 0)

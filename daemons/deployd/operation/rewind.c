@@ -64,7 +64,7 @@ int deployd_on_loss_dismiss(struct deployd *deployd, struct jaco_call *call,
 {
 	const char *key = jaco_operation_key(req->deployment, req->id, call->arena);
 	struct draft txn = decision_begin(call);
-	struct wire_operation operation;
+	struct wire_operation operation = {.id = 0};
 
 	if (rewind_read(deployd, &txn, req->deployment, key, &operation, err) < 0)
 		return jaco_err_pass(err);
@@ -82,7 +82,7 @@ int deployd_on_loss_report(struct deployd *deployd, struct jaco_call *call,
 {
 	const char *key = jaco_operation_key(req->deployment, req->id, call->arena);
 	struct draft txn = decision_begin(call);
-	struct wire_operation operation;
+	struct wire_operation operation = {.id = 0};
 
 	if (rewind_read(deployd, &txn, req->deployment, key, &operation, err) < 0)
 		return jaco_err_pass(err);

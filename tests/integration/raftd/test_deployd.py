@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""deployd decides, and only raftd commits: its death, its absence and its work cost neither a change nor an election."""
+"""deployd decides, and only raftd commits: its death, absence and work cost neither a change nor an election."""
 import json
 import os
 import signal
@@ -162,7 +162,8 @@ def test_decision_sees_the_write_before_it_on_every_member(three):  # noqa: F811
     for member in three.nodes:
         rpc, name = member.rpc(), "own-" + member.name
         for n in range(1, 21):
-            rpc.call("deploy.apply", jaco=b"deployment: " + name.encode(), compose=b"services: {s: {image: 'x:%d'}}" % n)
+            rpc.call("deploy.apply", jaco=b"deployment: " + name.encode(),
+                     compose=b"services: {s: {image: 'x:%d'}}" % n)
             assert rpc.call("deploy.history", deployment=name)["revisions"][0]["number"] == n
 
 
