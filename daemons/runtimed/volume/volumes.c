@@ -502,11 +502,12 @@ int runtimed_on_volumes_remove(struct runtimed *rt, struct jaco_call *call,
 {
 	const struct slot *slot;
 
+	/* The caller tries again while a one-off container that has ended is being removed. */
 	TAILQ_FOREACH(slot, &rt->slots, entry)
 		if (jaco_str_eq(slot->deployment, req->deployment) && !slot->has_no_data)
-			return jaco_err_set(err, JACO_CONFLICT,
-					    "cannot remove the volumes while replica %s exists",
-					    slot->id);
+			return jaco_err_set(
+				err, slot->is_once && !slot->once ? JACO_TIMEOUT : JACO_CONFLICT,
+				"cannot remove the volumes while replica %s exists", slot->id);
 	return removal_begin(rt, call, req->deployment, NULL, err);
 }
 
