@@ -18,10 +18,10 @@ helpers = {
     },
     # It runs in restic's container, which has another C library.
     'jaco-files': {
-        'sources': common + files('copy/sqlite_file.c', 'files/main.c', 'files/put.c', 'files/schema.c',
-            'files/sqlite.c'),
+        'sources': common + files('copy/sqlite_file.c', 'files/binlog.c', 'files/main.c', 'files/put.c',
+            'files/relay.c', 'files/schema.c', 'files/sqlite.c'),
         'headers': dependency('sqlite3', version: '>= 3.35').partial_dependency(compile_args: true, includes: true),
-        'link_args': ['-static', '-Wl,--wrap=dlopen', '-lsqlite3', '-lm'],
+        'link_args': ['-static', '-Wl,--wrap=dlopen', '-lsqlite3', '-lz', '-lm'],
     },
 }
 
@@ -29,3 +29,4 @@ helpers = {
 helper_formats = files('copy/filesystem.c', 'copy/record.c', 'watchdog/permit.c')
 dep_copy_record = declare_dependency(sources: files('copy/blocks.c', 'copy/events.c', 'copy/record.c', 'copy/tree.c'),
     dependencies: dep_base)
+dep_binlog = declare_dependency(sources: files('files/binlog.c'), dependencies: [dep_base, dep_zlib])

@@ -32,6 +32,7 @@ fuzz_deps = {
     'signature': [dep_cli],
     'tar': [dep_cli, dep_imaged, dep_runtimed],
     'h2c': [dep_proxyd],
+    'binlog': [dep_binlog],
     'copy_events': [dep_copy_record],
     'copy_record': [dep_copy_record],
     'ledger': [dep_imaged],
