@@ -25,7 +25,7 @@ ENVIRONMENT = {"MYSQL_ROOT_PASSWORD": "x", "MYSQL_DATABASE": "shop"}
 UPLOADS = r"""mkdir -p /www/cgi-bin %s/new && cd /www
 printf '#!/bin/sh\ncat >%s/new/$QUERY_STRING && echo Content-Type: text/plain && echo' >cgi-bin/store
 chmod +x cgi-bin/store && exec httpd -f -p 8080""" % (DATA, DATA)
-PROGRAMS = {"db": ["entrypoint", "mysqld", "--innodb-flush-method=fsync", "--skip-name-resolve"],
+PROGRAMS = {"db": ["docker-entrypoint.sh", "mysqld", "--innodb-flush-method=fsync", "--skip-name-resolve"],
             "uploads": ["sh", "-c", UPLOADS]}
 PORTS = {"db": 3306, "uploads": 8080}
 # It writes $n to the server $0, and prints the time of every answer.

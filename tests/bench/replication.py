@@ -19,7 +19,8 @@ from lab_cluster import Cluster  # noqa: E402
 
 ROUNDS, SECONDS = [int(word) for word in sys.argv[1:]] + [15, 4][len(sys.argv) - 1:]
 SERVER = ["postgres", "-c", "fsync=on", "-c", "shared_buffers=128MB"]
-FOLLOW = 'until pg_basebackup -h primary -U postgres -D $$PGDATA -R -c fast; do sleep 1; done; exec entrypoint "$$@"'
+FOLLOW = ('until pg_basebackup -h primary -U postgres -D $$PGDATA -R -c fast; do sleep 1; done; '
+          'exec docker-entrypoint.sh "$$@"')
 
 
 def database(volume, **more):

@@ -151,14 +151,15 @@ def fill_root(root, name, image=None, found=None):
         os.makedirs(root + "/" + path)
     lab.sh("install", "-d", "-m", "1777", root + "/tmp", root + "/var/run/postgresql")
     lab.sh("install", "/bin/busybox", ENTRY_POINTS + "/common", ENTRY_POINTS + "/gosu", root + "/bin")
-    lab.sh("install", ENTRY_POINTS + "/" + image.entry_point, root + "/bin/entrypoint")
+    lab.sh("install", ENTRY_POINTS + "/" + image.entry_point, root + "/bin/docker-entrypoint.sh")
     libraries = set(map(os.path.normpath, lab.sh(lab.LIBRARIES, *programs.values()).split()))
     lab.sh("cp", "-rL", "--parents", "-t", root, *files, *libraries, *set(programs.values()) - {"/bin/busybox"})
     shrink(root + path for path in libraries)
     for program, path in {**dict.fromkeys(lab.sh("busybox", "--list").split(), "/bin/busybox"), **programs}.items():
         if program != "busybox":
             os.symlink(path, root + "/bin/" + program)
-    for path, text in (("passwd", "root:x:0:0::/:/bin/sh\nserver:x:999:999::/tmp:/bin/sh\n"),
+    for path, text in (("passwd", "root:x:0:0::/:/bin/sh\n" + "".join(
+                            "%s:x:999:999::/tmp:/bin/sh\n" % user for user in ("server", "mysql"))),
                        ("group", "root:x:0:\nserver:x:999:\n"), ("my.cnf", MY_CNF),
                        *(("verifier." + password, make_verifier(password)) for password in FREQUENT_PASSWORDS)):
         with open(root + "/etc/" + path, "w") as f:
@@ -171,7 +172,7 @@ def make_image(socket, name, major=None):
     image, data = IMAGES[name], IMAGES[name].volumes[0]
     if major and major >= 18:
         image, data = image._replace(volumes=["/var/lib/postgresql"]), "/var/lib/postgresql/%d/docker" % major
-    changes = ["ENV PATH=/bin DATA=%s PGDATA=%s" % (data, data), 'ENTRYPOINT ["entrypoint"]',
+    changes = ["ENV PATH=/bin DATA=%s PGDATA=%s" % (data, data), 'ENTRYPOINT ["docker-entrypoint.sh"]',
                'CMD ["%s"]' % image.command, "VOLUME " + " ".join(image.volumes)]
     docker, tag = ("docker", "-H", "unix://" + socket), "%s:%s" % (name, major or "test")
     with tempfile.TemporaryDirectory() as root:
