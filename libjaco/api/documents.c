@@ -29,6 +29,7 @@ static struct documents documents_parse_whole(struct wire_bin jaco, struct wire_
 	files.compose_tree =
 		jaco_yaml_parse(COMPOSE, compose.data, compose.n, arena, &files.malformed);
 	files.deployment = jaco_load_deployment(files.jaco_tree);
+	files.has_binary_log = jaco_yaml_get(files.compose_tree, JACO_BINARY_LOG_KEY) != NULL;
 	return files;
 }
 
@@ -61,6 +62,13 @@ static void documents_set_list(struct jaco_yaml_node *root, const char *key,
 		jaco_yaml_set(arena, root, key, root->pos, map);
 }
 
+static void documents_mark_binary_log(const struct documents *files, struct jaco_yaml_node *root)
+{
+	(void)jaco_yaml_remove(root, JACO_BINARY_LOG_KEY);
+	if (files->has_binary_log)
+		jaco_yaml_append_text(files->arena, root, JACO_BINARY_LOG_KEY, root->pos, "saved");
+}
+
 const struct jaco_yaml_node *documents_complete_tree(const struct documents *files)
 {
 	const struct jaco_yaml_node *own = files->compose_tree;
@@ -73,6 +81,7 @@ const struct jaco_yaml_node *documents_complete_tree(const struct documents *fil
 	for (size_t i = 0; i < own->n; i++)
 		jaco_yaml_append(arena, root, own->entries[i].key, own->entries[i].pos,
 				 own->entries[i].value);
+	documents_mark_binary_log(files, root);
 	documents_set_list(root, JACO_ANONYMOUS_KEY, &files->anonymous, arena);
 	documents_set_list(root, JACO_FOLLOWED_KEY, &files->images, arena);
 	documents_set_list(root, VOLUME_LIST_KEY, &files->volumes, arena);
@@ -107,14 +116,14 @@ void documents_write_jaco(struct documents *files)
 static const struct jaco_yaml_node *documents_drop_extensions(const struct documents *files)
 {
 	const struct jaco_yaml_node *own = files->compose_tree;
-	struct jaco_yaml_node *root = jaco_arena_memdup(files->arena, own, sizeof(*own));
+	struct jaco_yaml_node *root = jaco_yaml_new(files->arena, JACO_YAML_MAP, own->pos);
 
-	root->entries = jaco_arena_alloc_n(files->arena, own->n + 1, sizeof(*root->entries));
-	root->n = 0;
 	for (size_t i = 0; i < own->n; i++)
 		if (!jaco_str_starts(own->entries[i].key, "x-") ||
 		    jaco_str_starts(own->entries[i].key, "x-jaco-"))
-			root->entries[root->n++] = own->entries[i];
+			jaco_yaml_append(files->arena, root, own->entries[i].key,
+					 own->entries[i].pos, own->entries[i].value);
+	documents_mark_binary_log(files, root);
 	return root;
 }
 
@@ -122,7 +131,8 @@ struct wire_bin documents_write_own(const struct documents *files)
 {
 	jaco_auto(jaco_buf) struct jaco_buf text = JACO_BUF_SECRET(0);
 
-	if (!files->is_edited)
+	if (!files->is_edited &&
+	    files->has_binary_log == !!jaco_yaml_get(files->compose_tree, JACO_BINARY_LOG_KEY))
 		return files->compose;
 	jaco_yaml_render(&text, documents_drop_extensions(files));
 	return (struct wire_bin){jaco_arena_memdup(files->arena, text.data, text.n), text.n};

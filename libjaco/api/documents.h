@@ -25,6 +25,7 @@ struct documents {
 	struct wire_dict images;    /* a service -> the digest that follow_tag has found */
 	struct jaco_yaml_node *derived; /* the keys of protect:, if the document has others */
 	struct wire_dict volumes;       /* a volume -> the engine name that it is bound to */
+	bool has_binary_log;            /* JACO_BINARY_LOG_KEY, whatever @compose_tree has */
 	struct wire_dict copies;        /* a volume -> that of its current copy; not stored */
 };
 

@@ -10,6 +10,7 @@
 #include "libjaco/engine/json_cursor.h"
 #include "libjaco/engine/json_out.h"
 #include "libjaco/model/imageref.h"
+#include "libjaco/model/recipe/binary_log.h"
 
 /* "linux/arm/v7", as registries write it. */
 static void parse_image_platform(const struct json_cursor *at, const char *arch_name,
@@ -151,6 +152,23 @@ struct engine_postgres engine_json_postgres(const json_t *config)
 	return out;
 }
 
+/* NULL unless the list @key has exactly one word. */
+static const char *parse_only_word(const json_t *config, const char *key)
+{
+	const json_t *list = json_object_get(config, key);
+
+	return json_array_size(list) == 1 ? json_string_value(json_array_get(list, 0)) : NULL;
+}
+
+static void parse_image_mysql(const json_t *config, struct engine_image *image)
+{
+	const char *command = parse_only_word(config, "Cmd");
+
+	if (jaco_binary_log_is_server(command) &&
+	    jaco_str_eq(parse_only_word(config, "Entrypoint"), JACO_BINARY_LOG_ENTRY_POINT))
+		(void)jaco_str_copy(image->mysql, sizeof(image->mysql), command);
+}
+
 /* Engines write an unset value as null, as an empty one, or not at all. */
 static void parse_image_sum(const json_t *root, char out[static JACO_HASH_MAX + 1])
 {
@@ -252,6 +270,7 @@ int engine_json_image(const char *data, size_t n, bool is_podman, struct engine_
 	parse_image_details(root, &image);
 	parse_image_identity(root, &image);
 	image.postgres = engine_json_postgres(config.object);
+	parse_image_mysql(config.object, &image);
 	image.is_named = json_array_size(json_object_get(root, "RepoTags")) > 0;
 	image.has_ports = json_object_size(json_object_get(config.object, "ExposedPorts")) > 0;
 	path = parse_repo_digest(root);

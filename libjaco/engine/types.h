@@ -135,6 +135,7 @@ struct engine_image {
 	bool is_named; /* it has a tag */
 	bool has_ports; /* it exposes some */
 	struct engine_postgres postgres;
+	char mysql[16]; /* its command, if it starts like the official MariaDB or MySQL; or "" */
 	size_t n_volumes;
 	char volumes[ENGINE_VOLUMES_MAX][ENGINE_NAME_BYTES]; /* paths that it declares */
 };

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * archive.h - finds the report on the write-ahead log of a database.  Pure. */
+ * archive.h - finds the report on the saved log of a database.  Pure. */
 #pragma once
 
 #include "libjaco/daemon/view.h"

@@ -19,6 +19,7 @@
 #include "daemons/deployd/admission/data/database_files.h"
 #include "daemons/deployd/admission/data/edits.h"
 #include "daemons/deployd/admission/data/held.h"
+#include "daemons/deployd/admission/data/logging.h"
 #include "daemons/deployd/admission/data/original.h"
 #include "daemons/deployd/admission/data/protection.h"
 #include "daemons/deployd/admission/data/renamed.h"
@@ -202,6 +203,7 @@ static int admission_read(struct apply *apply, struct jaco_err *err)
 	if (is_covered)
 		admission_read_old(apply);
 	apply->provenance = inherit_provenance(apply);
+	logging_allow(apply);
 	expand_files(apply->facts, apply->old_manifest, &apply->old_files, apply->cause->is_by_user,
 		     &apply->files);
 	if (is_covered && admission_read_secrets(apply, err) < 0)
@@ -526,6 +528,7 @@ static int admission_plan(struct apply *apply, struct wire_applied *plan, struct
 	if (!cause->restored)
 		jaco_rerun_add(apply->manifest, &apply->diff, apply->arena);
 	protection_warn(apply);
+	logging_warn(apply);
 	override_warn(apply);
 	renamed_warn(apply);
 	volume_options_warn(apply);
@@ -589,7 +592,7 @@ int admission_decide(const struct admission_request *request, const struct api_f
 		.files = request->files,
 		.looks = request->looks};
 	if (admission_read(apply, err) < 0 || admission_complete(apply, err) < 0 ||
-	    admission_check(apply, err) < 0)
+	    logging_settle(apply, err) < 0 || admission_check(apply, err) < 0)
 		return jaco_err_pass(err);
 	looks_want_paths(apply);
 	if (!request->tags->is_answered) {

@@ -159,6 +159,7 @@ static void need_succeed(struct need *need, const struct pull_result *result)
 					 .volumes = {volumes, info->n_volumes},
 					 .pg_major = info->postgres.major,
 					 .pg_data = need_omit_empty(info->postgres.data),
+					 .mysql = need_omit_empty(info->mysql),
 					 .foreign = need_check_platform(need, info->platform),
 					 .moving = pull_is_updating(need->im, need->req->image)};
 

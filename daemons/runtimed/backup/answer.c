@@ -101,6 +101,17 @@ static void answer_log_plan(const struct asked *asked, struct jaco_buf *out)
 	answer_add_ids(&plan.groups, out);
 }
 
+/* What a replay of the binary log needs besides that plan. */
+static void answer_log_range(const struct asked *asked, struct jaco_buf *out)
+{
+	struct wal_plan plan;
+
+	if (wal_plan(&asked->wal, asked->numbers[0], asked->numbers[1], asked->arena, &plan))
+		jaco_buf_printf(out, "%" PRIu64 " %" PRIu64 " %" PRIu64 "\n",
+				plan.last->position->base_from, plan.last->position->lsn,
+				plan.last->position->until);
+}
+
 static void answer_log_old(const struct asked *asked, struct jaco_buf *out)
 {
 	uint64_t now_s = (uint64_t)asked->now_ms / 1000;
@@ -115,10 +126,15 @@ static const struct {
 	size_t n_numbers;
 	void (*answer)(const struct asked *asked, struct jaco_buf *out);
 } questions[] = {
-	{"find", 0, answer_find},           {"old", 0, answer_old},
-	{"log-last", 0, answer_log_last},   {"log-spans", 0, answer_log_spans},
-	{"log-plan", 2, answer_log_plan},   {"log-old", 1, answer_log_old},
-	{"time", 0, answer_time},           {"hourly-old", 0, answer_hourly_old},
+	{"find", 0, answer_find},
+	{"old", 0, answer_old},
+	{"log-last", 0, answer_log_last},
+	{"log-spans", 0, answer_log_spans},
+	{"log-plan", 2, answer_log_plan},
+	{"log-old", 1, answer_log_old},
+	{"log-range", 2, answer_log_range},
+	{"time", 0, answer_time},
+	{"hourly-old", 0, answer_hourly_old},
 };
 
 static bool answer_read_numbers(char **rest, size_t n, struct asked *asked)

@@ -11,6 +11,7 @@
  *                           of its base backup, and its position; nothing if there is no log
  *   log-spans PART          the spans, as JSON
  *   log-plan PART AT SAVED  "AT TIMELINE BASE BYTES TOTAL GROUPS..."; nothing if the log lacks AT
+ *   log-range PART AT SAVED "FROM TO UNTIL": the log between that base backup and its last group
  *   log-old PART SECONDS    the ids of the snapshots that no later time needs */
 #pragma once
 

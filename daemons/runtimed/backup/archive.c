@@ -6,6 +6,7 @@
 
 #include <jansson.h>
 
+#include "daemons/runtimed/backup/base_copy.h"
 #include "daemons/runtimed/backup/pipeline.h"
 #include "daemons/runtimed/fence/fence.h"
 #include "daemons/runtimed/oneoff/once.h"
@@ -19,6 +20,7 @@
 #include "libjaco/wire/records.h"
 
 #define TOPIC        "archives"
+#define OBSTACLE     "obstacle " /* begins the output of the action "keep" */
 #define ROUND_MS     60000
 #define CHECK_MS     10000
 #define STOP_MS      10000 /* that a stop waits for the storage */
@@ -37,6 +39,7 @@ struct archive {
 	int64_t up_since_ms;
 	char *script; /* with @keep_ms: its settings, which outlive a removed service */
 	int64_t keep_ms;
+	bool is_copied, is_optional; /* its base backups are frozen copies; is_log_optional */
 
 	struct once *restic;
 	char line[PIPELINE_OUTPUT_BYTES], words[LAST_OUTPUT_BYTES]; /* what it has printed */
@@ -45,6 +48,7 @@ struct archive {
 	char storage[JACO_SHA256_TEXT_BYTES]; /* digest of the settings that restic has; or "" */
 
 	struct pipeline *round, *base;
+	struct base_copy *copy;       /* follows @base */
 	int64_t round_ms, success_ms; /* monotonic: when the last round began, and one ended well */
 	bool is_due, is_forced;       /* the next round: at once; even without new log */
 	uint64_t operation;           /* the newest one that has caused a round */
@@ -63,6 +67,7 @@ struct archive {
 	uint64_t saved;
 	bool has_gap, is_late;
 	char problem[JACO_TEXT_MAX + 1], base_problem[JACO_TEXT_MAX + 1];
+	char obstacle[LAST_OUTPUT_BYTES]; /* why this server cannot have a saved log; or "" */
 };
 
 struct archives {
@@ -80,9 +85,11 @@ static void archive_stop(struct archive *archive)
 {
 	pipeline_end(archive->round);
 	pipeline_end(archive->base);
+	base_copy_end(archive->copy);
 	once_end(archive->restic);
 	jaco_client_cancel(archive->rpc);
 	archive->round = archive->base = NULL;
+	archive->copy = NULL;
 	archive->restic = NULL;
 	archive->rpc = NULL;
 	archive->position[0] = archive->storage[0] = '\0';
@@ -118,7 +125,7 @@ static void archive_note_failure(struct archive *archive, struct backoff *backof
 static void archive_fail(struct archive *archive, const char *problem)
 {
 	archive_note_failure(archive, &archive->backoff, ROUND_MS / 2, problem, archive->problem);
-	if (archive->base)
+	if (archive->base || archive->copy)
 		archive_note_failure(archive, &archive->base_backoff, BASE_MAX_MS, problem,
 				     archive->base_problem);
 	archive_stop(archive);
@@ -140,6 +147,10 @@ static bool archive_read_settings(struct archive *archive)
 		archive->script = jaco_strdup(backup->log_script);
 	}
 	archive->keep_ms = backup->log_ms;
+	archive->is_copied = backup->is_binary_log;
+	if (archive->is_optional != backup->is_log_optional)
+		archive_changed(archive);
+	archive->is_optional = backup->is_log_optional;
 	return true;
 }
 
@@ -150,12 +161,37 @@ static const char *archive_choose_force(const struct archive *archive)
 	return archive->is_forced ? "1" : "0";
 }
 
+static const char *archive_name_part(const struct archive *archive, struct jaco_arena *arena)
+{
+	return jaco_arena_printf(arena, "%s/%s", archive->deployment, archive->service);
+}
+
 static void archive_add_action(const struct archive *archive, const char *action,
 			       struct jaco_arena *arena, struct jaco_strings *argv)
 {
 	jaco_strings_add(arena, argv, jaco_arena_printf(arena, "log-%s", action));
-	jaco_strings_add(arena, argv,
-			 jaco_arena_printf(arena, "%s/%s", archive->deployment, archive->service));
+	jaco_strings_add(arena, argv, archive_name_part(archive, arena));
+}
+
+static const struct slot *archive_find_job(const struct archive *archive, struct jaco_arena *arena)
+{
+	return once_find_service(archive->rt, archive->deployment,
+				 jaco_arena_printf(arena, JACO_BACKUP_JOB "%s", archive->service),
+				 arena);
+}
+
+/* The action @save of restic.  It has no container while that is not running. */
+static struct pipeline_command archive_make_reader(const struct archive *archive, const char *save,
+						   struct jaco_arena *arena)
+{
+	struct pipeline_command reader = {.container = once_container(archive->restic)};
+
+	jaco_strings_add(arena, &reader.argv, "/bin/sh");
+	jaco_strings_add(arena, &reader.argv, JACO_BACKUP_RUN);
+	archive_add_action(archive, save, arena, &reader.argv);
+	jaco_strings_add(arena, &reader.argv,
+			 jaco_arena_printf(arena, "%" PRId64, archive->keep_ms / 1000));
+	return reader;
 }
 
 /* Pipe the action @print of the database to the action @save of restic, which may be NULL. */
@@ -163,10 +199,11 @@ static struct pipeline *archive_run(struct archive *archive, const char *print, 
 				    pipeline_done_fn *done)
 {
 	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
-	struct pipeline_command writer = {.container = archive->database};
-	struct pipeline_command reader = {.container = save ? once_container(archive->restic) : ""};
+	struct pipeline_command writer = {.container = archive->database}, reader = {.argv.n = 0};
 
-	if (!reader.container)
+	if (save)
+		reader = archive_make_reader(archive, save, &arena);
+	if (save && !reader.container)
 		return NULL;
 	jaco_strings_add(&arena, &writer.argv, "/bin/sh");
 	jaco_strings_add(&arena, &writer.argv, "-c");
@@ -175,20 +212,17 @@ static struct pipeline *archive_run(struct archive *archive, const char *print, 
 	jaco_strings_add(&arena, &writer.argv, "sh");
 	jaco_strings_add(&arena, &writer.argv, archive_choose_force(archive));
 	jaco_strings_add(&arena, &writer.argv, archive->position);
-	jaco_strings_add(&arena, &reader.argv, "/bin/sh");
-	jaco_strings_add(&arena, &reader.argv, JACO_BACKUP_RUN);
-	archive_add_action(archive, save ? save : "", &arena, &reader.argv);
-	jaco_strings_add(&arena, &reader.argv,
-			 jaco_arena_printf(&arena, "%" PRId64, archive->keep_ms / 1000));
 	return pipeline_begin(archive->rt, archive->deployment, &writer, save ? &reader : NULL,
 			      done, archive);
 }
 
+/* A base backup counts only after a further piece. */
 static void archive_on_base(void *ctx, const char *problem, const char *output)
 {
 	struct archive *archive = ctx;
 
 	archive->base = NULL;
+	archive->copy = NULL;
 	if (problem) {
 		archive_note_failure(archive, &archive->base_backoff, BASE_MAX_MS, problem,
 				     archive->base_problem);
@@ -197,8 +231,37 @@ static void archive_on_base(void *ctx, const char *problem, const char *output)
 	}
 	archive->base_backoff = BACKOFF_INIT;
 	archive->base_problem[0] = '\0';
-	archive->is_due = true;
+	archive->is_due = archive->is_forced = true;
 	archive_changed(archive);
+}
+
+static void archive_on_base_facts(void *ctx, const char *problem, const char *output)
+{
+	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
+	struct archive *archive = ctx;
+	struct pipeline_command reader = archive_make_reader(archive, "base", &arena);
+	struct base_copy_spec spec = {.job = archive_find_job(archive, &arena),
+				      .part = archive_name_part(archive, &arena),
+				      .facts = output,
+				      .position = archive->position,
+				      .reader = &reader};
+	struct jaco_err err = JACO_ERR_INIT;
+
+	archive->base = NULL;
+	if (problem || !spec.job || !reader.container)
+		jaco_err_set(&err, JACO_CONFLICT, "%s",
+			     problem ? problem : "it is no longer backed up");
+	else
+		archive->copy = base_copy_begin(&spec, archive_on_base, archive, &err);
+	if (!archive->copy)
+		archive_on_base(archive, err.text, "");
+}
+
+static void archive_begin_base(struct archive *archive)
+{
+	archive->base = archive->is_copied
+				? archive_run(archive, "base", NULL, archive_on_base_facts)
+				: archive_run(archive, "base", "base", archive_on_base);
 }
 
 /* A round that overlapped with the end of a base backup may still ask for one. */
@@ -227,9 +290,9 @@ static void archive_on_round(void *ctx, const char *problem, const char *output)
 	archive->backoff = BACKOFF_INIT;
 	archive->problem[0] = '\0';
 	if (json_integer_value(json_object_get(state, "base")) && !archive->base &&
-	    !archive->stop.slot &&
-	    !archive->is_due && backoff_is_due(&archive->base_backoff, now))
-		archive->base = archive_run(archive, "base", "base", archive_on_base);
+	    !archive->copy && !archive->stop.slot && !archive->is_due &&
+	    backoff_is_due(&archive->base_backoff, now))
+		archive_begin_base(archive);
 	if (json_integer_value(json_object_get(state, "more"))) {
 		archive->is_due = true;
 		archive->stop.n_rounds++;
@@ -300,11 +363,23 @@ static void archive_on_exit(void *ctx, int status, const struct jaco_err *err)
 						: "restic's container has exited");
 }
 
-static const struct slot *archive_find_job(const struct archive *archive, struct jaco_arena *arena)
+/* The database is asked again, which also keeps its log short. */
+static void archive_note_obstacle(struct archive *archive, const char *output)
 {
-	return once_find_service(archive->rt, archive->deployment,
-				 jaco_arena_printf(arena, JACO_BACKUP_JOB "%s", archive->service),
-				 arena);
+	archive->obstacle[0] = '\0';
+	if (jaco_str_starts(output, OBSTACLE))
+		quote_add(archive->rt, archive->deployment, archive->obstacle,
+			  output + strlen(OBSTACLE), strlen(output) - strlen(OBSTACLE));
+	archive_changed(archive);
+	if (!archive->obstacle[0])
+		return;
+	archive->saved = 0;
+	archive->has_gap = false;
+	archive->problem[0] = archive->base_problem[0] = '\0';
+	archive->success_ms = runtimed_now(archive->rt);
+	archive->backoff = BACKOFF_INIT;
+	archive->backoff.next_ms = archive->success_ms + ROUND_MS;
+	archive_release_stop(archive, true);
 }
 
 /* The database keeps its log from now on, whatever the storage does. */
@@ -322,6 +397,9 @@ static void archive_on_kept(void *ctx, const char *problem, const char *output)
 		archive_fail(archive, problem ? problem : "it is no longer backed up");
 		return;
 	}
+	archive_note_obstacle(archive, output);
+	if (archive->obstacle[0])
+		return;
 	memset(archive->line, 0, sizeof(archive->line));
 	archive->words[0] = '\0';
 	archive_add_action(archive, "open", &arena, &argv);
@@ -375,6 +453,7 @@ static void archive_step(struct archive *archive)
 	archive->is_due |= archive->stop.slot && archive->stop.n_rounds > 0;
 	if (archive->restic && once_is_stuck(archive->restic, &err))
 		archive_fail(archive, err.text);
+	base_copy_check(archive->copy);
 	if (!archive->round && !archive->restic) {
 		next = archive->backoff.next_ms;
 		if (backoff_is_due(&archive->backoff, now))
@@ -464,12 +543,13 @@ static void archive_check(struct slot *slot)
 	(void)jaco_str_copy(archive->database, sizeof(archive->database), slot->c.id);
 	jaco_life_begin(&archive->life, rt->loop, archive_on_over);
 	jaco_life_timer(&archive->life, &archive->wake, archive_on_wake, archive);
-	(void)archive_read_settings(archive);
 	TAILQ_INSERT_TAIL(&archive_get_all(rt)->list, archive, entry);
+	(void)archive_read_settings(archive);
 	rt->parts.archive->is_dirty = true;
 }
 
-/* The new primary saves the rest of the log, and writes may be paused already. */
+/* The new primary saves the rest of the log, unless it begins with a new copy.  Writes may be
+ * paused already. */
 static bool archive_is_handed_over(const struct archive *archive)
 {
 	JACO_VIEW_FOREACH_RECORD(archive->rt->view, "/operation/", wire_operation, record)
@@ -506,8 +586,9 @@ void archive_before_stop(struct slot *slot, void (*then)(struct slot *slot))
 	int64_t now = runtimed_now(slot->rt);
 
 	if (!archive || !archive_is_running(slot) || fence_is_expired(slot, now) ||
+	    archive->obstacle[0] ||
 	    (!is_last && (!archive->saved || archive->backoff.count > 0 || archive->is_late ||
-			  archive_is_handed_over(archive)))) {
+			  (!archive->is_copied && archive_is_handed_over(archive))))) {
 		then(slot);
 		return;
 	}
@@ -525,17 +606,24 @@ void archive_before_stop(struct slot *slot, void (*then)(struct slot *slot))
 
 /* --- all databases --- */
 
+/* A database that has no room for its first copy cannot have a log either. */
 static struct wire_obs_archive archive_describe(const struct archive *archive)
 {
-	return (struct wire_obs_archive){
-		.deployment = archive->deployment,
-		.service = archive->service,
-		.saved = archive->saved,
-		.gap = archive->has_gap,
-		.problem = archive->problem[0]        ? archive->problem
-			   : archive->base_problem[0] ? archive->base_problem
-			   : archive->is_late ? "the storage is slow, locked or not responding"
-					      : NULL};
+	struct wire_obs_archive out = {.deployment = archive->deployment,
+				       .service = archive->service,
+				       .saved = archive->saved,
+				       .gap = archive->has_gap};
+
+	if (archive->obstacle[0])
+		out.obstacle = archive->obstacle;
+	else if (archive->is_copied && !archive->saved && archive->base_problem[0])
+		out.obstacle = archive->base_problem;
+	out.problem = archive->problem[0]        ? archive->problem
+		      : out.obstacle             ? archive->is_optional ? NULL : out.obstacle
+		      : archive->base_problem[0] ? archive->base_problem
+		      : archive->is_late         ? "the storage is slow, locked or not responding"
+						 : NULL;
+	return out;
 }
 
 static void archive_publish(struct runtimed *rt, const char *key)

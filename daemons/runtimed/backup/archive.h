@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * archive.h - saves the write-ahead log of the databases on this node that have point_in_time.
+ * archive.h - saves the log of the databases on this node that have point_in_time.
  *
- * Once a minute, the recipe's postgres_log.sh prints the new log in the database's container, and
+ * Once a minute, the recipe prints the new log in the database's container, and
  * backup/log.sh saves it in a container of restic.  The scripts decide what is sent, and when a
  * base backup is due.  This module runs them and reports their state.  It stores nothing: the
  * storage knows where the log ends. */

@@ -17,6 +17,7 @@
 #include "libjaco/io/fs.h"
 #include "libjaco/model/manifest/yaml/read.h"
 #include "libjaco/model/recipe/recipe.h"
+#include "libjaco/rules/archive.h"
 #include "libjaco/wire/records.h"
 
 #define DEADLINE_MS 10000
@@ -125,6 +126,15 @@ static int backup_write_scripts(const char *dir, struct jaco_err *err)
 	return 0;
 }
 
+/* An earlier log of such a server says nothing about its backups. */
+static bool backup_has_obstacle(const struct slot *slot)
+{
+	const struct wire_obs_archive *seen =
+		jaco_archive_find(slot->rt->view, slot->deployment, slot->service->backup->part);
+
+	return seen && seen->obstacle;
+}
+
 /* The files are world-readable, since root in the container may be another user on the host.  The
  * parent directory keeps other users out. */
 static int backup_write_files(const struct slot *slot, const struct wire_backup_storage *storage,
@@ -142,6 +152,8 @@ static int backup_write_files(const struct slot *slot, const struct wire_backup_
 	backup_add_identity(&env, slot);
 	if (backup->is_database)
 		jaco_buf_add_str(&env, "DATABASE=1\n");
+	if (backup->is_binary_log)
+		jaco_buf_add_str(&env, "BINARY_LOG=1\n");
 	if (jaco_fs_mkdirs(above, 0700, err) < 0 || jaco_fs_mkdirs(dir, 0755, err) < 0 ||
 	    backup_write_file(dir, "storage", env.data, env.n, err) < 0 ||
 	    backup_write_scripts(dir, err) < 0)
@@ -151,7 +163,8 @@ static int backup_write_files(const struct slot *slot, const struct wire_backup_
 	    backup_make_pipe(dir, BACKUP_ASK, err) < 0 ||
 	    (jaco_recipe_may_copy(backup) && backup_make_pipe(dir, BACKUP_COPY, err) < 0) ||
 	    (backup_has_images(backup) && backup_make_pipe(dir, BACKUP_IMAGES, err) < 0) ||
-	    (backup_has_replay(backup) && backup_make_pipe(dir, BACKUP_REPLAY, err) < 0) ||
+	    (backup_has_replay(backup) && !backup_has_obstacle(slot) &&
+	     backup_make_pipe(dir, BACKUP_REPLAY, err) < 0) ||
 	    (backup_pipe(backup) && backup_make_pipe(dir, backup_pipe(backup), err) < 0))
 		return -(int)err->code;
 	return 0;

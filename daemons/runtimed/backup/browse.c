@@ -108,11 +108,14 @@ void browse_install_program(const struct jaco_service *job, const char *dir)
 	jaco_auto(jaco_buf) struct jaco_buf program = JACO_BUF_INIT;
 	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
 	const char *action = job->command.n > 0 ? job->command.items[0] : "";
+	bool is_scanner = job->backup->is_binary_log &&
+			  (jaco_str_eq(action, "log-stage") || jaco_str_eq(action, "log-fetch"));
 	char to[PATH_MAX];
 	struct jaco_err err = JACO_ERR_INIT;
 
-	if (job->backup->is_drill ? job->backup->kind == JACO_BACKUP_STATE
-				  : !jaco_str_eq(action, PUT) && !jaco_str_eq(action, READ))
+	if (job->backup->is_drill
+		    ? job->backup->kind == JACO_BACKUP_STATE
+		    : !is_scanner && !jaco_str_eq(action, PUT) && !jaco_str_eq(action, READ))
 		return;
 	(void)jaco_str_format(to, sizeof(to), "%s/" PROGRAM, dir);
 	if (jaco_fs_read(jaco_proc_find_sibling(PROGRAM, &arena), PROGRAM_MAX, &program, &err) <

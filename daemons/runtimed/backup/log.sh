@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # shellcheck shell=sh disable=SC2154,SC2034,SC2229,SC2015
-# The part of script.sh that stores the write-ahead log of PostgreSQL, which the recipe's postgres_log.sh prints.
+# The part of script.sh that stores the log of a database, which the recipe's postgres_log.sh or mysql_log.sh prints.
+# For the second, $BINARY_LOG is set, and binary_log.sh has the rest.
 #
 #   log-open           print the position of the log, and keep the container running for the next two actions
 #   log-save SECONDS   save the piece on stdin, remove what is older than SECONDS, and print the state as JSON
@@ -13,7 +14,7 @@
 # PART:log, so they are never taken for backups of PART.  The pieces of an hour form a group.  Each snapshot has all
 # pieces of its group so far, so only the last one is needed.  Its tag position= has these fields:
 #
-#   series system gap   the series, PostgreSQL's system identifier, and 1 if it began because some log was lost
+#   series system gap   the series, what identifies the server, and 1 if it began because some log was lost
 #   timeline lsn sum    where the log ends, and a checksum of the bytes before that
 #   since until         the times that the snapshot restores
 #   group first         the group, and where its log begins
@@ -21,6 +22,7 @@
 #
 # Positions are bytes, times are milliseconds.  A stream has files, each after a line "NAME SIZE", and then "end".
 fields='series system gap timeline lsn sum since until group first base base_from base_end base_time'
+piece_name='[0-9A-F]{24}\.[0-9]{1,10}|[0-9]{8}\.(head|[0-9]{1,11})'
 group_seconds=3600 group_kb=131072
 base_ms=86400000 base_bytes=2000000000 # a new base backup is due after this much time, or log
 
@@ -94,7 +96,7 @@ log_is_group_open() {
 log_receive() {
 	total=0
 	while read -r name size && [ "$name" != end ]; do
-		echo "$name $size" | grep -qxE '(settings|[0-9A-F]{8}\.history|[0-9A-F]{24}\.[0-9]{1,10}) [1-9][0-9]{0,9}' &&
+		echo "$name $size" | grep -qxE '(settings|[0-9A-F]{8}\.history|'"$piece_name"') [1-9][0-9]{0,9}' &&
 			[ $((total += size + 4096)) -le 4000000000 ] || break
 		dd bs=65536 count="$size" iflag=fullblock,count_bytes of="/log/$name" 2>/dev/null || true
 		[ "$(stat -c %s "/log/$name")" = "$size" ] || break
@@ -151,22 +153,27 @@ log_save() {
 		(log_forget "$1") >/dev/null 2>&1 && touch /tmp/forgot || true
 	fi
 	size=$(cat /tmp/base.size)
-	is_due=$((${#base} == 1 || until - base_time > base_ms || lsn - base_end > base_bytes + ${size:-0}))
+	written=$((lsn - base_end))
+	[ -z "${BINARY_LOG:-}" ] || written=$((written >> 36 << 24)) # its files have 16 MB
+	is_due=$((${#base} == 1 || until - base_time > base_ms || written > base_bytes + ${size:-0}))
 	[ ! -e /tmp/base ] || is_due=0
 	log_report "$until" $is_due $((${10} == 0))
 }
 
-# restic saves nothing if the command fails, which it does unless the stream has its last line.
+# restic saves nothing if the command fails, which it does unless the stream has its last line:
+# "complete TIME [POSITION SERIES]".
 log_base() {
 	require_storage </dev/null
 	log_load
 	restic backup "$wait" --quiet --json --host jaco --tag "$part$trial:base" --tag "series=$series" \
 		--stdin-filename base.tar --stdin-from-command -- /bin/sh -c \
-		'{ tee /dev/fd/3 <&4 | tail -c 32 | tail -n 1 >/tmp/base.end; } 3>&1 && grep -qxE "complete [1-9][0-9]{0,17}" /tmp/base.end' \
+		'{ tee /dev/fd/3 <&4 | tail -c 80 | tail -n 1 >/tmp/base.end; } 3>&1 &&
+		grep -qxE "complete( [1-9][0-9]{0,17}){1,3}" /tmp/base.end' \
 		4<&0 >/tmp/base.json
 	id=$(sed -n 's/.*"snapshot_id":"\(.\{16\}\).*/\1/p' /tmp/base.json)
 	sed -n 's/.*"total_bytes_processed":\([0-9]*\).*/\1/p' /tmp/base.json >/tmp/base.size
-	echo "$series $id $lsn $(cut -d ' ' -f 2 /tmp/base.end)" >/tmp/base.new
+	read -r _ time from of </tmp/base.end
+	echo "${of:-$series} $id ${from:-$lsn} $time" >/tmp/base.new
 	mv /tmp/base.new /tmp/base
 }
 
@@ -176,7 +183,8 @@ log_base() {
 log_plan() {
 	try_lock restic cat config >/dev/null
 	log_ask plan "$1" "$2" >/tmp/plan
-	read -r at timeline base size total groups </tmp/plan
+	read -r at timeline base size total groups </tmp/plan || return
+	[ -z "${BINARY_LOG:-}" ] || ask log-range "$all_names" "$1" "$2" >/tmp/range
 }
 
 log_print_file() {
@@ -197,9 +205,11 @@ log_print() {
 			base=
 		fi
 		for file in /log/*.*; do
-			[ ! -e "$file" ] || log_print_file "$file"
+			[ -e "$file" ] || continue
+			if [ "${BINARY_LOG:-}" ]; then log_join_file "$file"; else log_print_file "$file"; fi
 		done
 	done
+	[ -z "${BINARY_LOG:-}" ] || log_print_relay
 	echo end
 }
 

@@ -84,12 +84,21 @@ static void pipeline_on_stuck(struct jaco_timer *timer, void *ctx)
 	pipeline_finish(ctx, "nothing was transferred for half an hour");
 }
 
+static void pipeline_keep_output(struct pipeline *pipeline, const void *data, size_t n)
+{
+	size_t length = strlen(pipeline->output);
+
+	memcpy(pipeline->output + length, data, JACO_MIN(n, sizeof(pipeline->output) - 1 - length));
+}
+
 static void pipeline_on_written(void *ctx, bool is_stderr, const void *data, size_t n)
 {
 	struct pipeline *pipeline = ctx;
 
 	if (is_stderr)
 		quote_add(pipeline->rt, pipeline->deployment, pipeline->writer.words, data, n);
+	else if (!pipeline->reader.attach)
+		pipeline_keep_output(pipeline, data, n);
 	if (is_stderr || !pipeline->reader.attach)
 		return;
 	jaco_timer_arm(&pipeline->stuck, STUCK_MS);
@@ -143,13 +152,11 @@ static void pipeline_start_writer(void *ctx)
 static void pipeline_on_read(void *ctx, bool is_stderr, const void *data, size_t n)
 {
 	struct pipeline *pipeline = ctx;
-	size_t length = strlen(pipeline->output);
 
 	if (is_stderr)
 		quote_add(pipeline->rt, pipeline->deployment, pipeline->reader.words, data, n);
 	else
-		memcpy(pipeline->output + length, data,
-		       JACO_MIN(n, sizeof(pipeline->output) - 1 - length));
+		pipeline_keep_output(pipeline, data, n);
 }
 
 static void pipeline_on_reader_end(void *ctx, int status, const struct jaco_err *err)

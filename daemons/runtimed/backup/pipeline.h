@@ -20,8 +20,8 @@ struct pipeline_command {
 /* @problem is NULL on success; @output is then the start of what the reader has printed. */
 typedef void pipeline_done_fn(void *ctx, const char *problem, const char *output);
 
-/* The commands are borrowed for this call.  Without @reader, the output is dropped.  @done is
- * called once, from the loop, and the pipeline is gone after it. */
+/* The commands are borrowed for this call.  Without @reader, @done gets the output of @writer.  It
+ * is called once, from the loop, and the pipeline is gone after it. */
 struct pipeline *pipeline_begin(struct runtimed *rt, const char *deployment,
 				const struct pipeline_command *writer,
 				const struct pipeline_command *reader, pipeline_done_fn *done,

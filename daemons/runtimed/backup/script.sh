@@ -526,7 +526,7 @@ act() {
 		announce "$id" "$bytes" "$(ask time "$all_names" "$id")" "$kind"
 		if [ -p /jaco/dump ]; then pipe_dump; else fetch_files "${2:-}" "${3:-}"; fi
 		;;
-	log-open | log-spans | log-fetch) "log_${action#log-}" "$@" ;;
+	log-open | log-stage | log-spans | log-fetch) "log_${action#log-}" "$@" ;;
 	browse-*) "browse_${action#browse-}" "$@" ;;
 	directory) database_directory "$@" ;;
 	esac
@@ -552,7 +552,8 @@ for file in /jaco/*.sh; do
 	[ ! -e "$file" ] || . "$file" # the jaco command runs this file alone
 done
 open_cache
-case $action in log-save | log-base) # without watch_storage: two may run at once, and restic gives up after 15 minutes
+# Without watch_storage: two may run at once, and restic gives up after 15 minutes.
+case $action in log-save | log-base | log-copy)
 	said=/tmp/said.$action
 	"log_${action#log-}" "$@"
 	exit

@@ -2,6 +2,7 @@
 #include "daemons/runtimed/backup/staging.h"
 
 #include "daemons/runtimed/backup/backup.h"
+#include "daemons/runtimed/backup/read_lock.h"
 #include "daemons/runtimed/helper/copier.h"
 #include "daemons/runtimed/image/disk.h"
 #include "daemons/runtimed/prepare/namespace.h"
@@ -11,6 +12,10 @@
 
 #define PASSES_MAX 3    /* a freeze may expire because the node is busy for a moment */
 #define PAUSE_MS   3000 /* between them */
+
+#define LOCK_TRIES    20
+#define LOCK_WAIT_MS  100 /* of the first try; each further one waits that much longer */
+#define LOCK_PAUSE_MS 1000
 
 struct staging {
 	struct jaco_life life;
@@ -23,6 +28,15 @@ struct staging {
 	struct freezer freezer;
 	unsigned n_passes;
 	struct jaco_timer room, pause;
+
+	/* The copy of a database with a binary log counts only if its lock was held throughout. */
+	const char *database, *script; /* its container, and log_script; NULL: it is none */
+	struct read_lock *lock;
+	bool is_locked, has_lost_lock;
+	char letter; /* for the sender, once the lock is released */
+	int n_lock_tries;
+	struct jaco_timer lock_pause;
+
 	void (*done)(void *ctx, const char *problem);
 	void *ctx;
 };
@@ -42,6 +56,7 @@ void staging_end(struct staging *staging)
 		return;
 	freezer_fini(&staging->freezer);
 	copier_end(staging->mirror);
+	read_lock_end(staging->lock);
 	jaco_life_end(&staging->life);
 }
 
@@ -73,9 +88,67 @@ static struct writers staging_find_writers(void *ctx)
 	return writers_find(staging->rt, staging->deployment, &staging->volume, 1);
 }
 
+/* The freezer gives its next letter as soon as the writers have resumed. */
 static void staging_command(void *ctx, char letter)
 {
-	copier_write(((struct staging *)ctx)->mirror, &letter, 1);
+	struct staging *staging = ctx;
+
+	if (staging->is_locked && letter != 'f' && letter != 'l') {
+		staging->letter = letter;
+		read_lock_release(staging->lock);
+		return;
+	}
+	if (staging->has_lost_lock && letter == 'c') {
+		jaco_err_set(&staging->freezer.flaw, JACO_TIMEOUT,
+			     "the database released its lock during the freeze");
+		letter = 'n';
+	}
+	copier_write(staging->mirror, &letter, 1);
+}
+
+static void staging_on_lock(void *ctx, enum read_lock_news news, const char *why)
+{
+	struct staging *staging = ctx;
+	struct jaco_err err = JACO_ERR_INIT;
+	bool was_locked = staging->is_locked;
+
+	staging->is_locked = news == READ_LOCK_TAKEN;
+	staging->has_lost_lock = news == READ_LOCK_FAILED;
+	if (staging->is_locked) {
+		staging->letter = 0;
+		freezer_begin(&staging->freezer);
+		return;
+	}
+	staging->lock = NULL;
+	if (was_locked) {
+		if (staging->letter)
+			staging_command(staging, staging->letter);
+	} else if (staging->n_lock_tries < LOCK_TRIES) {
+		jaco_timer_arm(&staging->lock_pause, LOCK_PAUSE_MS);
+	} else {
+		jaco_err_set(&err, JACO_TIMEOUT, "long writes kept the database from pausing%s%s",
+			     *why ? ": " : "", why);
+		staging_finish(staging, &err);
+	}
+}
+
+static void staging_on_lock_pause(struct jaco_timer *timer, void *ctx)
+{
+	staging_command(ctx, 'w');
+}
+
+static bool staging_prepare_freeze(void *ctx)
+{
+	struct staging *staging = ctx;
+	const struct slot *database =
+		staging->database ? slot_find_container(staging->rt, staging->database) : NULL;
+
+	if (!database || staging->is_locked)
+		return true;
+	staging->lock =
+		read_lock_take(database, staging->script, ++staging->n_lock_tries * LOCK_WAIT_MS,
+			       staging_on_lock, staging);
+	return false;
 }
 
 static void staging_begin_pass(void *ctx)
@@ -95,9 +168,9 @@ static void staging_on_pause(struct jaco_timer *timer, void *ctx)
 static void staging_on_note(struct staging *staging, const struct record *note)
 {
 	freezer_on_note(&staging->freezer, note);
-	if (note->a == RECORD_NOTE_QUIET)
+	if (note->a == RECORD_NOTE_QUIET && !staging->database)
 		staging_command(staging, 'c');
-	else if (note->a == RECORD_NOTE_WARM)
+	else if (note->a == RECORD_NOTE_WARM || note->a == RECORD_NOTE_QUIET)
 		freezer_begin(&staging->freezer);
 	else if (note->a == RECORD_NOTE_DROPPED && staging->n_passes < PASSES_MAX)
 		jaco_timer_arm(&staging->pause, PAUSE_MS);
@@ -140,6 +213,19 @@ const char *staging_find_data(const struct slot *job)
 	return mount->type == JACO_MOUNT_BIND ? mount->source : mount->engine_name;
 }
 
+static void staging_find_database(struct staging *staging, const struct slot *job)
+{
+	const struct jaco_backup *backup = job->service->backup;
+	const struct slot *database = backup->is_binary_log && backup->log_ms
+					      ? namespace_owner(job, backup->service)
+					      : NULL;
+
+	if (!database || !database->has_container || !engine_container_is_up(&database->c))
+		return;
+	staging->database = jaco_arena_strdup(&staging->arena, database->c.id);
+	staging->script = jaco_arena_strdup(&staging->arena, backup->log_script);
+}
+
 struct staging *staging_begin(const struct slot *job, void (*done)(void *ctx, const char *problem),
 			      void *ctx)
 {
@@ -147,6 +233,7 @@ struct staging *staging_begin(const struct slot *job, void (*done)(void *ctx, co
 					      .on_output = staging_on_output,
 					      .on_failure = staging_finish};
 	static const struct freezer_ops freezer_ops = {.find_writers = staging_find_writers,
+						       .prepare = staging_prepare_freeze,
 						       .command = staging_command,
 						       .on_failure = staging_finish};
 	struct staging *staging = jaco_alloc(sizeof(*staging));
@@ -161,11 +248,13 @@ struct staging *staging_begin(const struct slot *job, void (*done)(void *ctx, co
 	staging->deployment = jaco_arena_strdup(&staging->arena, job->deployment);
 	staging->volume.name = jaco_arena_strdup(&staging->arena, job->service->backup->part);
 	staging->volume.from = jaco_arena_strdup(&staging->arena, staging_find_data(job));
+	staging_find_database(staging, job);
 	staging->done = done;
 	staging->ctx = ctx;
 	jaco_life_begin(&staging->life, job->rt->loop, staging_on_over);
 	jaco_life_timer(&staging->life, &staging->room, staging_on_room, staging);
 	jaco_life_timer(&staging->life, &staging->pause, staging_on_pause, staging);
+	jaco_life_timer(&staging->life, &staging->lock_pause, staging_on_lock_pause, staging);
 	jaco_timer_arm(&staging->room, DISK_COPY_MS);
 	freezer_init(&staging->freezer, job->rt, &staging->life, &freezer_ops, staging);
 	staging->mirror = copier_begin(job->rt, &spec, &ops, staging);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * wal.h - decides which times a saved write-ahead log restores, and which of its snapshots are no
+ * wal.h - decides which times a saved log restores, and which of its snapshots are no
  * longer needed.  Pure.  log.sh describes series, groups and base backups. */
 #pragma once
 

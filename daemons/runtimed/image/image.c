@@ -98,6 +98,7 @@ static void image_read_found(struct image *image, const struct wire_image_found 
 	image_copy(info->sum, sizeof(info->sum), found->sum);
 	image_copy(info->version, sizeof(info->version), found->version);
 	image_copy(info->postgres.data, sizeof(info->postgres.data), found->pg_data);
+	image_copy(info->mysql, sizeof(info->mysql), found->mysql);
 	for (size_t i = 0; i < info->n_digests; i++)
 		image_copy(info->digests[i], sizeof(info->digests[i]), found->digests.v[i]);
 	for (size_t i = 0; i < info->n_volumes; i++)

@@ -23,6 +23,7 @@
 #include "libjaco/engine/create/tar.h"
 #include "libjaco/model/manifest/data/pieces.h"
 #include "libjaco/model/manifest/yaml/read.h"
+#include "libjaco/model/recipe/binary_log.h"
 #include "libjaco/model/recipe/major.h"
 #include "libjaco/model/recipe/recipe.h"
 
@@ -335,6 +336,8 @@ static void container_send_create(struct slot *slot, bool with_generation)
 	}
 	in.service = jaco_major_fit_image(jaco_manifest_service(in.manifest, slot->service_name),
 					  in.service, in.image->postgres.data, &arena);
+	if (in.service->has_binary_log && in.image->mysql[0] && !slot->is_once && slot->index == 0)
+		in.service = jaco_binary_log_start(in.service, in.image->mysql, &arena);
 	files_dir(slot, files);
 	in.files_dir = files;
 	edits_dir(slot->rt, slot->deployment, edits);

@@ -125,7 +125,7 @@ void freezer_begin(struct freezer *freezer)
 			&ops, freezer);
 	} else if (freezer_is_any_frozen(freezer->rt, writers.ids.data)) {
 		jaco_timer_arm(&freezer->turn, TURN_MS);
-	} else {
+	} else if (!freezer->ops->prepare || freezer->ops->prepare(freezer->ctx)) {
 		freezer->frozen_since_ms = runtimed_now(freezer->rt);
 		jaco_buf_printf(&freezer->frozen, "%s\n", writers.ids.data);
 		copier_write(freezer->copier, freezer->frozen.data, freezer->frozen.n);

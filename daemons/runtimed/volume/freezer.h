@@ -15,6 +15,8 @@ struct freezer_ops {
 	struct writers (*find_writers)(void *ctx);
 	/* Might a writer have started and ended since freezer_begin()?  May be NULL. */
 	bool (*has_doubts)(void *ctx);
+	/* May the freeze begin now?  If not, freezer_begin() follows again.  May be NULL. */
+	bool (*prepare)(void *ctx);
 	/* Give the sender a letter of copy/passes.h.  Its answer to w calls for freezer_begin(),
 	 * and that to f or l for freezer_on_note().  c and n end the pass. */
 	void (*command)(void *ctx, char letter);

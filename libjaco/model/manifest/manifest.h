@@ -32,6 +32,8 @@
 #define JACO_READ_KEY         "x-jaco-read"        /* read-only directories: client_protect.c */
 #define JACO_PROTECT_KEY      "x-jaco-protect"     /* the keys that protect: true stands for */
 #define JACO_DERIVED_KEY      "x-jaco-derived"     /* the same from the cluster, which wins */
+/* The cluster adds this key at an apply.  Without it, no database restarts for its binary log. */
+#define JACO_BINARY_LOG_KEY   "x-jaco-binary-log"
 #define JACO_STANDBY_NO_DATA  "the service writes to no data that a standby can cover"
 #define JACO_SENT_TYPE        "x-jaco-files"       /* of a mount whose files the client sent */
 #define JACO_ENCODING_KEY     "x-jaco-encoding" /* of content: base64, or */

@@ -408,7 +408,10 @@ struct jaco_backup {
 	const char *own_check;    /* with @recipe: check: as written, a part of @check; or NULL */
 	const char *sqlite;       /* path of an SQLite file in the container; or NULL */
 	int64_t log_ms;           /* point_in_time: how long the log is kept; 0: it is not saved */
-	const char *log_script; /* with @log_ms: recipe/postgres_log.sh, to follow "action=NAME " */
+	const char *log_script;   /* with @log_ms: the recipe's script, to follow "action=NAME " */
+	bool is_binary_log;       /* it is that of MariaDB or MySQL, which JACO turns on */
+	bool is_log_optional;     /* a database that cannot have one is no fault */
+	const char *log_obstacle; /* why @log_ms is 0 after all; or NULL */
 };
 #define JACO_BACKUP_DATA "/data"
 #define JACO_BACKUP_COPY "/copy" /* with may_copy: an anonymous volume */
@@ -522,6 +525,7 @@ struct jaco_service {
 	struct jaco_healthcheck healthcheck;
 	struct jaco_probe probe;
 	bool is_routed;              /* a route leads to it */
+	bool has_binary_log;         /* it is started for point_in_time: recipe/binary_log.h */
 	uint16_t default_probe_port; /* first routed, published or exposed TCP port; 0 none */
 	struct jaco_dependency *depends_on; /* sorted by service */
 	size_t n_depends_on;

@@ -85,6 +85,35 @@ uint32_t jaco_major_of_postgres(const struct jaco_service *service)
 		       : 0;
 }
 
+uint32_t jaco_major_of_mysql(const struct jaco_service *service)
+{
+	const char *tag;
+	uint32_t major, minor = 0;
+
+	if (!major_is_database(service, NULL) || (!major_is_image(service, "library/mariadb") &&
+						  !major_is_image(service, "library/mysql")))
+		return 0;
+	tag = major_find_tag(service->image);
+	if (!major_read_number(&tag, &major) || !strchr(".-@", *tag))
+		return 0;
+	if (*tag++ == '.' && (!major_read_number(&tag, &minor) || minor > 99))
+		return 0;
+	return major * 100 + minor;
+}
+
+const char *jaco_major_name_server(const struct jaco_service *service, struct jaco_arena *arena)
+{
+	uint32_t postgres = jaco_major_of_postgres(service), mysql = jaco_major_of_mysql(service);
+
+	if (postgres)
+		return jaco_arena_printf(arena, "PostgreSQL %u", postgres);
+	if (!mysql)
+		return NULL;
+	return jaco_arena_printf(
+		arena, "%s %u%s", major_is_image(service, "mariadb") ? "MariaDB" : "MySQL",
+		mysql / 100, mysql % 100 ? jaco_arena_printf(arena, ".%u", mysql % 100) : "");
+}
+
 /* These projects change their files with the second number too. */
 static bool major_has_two_parts(const struct jaco_service *service)
 {

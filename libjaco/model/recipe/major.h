@@ -14,7 +14,13 @@
  * else, its tag does not tell, or it upgrades its files itself. */
 uint32_t jaco_major_of_postgres(const struct jaco_service *service);
 
-/* The writable volume or directory that holds the data of that PostgreSQL; NULL if it has none. */
+/* The same for the official images of MariaDB and MySQL, as 1011 for 10.11, and 1100 for 11. */
+uint32_t jaco_major_of_mysql(const struct jaco_service *service);
+
+/* What can replay the log of @service, such as "MariaDB 10.11"; NULL if its tag does not tell. */
+const char *jaco_major_name_server(const struct jaco_service *service, struct jaco_arena *arena);
+
+/* The writable volume or directory that holds the data of PostgreSQL; NULL if it has none. */
 const struct jaco_mount *jaco_major_find_data(const struct jaco_service *service);
 
 /* Since version 18, the official image refuses a volume at /var/lib/postgresql/data.  Move such a

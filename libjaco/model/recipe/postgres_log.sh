@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # shellcheck shell=sh disable=SC2154,SC2015,SC2016
-# Reads and replays the write-ahead log of PostgreSQL.  It follows common.sh and postgres.sh; its counterpart at the
-# storage is runtimed's backup/log.sh, which describes the streams.
+# Reads and replays the write-ahead log of PostgreSQL.  It follows common.sh, log_stream.sh and postgres.sh; its
+# counterpart at the storage is runtimed's backup/log.sh, which describes the streams.
 #
 #   keep                    make the server keep its log until it is saved, within a limit
 #   piece FORCE POSITION    the same; then print the log after POSITION, the last one that the storage has.  FORCE 1:
@@ -127,10 +127,6 @@ print_settings() {
 	EOF
 }
 
-print_text() {
-	printf '%s %s\n%s\n' "$1" $(($(printf '%s\n' "$2" | wc -c))) "$2"
-}
-
 print_files() {
 	print_text settings "$settings"
 	[ -z "$history" ] || print_text "$history_file" "$history"
@@ -234,16 +230,6 @@ base() {
 }
 
 # --- in an idle container with new volumes ---
-
-# Copy exactly $1 bytes of stdin.
-take() {
-	[ "$1" -lt 65536 ] || dd bs=65536 count=$(($1 / 65536)) iflag=fullblock 2>/dev/null
-	[ $(($1 % 65536)) = 0 ] || dd bs=$(($1 % 65536)) count=1 iflag=fullblock 2>/dev/null
-}
-
-saved() {
-	printf '%s\n' "$settings" | sed -n "s/^# $1 //p"
-}
 
 find_data() {
 	data=$(saved data)

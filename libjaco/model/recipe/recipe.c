@@ -364,6 +364,11 @@ const char *jaco_recipe_log(const struct jaco_service *service, const struct jac
 	jaco_auto(jaco_buf) struct jaco_buf variables = JACO_BUF_INIT;
 
 	recipe_add_variables(&variables, service, backup->own_check);
-	return jaco_arena_printf(arena, "%s%s%s%s", jaco_buf_str(&variables), recipe_common_sh,
-				 recipe_postgres_sh, recipe_postgres_log_sh);
+	if (backup->is_binary_log)
+		return jaco_arena_printf(
+			arena, "own_login=%s %s%s%s%s%s%s", recipe_lacks_root(service) ? "1" : "",
+			jaco_buf_str(&variables), recipe_common_sh, recipe_log_stream_sh,
+			recipe_mysql_sh, recipe_mysql_start_sh, recipe_mysql_log_sh);
+	return jaco_arena_printf(arena, "%s%s%s%s%s", jaco_buf_str(&variables), recipe_common_sh,
+				 recipe_log_stream_sh, recipe_postgres_sh, recipe_postgres_log_sh);
 }

@@ -87,11 +87,12 @@ const char *jaco_recipe_schema(const struct jaco_service *service, struct jaco_a
 const char *jaco_recipe_query(const struct jaco_service *service, bool is_login,
 			      struct jaco_arena *arena);
 
-/* The value for log_script of @backup, a PostgreSQL database. */
+/* The value for log_script of @backup. */
 const char *jaco_recipe_log(const struct jaco_service *service, const struct jaco_backup *backup,
 			    struct jaco_arena *arena);
 
 /* The scripts, embedded by the build. */
-extern const char recipe_common_sh[], recipe_mongo_sh[], recipe_mysql_sh[], recipe_postgres_sh[],
+extern const char recipe_common_sh[], recipe_log_stream_sh[], recipe_mongo_sh[], recipe_mysql_sh[],
+	recipe_mysql_log_sh[], recipe_mysql_start_sh[], recipe_postgres_sh[],
 	recipe_postgres_log_sh[], recipe_postgres_settings_sh[], recipe_query_sh[],
 	recipe_redis_sh[], recipe_schema_sh[];

@@ -8,6 +8,7 @@
 #include "libjaco/model/manifest/data/protect.h"
 #include "libjaco/model/manifest/yaml/read.h"
 #include "libjaco/model/recipe/recipe.h"
+#include "libjaco/rules/archive.h"
 #include "libjaco/rules/expected.h"
 #include "libjaco/rules/sites.h"
 #include "libjaco/rules/standby.h"
@@ -57,6 +58,22 @@ static void protection_add_note(const struct jaco_protection *p, struct wire_pro
 		row->note ? jaco_arena_printf(p->copies.arena, "%s; %s", row->note, note) : note;
 }
 
+/* Also notes why a database has no log. */
+static bool protection_check_log(const struct jaco_protection *p, const struct jaco_backup *backup,
+				 struct wire_protection_row *row)
+{
+	const struct wire_obs_archive *seen =
+		backup->log_ms && !p->is_plan
+			? jaco_archive_find(p->copies.view, p->manifest->deployment, backup->part)
+			: NULL;
+	const char *obstacle = seen ? seen->obstacle : backup->log_obstacle;
+
+	if (obstacle && p->has_storage)
+		protection_add_note(p, row,
+				    jaco_arena_printf(p->copies.arena, "no log: %s", obstacle));
+	return backup->log_ms && !obstacle;
+}
+
 static void protection_add_backup(struct jaco_protection *p, struct wire_protection_row *row)
 {
 	const struct wire_service *job = jaco_copies_find_backup(&p->copies, row->place);
@@ -68,9 +85,11 @@ static void protection_add_backup(struct jaco_protection *p, struct wire_protect
 					  jaco_arena_printf(p->copies.arena, "%s/%s",
 							    p->manifest->deployment, job->name))
 		    : NULL;
+	bool has_log;
 
 	if (!backup)
 		return;
+	has_log = protection_check_log(p, backup, row);
 	if (p->has_storage && job->job->hourly) {
 		const char *pause = protection_find_pause(p, job, runs);
 
@@ -83,7 +102,7 @@ static void protection_add_backup(struct jaco_protection *p, struct wire_protect
 	if (backup->is_still && !backup->may_copy)
 		protection_add_note(p, row, "its writers stop for each backup");
 	row->backup = !p->has_storage                    ? "no storage"
-		      : backup->log_ms                   ? "dump and log"
+		      : has_log                          ? "dump and log"
 		      : backup->kind == JACO_BACKUP_DUMP ? "dump"
 							 : "files";
 	if (jaco_copies_is_split(&p->copies, row->place)) {
@@ -93,7 +112,7 @@ static void protection_add_backup(struct jaco_protection *p, struct wire_protect
 	}
 	if (!p->has_storage || (!p->is_plan && !jaco_records_last_backup(runs)))
 		return;
-	row->loss = backup->log_ms ? "1m" : row->hourly ? "about 1h" : "since the last backup";
+	row->loss = has_log ? "1m" : row->hourly ? "about 1h" : "since the last backup";
 	row->outage = "until a restore";
 }
 

@@ -222,7 +222,7 @@ volumes: {data: {}}
 def test_backups_of_files_are_restored_after_the_change_to_dumps(host, tmp_path, name, source):
     def apply(parts=""):
         overlay = ("deployment: %s\nacme: off\nprotect: true\nservices: [{name: db, rollout: {monitor: 0s}}]\n"
-                   "backup: {schedule: '0 0 29 2 *', drill: off, retries: 0, %s}" % (name, parts))
+                   "backup: {schedule: '0 0 29 2 *', drill: off, retries: 0, point_in_time: false, %s}" % (name, parts))
         host.do("apply", lab.write_manifest(host, name, BLOG % source, overlay), "--no-wait")
 
     def sql(script):

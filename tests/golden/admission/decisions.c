@@ -9,6 +9,7 @@
  *     apply [JSON]         JSON: further fields of the request
  *     caller WHO           root, or a token without privileges: * or its deployment
  *     password TEXT        from now on nodes are asked, and each database accepts only this
+ *     storage              from now on there is one for backups
  *     rollback N [discard]
  *     switch ID NODE       the upgrade ID has converted its data on NODE
  *
@@ -282,6 +283,8 @@ static struct jaco_buf *play(char *line)
 		world.token = jaco_str_eq(first, "root") ? NULL : first;
 	else if (jaco_str_eq(verb, "password"))
 		world.password = first;
+	else if (jaco_str_eq(verb, "storage"))
+		world.facts.has_storage = true;
 	else if (jaco_str_eq(verb, "rollback"))
 		play_rollback(strtoull(first, NULL, 10), jaco_str_eq(line, "discard"));
 	else if (jaco_str_eq(verb, "switch"))

@@ -389,6 +389,7 @@ struct jaco_pairs jaco_service_canon(const struct jaco_service *s, struct jaco_a
 	add_healthcheck(&canon, &s->healthcheck);
 	add_rights(&canon, s);
 	add_network(&canon, s);
+	add_flag(&canon, "binary_log", s->has_binary_log);
 	if (s->backup)
 		add_backup(&canon, s->backup);
 	jaco_pairs_sort(&canon.pairs);

@@ -457,6 +457,7 @@ static const struct jaco_key_row document_rows[] = {
 	{"version", JACO_SILENT, NULL},
 	{"volumes", JACO_HONOURED, fill_volumes},
 	{JACO_ANONYMOUS_KEY, JACO_HONOURED, jaco_compose_fill_anonymous},
+	{JACO_BINARY_LOG_KEY, JACO_SILENT, NULL}, /* read with the backups */
 	{JACO_DERIVED_KEY, JACO_HONOURED, fill_derived},
 	{JACO_DIRECTORIES_KEY, JACO_HONOURED, jaco_compose_fill_directories},
 	{JACO_FOLLOWED_KEY, JACO_HONOURED, fill_followed, 0, NULL},

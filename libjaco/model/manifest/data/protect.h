@@ -67,6 +67,8 @@ bool jaco_protect_is_excluded(const struct jaco_manifest *manifest, const struct
 
 /* Was the absolute @path on a network file system when @manifest got its keys?  Revisions store
  * that as this note. */
+#define JACO_PROTECT_LOG_DAYS 7 /* of point_in_time */
+
 #define JACO_PROTECT_SHARED "it is on a file server, which needs its own backup"
 bool jaco_protect_was_shared(const struct jaco_manifest *manifest, const char *path);
 

@@ -189,7 +189,8 @@ static void protect_add_backup(struct protect *p, const struct jaco_service *ser
 			protect_put(p, list, NULL, service->name);
 		if (jaco_str_eq(jaco_recipe_find(service)->type, "postgres") &&
 		    !jaco_yaml_get(item, "dump"))
-			protect_put(p, backup, "point_in_time", "7d");
+			protect_put(p, backup, "point_in_time",
+				    jaco_arena_printf(p->in->arena, "%dd", JACO_PROTECT_LOG_DAYS));
 	} else if (!item || way == JACO_PROTECT_STOPPED) {
 		item = item ? item : protect_open(p, list, NULL, JACO_YAML_MAP);
 		protect_put(p, item, "name", name);

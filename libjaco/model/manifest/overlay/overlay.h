@@ -57,6 +57,8 @@ struct overlay_backup {
 	struct jaco_strings keep;     /* options of `restic forget` */
 	int64_t log_ms;               /* point_in_time; 0: none */
 	struct jaco_pos log_pos;
+	bool is_log_off;
+	bool has_binary_log; /* JACO_BINARY_LOG_KEY */
 	struct jaco_backup *parts;
 	size_t n_parts;
 	bool has_state;

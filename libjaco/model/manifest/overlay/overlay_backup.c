@@ -218,7 +218,8 @@ static void backup_fill_point_in_time(struct jaco_read *read, const struct jaco_
 	struct overlay_backup *backup = out;
 	int64_t ms;
 
-	if (jaco_read_is_unset(node) || !jaco_read_is_scalar(read, node) || jaco_read_is_off(node))
+	backup->is_log_off = jaco_read_is_off(node);
+	if (jaco_read_is_unset(node) || !jaco_read_is_scalar(read, node) || backup->is_log_off)
 		return;
 	if (!jaco_read_parse_duration(node->text, false, &ms) || ms < DAY_MS || ms > 366 * DAY_MS) {
 		jaco_read_error(read, node->pos, "write how far back it reaches, such as 7d",

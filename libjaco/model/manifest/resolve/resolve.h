@@ -117,9 +117,8 @@ const struct jaco_yaml_node *jaco_backup_add_jobs(struct jaco_read *read, struct
 void jaco_resolve_backups(struct resolve *resolve);
 
 /* Complete the databases that have no dump: command (resolve_recipe.c). */
-void jaco_resolve_recipes(struct jaco_read *read, struct overlay_backup *backup,
+void jaco_resolve_recipes(struct jaco_read *read, struct overlay *overlay,
 			  const struct jaco_yaml_node *compose);
-
 
 /* Published ports of @s that are the ingress's own: left to its routes, or refused
  * (resolve_ingress.c).  Needs the manifest's routes. */

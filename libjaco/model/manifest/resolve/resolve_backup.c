@@ -12,6 +12,7 @@
 #include "libjaco/model/manifest/data/mounts.h"
 #include "libjaco/model/manifest/data/protect.h"
 #include "libjaco/model/manifest/resolve/resolve.h"
+#include "libjaco/model/recipe/binary_log.h"
 
 struct backups {
 	struct jaco_read *read;
@@ -199,7 +200,7 @@ const struct jaco_yaml_node *jaco_backup_add_jobs(struct jaco_read *read, struct
 		backup_find_directory(compose, &backup->parts[i]);
 	}
 	backup_find_read(read, compose, backup);
-	jaco_resolve_recipes(read, backup, compose);
+	jaco_resolve_recipes(read, overlay, compose);
 	backup_add_drills(read, backup);
 	backups.compose = jaco_yaml_copy(read->arena, compose);
 	services = jaco_yaml_get(backups.compose, "services");
@@ -337,14 +338,35 @@ static void backup_warn_outside_dump(struct resolve *resolve, const struct jaco_
 }
 
 /* Each replica would have a log of its own. */
-static void backup_check_log(struct resolve *resolve, const struct jaco_backup *part,
-			     const struct jaco_service *s)
+static void backup_check_log(struct resolve *resolve, struct jaco_backup *part,
+			     struct jaco_service *s)
 {
-	if (part->log_ms && (s->replicas > 1 || s->per_host || s->placement == JACO_PLACE_GLOBAL))
+	const struct overlay_backup *backup = &resolve->overlay->backup;
+	bool is_single = s->replicas <= 1 && !s->per_host && s->placement != JACO_PLACE_GLOBAL;
+	bool is_required = part->log_ms && !part->is_log_optional && !part->is_drill;
+	const char *obstacle = part->is_binary_log ? jaco_binary_log_find_obstacle(s) : NULL;
+
+	if (is_required && !is_single)
 		jaco_findings_error(resolve->read->findings, JACO_VALIDATION_FAILED,
-				    resolve->overlay->backup.log_pos, "backup.point_in_time",
+				    backup->log_pos, "backup.point_in_time",
 				    "run one replica; for a copy, use standby: true",
 				    "point_in_time needs a single replica of %.63s", s->name);
+	else if (is_required && obstacle)
+		jaco_findings_error(resolve->read->findings, JACO_VALIDATION_FAILED,
+				    backup->log_pos, "backup.point_in_time",
+				    "change that, or remove this line",
+				    "%.63s cannot have point_in_time: %s", s->name, obstacle);
+	if (!part->is_binary_log)
+		return;
+	part->log_obstacle = !is_single               ? "it has several replicas"
+			     : obstacle               ? obstacle
+			     : backup->has_binary_log ? NULL
+						      : "it begins with the next apply";
+	s->has_binary_log = !part->log_obstacle;
+	if (part->log_obstacle) {
+		part->log_ms = 0;
+		part->log_script = NULL;
+	}
 }
 
 void jaco_resolve_backups(struct resolve *resolve)
@@ -358,14 +380,14 @@ void jaco_resolve_backups(struct resolve *resolve)
 		backup_reject_sharing(resolve, name);
 		backup->parts[i].is_database = backup->parts[i].may_copy &&
 					       backup_has_database(manifest, &backup->parts[i]);
-		for (size_t k = 0; k < manifest->n_services; k++)
-			if (backup->parts[i].recipe && !backup->parts[i].is_drill &&
-			    jaco_str_eq(manifest->services[k].name, backup->parts[i].service)) {
+		for (size_t k = 0; backup->parts[i].recipe && k < manifest->n_services; k++) {
+			if (!jaco_str_eq(manifest->services[k].name, backup->parts[i].service))
+				continue;
+			if (!backup->parts[i].is_drill)
 				backup_warn_outside_dump(resolve, &backup->parts[i],
 							 &manifest->services[k]);
-				backup_check_log(resolve, &backup->parts[i],
-						 &manifest->services[k]);
-			}
+			backup_check_log(resolve, &backup->parts[i], &manifest->services[k]);
+		}
 		for (size_t k = 0; k < manifest->n_services; k++)
 			if (strcmp(manifest->services[k].name, name) == 0)
 				backup_mark_job(resolve, &manifest->services[k], &backup->parts[i]);

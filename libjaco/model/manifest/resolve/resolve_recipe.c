@@ -8,8 +8,11 @@
 #include <string.h>
 
 #include "libjaco/base/str.h"
+#include "libjaco/model/manifest/data/protect.h"
 #include "libjaco/model/manifest/resolve/resolve.h"
 #include "libjaco/model/recipe/recipe.h"
+
+#define DAY_MS INT64_C(86400000)
 
 static bool recipe_is_needed(const struct jaco_backup *part)
 {
@@ -100,29 +103,37 @@ static bool recipe_use(struct jaco_read *read, const struct compose_doc *doc,
 	return true;
 }
 
-/* point_in_time applies to every database that has the recipe for PostgreSQL. */
+/* point_in_time applies to every database whose recipe has a log.  protect derives that key only
+ * for PostgreSQL, so that the previous release can read its keys. */
 static void recipe_add_log(struct jaco_read *read, const struct compose_doc *doc,
-			   struct overlay_backup *backup)
+			   struct overlay *overlay)
 {
+	struct overlay_backup *backup = &overlay->backup;
+	bool has_postgres = JACO_FIND(backup->parts, backup->n_parts, .recipe, "postgres");
+	bool is_default = overlay->is_protected && !overlay->preview.of && !backup->is_log_off;
 	bool is_used = false;
 
 	for (size_t i = 0; i < backup->n_parts; i++) {
 		struct jaco_backup *part = &backup->parts[i];
+		const char *script =
+			part->recipe ? jaco_recipe_find_type(part->recipe)->script : NULL;
 
-		for (size_t k = 0; jaco_str_eq(part->recipe, "postgres") && k < doc->n_services;
-		     k++) {
-			if (!jaco_str_eq(doc->services[k]->s.name, part->service))
-				continue;
-			part->log_ms = backup->log_ms;
-			part->log_script = jaco_recipe_log(&doc->services[k]->s, part, read->arena);
-			is_used = true;
-		}
+		part->is_binary_log = script == recipe_mysql_sh && (backup->log_ms || is_default);
+		if (!part->is_binary_log && (script != recipe_postgres_sh || !backup->log_ms))
+			continue;
+		part->log_ms = backup->log_ms ? backup->log_ms : JACO_PROTECT_LOG_DAYS * DAY_MS;
+		part->is_log_optional = part->is_binary_log && (has_postgres || !backup->log_ms);
+		for (size_t k = 0; k < doc->n_services; k++)
+			if (jaco_str_eq(doc->services[k]->s.name, part->service))
+				part->log_script =
+					jaco_recipe_log(&doc->services[k]->s, part, read->arena);
+		is_used = true;
 	}
-	if (!is_used)
+	if (backup->log_ms && !is_used)
 		jaco_findings_error(read->findings, JACO_VALIDATION_FAILED, backup->log_pos,
 				    "backup.point_in_time",
 				    "list one under databases:, without dump:, or remove this line",
-				    "point_in_time needs a PostgreSQL database");
+				    "point_in_time needs PostgreSQL, MariaDB or MySQL");
 }
 
 /* False if @part is wrong.  A service that is missing is reported with the job. */
@@ -158,9 +169,10 @@ static void recipe_keep_part(struct jaco_read *read, struct overlay_backup *back
 	backup->parts[backup->n_parts++] = *part;
 }
 
-void jaco_resolve_recipes(struct jaco_read *read, struct overlay_backup *backup,
+void jaco_resolve_recipes(struct jaco_read *read, struct overlay *overlay,
 			  const struct jaco_yaml_node *compose)
 {
+	struct overlay_backup *backup = &overlay->backup;
 	struct jaco_findings ignored = JACO_FINDINGS_INIT(read->arena);
 	struct jaco_read quiet = {
 		.arena = read->arena, .findings = &ignored, .deployment = read->deployment};
@@ -184,6 +196,6 @@ void jaco_resolve_recipes(struct jaco_read *read, struct overlay_backup *backup,
 	}
 	jaco_read_pop(read);
 	jaco_read_pop(read);
-	if (backup->log_ms)
-		recipe_add_log(read, &doc, backup);
+	backup->has_binary_log = jaco_yaml_get(compose, JACO_BINARY_LOG_KEY) != NULL;
+	recipe_add_log(read, &doc, overlay);
 }
