@@ -268,10 +268,15 @@ int missing_filter(struct cli *cli, struct backup_parts *parts, struct missing_l
 struct missing missing_read_part(struct cli *cli, const struct backup_part *part)
 {
 	jaco_auto(jaco_view) struct jaco_view view = {.n = 0};
+	const struct wire_deployment *record;
+	struct missing known;
 
-	return deployment_view_open(cli, &view, part->deployment, NULL) < 0
-		       ? (struct missing){.state = JACO_COPY_PRESENT}
-		       : missing_read(cli, &view, part->deployment, part->name);
+	if (deployment_view_open(cli, &view, part->deployment, NULL) < 0)
+		return (struct missing){.state = JACO_COPY_PRESENT};
+	known = missing_read(cli, &view, part->deployment, part->name);
+	record = jaco_keys_find_deployment(&view, part->deployment);
+	known.created = record ? record->created : 0;
+	return known;
 }
 
 void missing_warn(struct cli *cli, const char *node, const struct backup_part *part)

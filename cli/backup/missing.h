@@ -22,6 +22,7 @@ struct missing {
 	const char *node;
 	const char *promotable; /* a service whose standby is newer than the backup; or NULL */
 	uint64_t saved, deleted, accepted; /* wall times; 0: never */
+	uint64_t created;                  /* of the deployment; only from missing_read_part() */
 };
 
 /* The data counts as present if the cluster cannot be asked. */

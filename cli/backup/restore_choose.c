@@ -60,19 +60,19 @@ static bool restore_can_replay(struct cli *cli, struct restore *restore,
 	const struct backup_part *part = restore->part;
 	const char *name = cli_opt(cli, "as");
 	uint64_t revision;
-	uint32_t major = spans_find_other_major(cli, part, at, &revision);
+	const char *major = spans_find_other_major(cli, part, at, &revision);
 
 	if (!major)
 		return true;
 	if (name && !restore->has_siblings &&
 	    (revision_find(cli, name, true, NULL, NULL) == 0 || clone_is_unused(cli, name))) {
-		out_say(cli, "%s/%s: the copy gets PostgreSQL %" PRIu32 ", which wrote that log",
-			part->deployment, part->name, major);
+		out_say(cli, "%s/%s: the copy gets %s, which wrote that log", part->deployment,
+			part->name, major);
 		restore->writer = revision;
 		return true;
 	}
 	out_say(cli,
-		"%s/%s: only PostgreSQL %" PRIu32 " can replay the log of %s. For exactly that "
+		"%s/%s: only %s can replay the log of %s. For exactly that "
 		"time, restore to a new deployment with --as NAME%s%s",
 		part->deployment, part->name, major, spans_format_time(cli, at),
 		dump ? ". The latest dump before it is of " : "",
@@ -98,7 +98,10 @@ static uint64_t restore_choose_time(struct cli *cli, struct restore *restore,
 		bool is_gone = known.state == JACO_COPY_MISSING || known.state == JACO_COPY_AWAY;
 
 		if (!is_gone && dump)
-			begun = cli_opt(cli, "missing") ? JACO_MAX(dump->time, known.deleted) : 0;
+			begun = cli_opt(cli, "missing")
+					? JACO_MAX(dump->time,
+						   JACO_MAX(known.deleted, known.created))
+					: 0;
 		else if (!is_gone && known.deleted)
 			begun = known.deleted;
 	}
@@ -131,10 +134,8 @@ static int restore_choose_undo(struct cli *cli, const char *node, struct restore
 		return 0;
 	if (last.when && spans.rows.n == 0) {
 		jaco_err_set(err, JACO_PATH_NOT_FOUND,
-			     "--undo%s needs the saved log of PostgreSQL, which %s/%s does not "
-			     "have",
-			     cli_opt(cli, "as") ? " with --as" : "",
-			     part->deployment, part->name);
+			     "--undo%s needs a saved log, which %s/%s does not have",
+			     cli_opt(cli, "as") ? " with --as" : "", part->deployment, part->name);
 		return operation_hint_return(err);
 	}
 	return jaco_err_set(err, JACO_PATH_NOT_FOUND,

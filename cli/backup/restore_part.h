@@ -10,7 +10,7 @@ struct restore {
 	const struct backup_part *part;
 	const char *id; /* of its backup; NULL: the latest */
 	uint64_t at;    /* instead: the log is replayed up to this time */
-	uint64_t writer; /* the revision whose PostgreSQL wrote that log; 0: the current one does */
+	uint64_t writer; /* the revision whose server wrote that log; 0: the current one does */
 	bool is_fresh;   /* the deployment of --as is made for this restore */
 	bool has_siblings; /* the command restores other parts too */
 	struct wire_revision revision;

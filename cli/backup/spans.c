@@ -8,6 +8,7 @@
 #include "cli/follow/await.h"
 #include "cli/follow/revision.h"
 #include "cli/terminal/out.h"
+#include "libjaco/base/str.h"
 #include "libjaco/daemon/keys.h"
 #include "libjaco/model/recipe/major.h"
 #include "libjaco/rules/archive.h"
@@ -84,7 +85,7 @@ static int spans_check_saver(const struct jaco_view *view, void *ctx, struct jac
 		jaco_report_replicas(view, part->deployment, part->name, &arena, &n);
 
 	return n == 0 || !jaco_report_is_ready(&rows[n - 1]) ||
-	       (seen && (seen->saved || seen->gap || seen->problem));
+	       (seen && (seen->saved || seen->gap || seen->problem || seen->obstacle));
 }
 
 int spans_read_until(struct cli *cli, const char *node, const struct backup_part *part, uint64_t ms,
@@ -119,27 +120,28 @@ static const char *spans_name_revisions(struct cli *cli, const struct backup_par
 				  jaco_arena_printf(&cli->arena, "%s/", part->deployment));
 }
 
-/* 0: unknown. */
-static uint32_t spans_read_major(struct cli *cli, const struct backup_part *part, uint64_t number)
+/* NULL: unknown. */
+static const char *spans_read_major(struct cli *cli, const struct backup_part *part,
+				    uint64_t number)
 {
 	const struct jaco_manifest *manifest;
 
 	if (revision_read(cli, part->deployment, number, NULL, &manifest, NULL) < 0)
-		return 0;
-	return jaco_major_of_postgres(jaco_manifest_service(manifest, part->name));
+		return NULL;
+	return jaco_major_name_server(jaco_manifest_service(manifest, part->name), &cli->arena);
 }
 
 /* If the revision of that time may have been removed, the next one that is kept stands for it. */
-uint32_t spans_find_other_major(struct cli *cli, const struct backup_part *part, uint64_t ms,
-				uint64_t *out_revision)
+const char *spans_find_other_major(struct cli *cli, const struct backup_part *part, uint64_t ms,
+				   uint64_t *out_revision)
 {
 	const char *const prefixes[] = {spans_name_revisions(cli, part), NULL};
 	jaco_auto(jaco_view) struct jaco_view view = {.n = 0};
 	uint64_t before = 0, after = UINT64_MAX, current = 0;
-	uint32_t then, now;
+	const char *then, *now;
 
 	if (cli_view(cli, &view, prefixes, NULL) < 0)
-		return 0;
+		return NULL;
 	JACO_VIEW_FOREACH_RECORD(&view, prefixes[0], wire_revision, revision) {
 		if (revision->time <= ms)
 			before = JACO_MAX(before, revision->number);
@@ -148,11 +150,11 @@ uint32_t spans_find_other_major(struct cli *cli, const struct backup_part *part,
 		current = JACO_MAX(current, revision->number);
 	}
 	if (before == current)
-		return 0;
+		return NULL;
 	*out_revision = before && before + 1 == after ? before : after;
 	then = spans_read_major(cli, part, *out_revision);
 	now = spans_read_major(cli, part, current);
-	return now && now != then ? then : 0;
+	return now && !jaco_str_eq(now, then) ? then : NULL;
 }
 
 void spans_add_releases(struct cli *cli, const struct backup_part *part, struct backup_rows *rows)

@@ -27,10 +27,10 @@ int spans_read_until(struct cli *cli, const char *node, const struct backup_part
  * ignored. */
 uint64_t spans_find_time(const struct spans *spans, uint64_t ms, uint64_t begun_ms);
 
-/* The major version of PostgreSQL that wrote the log of the time @ms, if the current one is known
- * to be another, which cannot replay it.  Otherwise 0.  @out_revision has that version. */
-uint32_t spans_find_other_major(struct cli *cli, const struct backup_part *part, uint64_t ms,
-				uint64_t *out_revision);
+/* The server that wrote the log of the time @ms, as "PostgreSQL 16", if the current one is known to
+ * be another, which cannot replay it.  Otherwise NULL.  @out_revision has that version. */
+const char *spans_find_other_major(struct cli *cli, const struct backup_part *part, uint64_t ms,
+				   uint64_t *out_revision);
 
 /* Before the volumes of @deployment are deleted: say which changes no saved log will have. */
 void spans_warn_unsaved(struct cli *cli, const char *deployment);

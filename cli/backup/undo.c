@@ -32,7 +32,8 @@ static const struct jaco_backup *undo_find_backup(const struct jaco_manifest *ma
 }
 
 /* Complete @req.  Returns 0 if it is not for kept data.  A log outlives the kept volume and the
- * cluster's record, but the storage has a record only of the deployment's own restores. */
+ * cluster's record, but the storage has a record only of the deployment's own restores.  A binary
+ * log is less exact than the kept volume. */
 static int undo_find_part(struct cli *cli, struct wire_operation_submit *req, struct jaco_err *err)
 {
 	jaco_auto(jaco_view) struct jaco_view view = {.n = 0};
@@ -51,8 +52,9 @@ static int undo_find_part(struct cli *cli, struct wire_operation_submit *req, st
 		return req->part != NULL;
 	req->part = backup->part;
 	last = jaco_operation_find_undoable(&view, &record, req->part, NULL, &cli->arena);
-	return !backup->log_ms || (last && (last->kind != JACO_OPERATION_RESTORE ||
-					    last->backup_of || last->database));
+	return !backup->log_ms ||
+	       (last && (last->kind != JACO_OPERATION_RESTORE || last->backup_of ||
+			 last->database || backup->is_binary_log));
 }
 
 /* Its owner may believe that the node can be switched off. */

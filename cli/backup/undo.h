@@ -8,6 +8,6 @@
 #include "libjaco/wire/wire.h"
 
 /* Undo the last replacement of @ref, and wait up to @ms for its services.  Returns 1 with the
- * record; 0 if @ref has several parts, or is a PostgreSQL whose log must be replayed instead. */
+ * record; 0 if @ref has several parts, or is a database whose log must be replayed instead. */
 int undo_run(struct cli *cli, const char *ref, int64_t ms, struct wire_operation *out,
 	     struct jaco_err *err);
