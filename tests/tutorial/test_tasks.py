@@ -260,7 +260,7 @@ def test_backups_are_made_and_drilled(admin, example):
     admin.follow(example)
 
 
-@task("RESTORE POSTGRESQL TO ANY MINUTE")
+@task("RESTORE A DATABASE TO ANY MINUTE")
 def test_deleted_rows_are_restored(admin, example):
     """No dump has the second row.  A stop saves the log at once, which spares the wait of a minute."""
     wait_for("a span of the log", lambda: "to any time from" in admin.desk.run("jaco backup list shop/db 2>&1"))
