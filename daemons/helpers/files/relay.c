@@ -29,7 +29,8 @@ static void relay_close(struct binlog *log)
 		(void)munmap((void *)log->data, log->n);
 }
 
-static int relay_open(const char *path, struct binlog *out, struct jaco_err *err)
+/* Call relay_close() even after a failure. */
+static bool relay_open(const char *path, struct binlog *out, struct jaco_err *err)
 {
 	int fd = open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
 	void *data = MAP_FAILED;
@@ -42,8 +43,7 @@ static int relay_open(const char *path, struct binlog *out, struct jaco_err *err
 		jaco_err_errno(err, "cannot read it");
 	if (fd >= 0)
 		close(fd);
-	return data == MAP_FAILED ? jaco_err_pass(err)
-				  : binlog_open(out, data, (size_t)st.st_size, err);
+	return data != MAP_FAILED && binlog_open(out, data, (size_t)st.st_size, err) >= 0;
 }
 
 int relay_print_end(const char *path, struct jaco_err *err)
@@ -57,7 +57,7 @@ int relay_print_end(const char *path, struct jaco_err *err)
 	if (!dot || !jaco_str_to_u64(dot + 1 + strspn(dot + 1, "0"), INT64_MAX >> RELAY_OFFSET_BITS,
 				     &number))
 		return jaco_err_set(err, JACO_PARSE_FAILED, "the copy has no binary log");
-	for (rc = relay_open(path, &log, err) < 0 ? -1 : 1; rc > 0;)
+	for (rc = relay_open(path, &log, err) ? 1 : -1; rc > 0;)
 		rc = binlog_next(&log, &one, err);
 	relay_close(&log);
 	if (rc < 0)
@@ -103,7 +103,6 @@ static int relay_print_file(struct relay *relay, struct binlog *log, uint64_t nu
 			    struct jaco_err *err)
 {
 	const struct relay_spec *spec = relay->spec;
-	const uint8_t *format = log->data + BINLOG_MAGIC_BYTES;
 	bool is_first = number == spec->from >> RELAY_OFFSET_BITS;
 	size_t bytes = log->format_bytes;
 	struct binlog trial;
@@ -119,7 +118,8 @@ static int relay_print_file(struct relay *relay, struct binlog *log, uint64_t nu
 		return 0;
 	printf("relay %zu\n", bytes);
 	for (size_t i = 0; i < log->format_bytes; i++)
-		putchar(i == BINLOG_FLAGS_AT ? format[i] & ~BINLOG_IN_USE : format[i]);
+		putchar(log->data[BINLOG_MAGIC_BYTES + i] &
+			~(i == BINLOG_FLAGS_AT ? BINLOG_IN_USE : 0));
 	return relay_walk(relay, log, true, &bytes, err);
 }
 
@@ -135,9 +135,9 @@ int relay_print(const struct relay_spec *spec, struct jaco_err *err)
 		const char *path =
 			jaco_arena_printf(&arena, "%s/%08" PRIu64, spec->directory, number);
 		struct binlog log;
-		int rc = relay_open(path, &log, err);
+		int rc = relay_open(path, &log, err) ? relay_print_file(&relay, &log, number, err)
+						     : -1;
 
-		rc = rc < 0 ? rc : relay_print_file(&relay, &log, number, err);
 		relay_close(&log);
 		if (rc < 0)
 			return jaco_err_wrap(err, "file %" PRIu64 " of the binary log", number);

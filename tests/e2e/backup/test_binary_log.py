@@ -61,9 +61,9 @@ class Shop:
         """The script's output goes to a client until the block ends.  Yields the lines that the client prints."""
         said = []
         process = subprocess.Popen(
-            ["docker", "-H", "unix://" + self.host.socket, "exec", "-e", "MYSQL_PWD=tiger", self.container(), "sh", "-c",
-             'rm -f /tmp/end; i=0; until [ -e /tmp/end ]; do echo "$0" | sed "s/{0}/$i/g"; sleep 0.3; '
-             'i=$((i + 1)); done | "$@"', script, *self.client], stdout=subprocess.PIPE, text=True)
+            ["docker", "-H", "unix://" + self.host.socket, "exec", "-e", "MYSQL_PWD=tiger", self.container(),
+             "sh", "-c", 'rm -f /tmp/end; i=0; until [ -e /tmp/end ]; do echo "$0" | sed "s/{0}/$i/g"; '
+             'sleep 0.3; i=$((i + 1)); done | "$@"', script, *self.client], stdout=subprocess.PIPE, text=True)
         said.append(process.stdout.readline().strip())
         yield said
         with contextlib.suppress(ValueError):   # the container may be gone
