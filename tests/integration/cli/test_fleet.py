@@ -490,7 +490,7 @@ def test_the_command_and_each_daemon_print_the_full_version(fleet):
     assert "+" not in made or ".g" in build["build"]
     assert fleet.jaco("version").stdout == fleet.jaco("--version").stdout == build["build"] + "\n"
     daemons = [path for path in glob.glob(BUILD + "/daemons/*/jaco-*") if path.endswith("-" + path.split("/")[-2])]
-    assert len(daemons) == 10
+    assert len(daemons) == 12
     assert {subprocess.check_output([path, "--version"], text=True) for path in daemons} == {build["build"] + "\n"}
 
 
