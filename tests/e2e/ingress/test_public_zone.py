@@ -33,7 +33,7 @@ class Node(Place):
         self.daemons = [self.world.start(
             "nsenter", "--net=/run/netns/" + self.ns, "unshare", "--mount", "sh", "-c", script, "sh",
             os.path.abspath("%s/daemons/%s/jaco-%s" % (BUILD, name, name)), "--root", self.dir)
-            for name in ("raftd", "schedd", "dnsd", "certd", "proxyd")]
+            for name in ("raftd", "deployd", "schedd", "dnsd", "certd", "proxyd")]
         wait_for("raftd of " + self.name, lambda: self.jaco("rpc", "cluster.status"))
 
     def jaco(self, *args):

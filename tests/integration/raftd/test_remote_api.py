@@ -303,7 +303,7 @@ def fixture_cluster_ca(tmp_path):
 def test_a_silent_engine_keeps_back_only_its_own_images(three):
     """Also that of the node that was asked."""
     node = three.nodes[0]
-    path = node.root + "/run/runtimed/runtimed.sock"
+    path = node.root + "/run/imaged/imaged.sock"
     os.makedirs(os.path.dirname(path), exist_ok=True)
 
     class Refuse(socketserver.BaseRequestHandler):
@@ -322,7 +322,7 @@ def test_a_silent_engine_keeps_back_only_its_own_images(three):
         rows = {row["node"]: row["problem"] for row in node.rpc().stream("image.list")}
         server.shutdown()
     os.remove(path)
-    assert rows == {"n1": "no engine", "n2": "its runtimed is not running", "n3": "its runtimed is not running"}
+    assert rows == {"n1": "no engine", "n2": "its imaged is not running", "n3": "its imaged is not running"}
 
 
 def test_files_of_get_deployment_can_be_applied_after_the_data_was_replaced(three, person):
