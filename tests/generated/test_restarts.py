@@ -93,6 +93,6 @@ def test_pull_begins_again_when_imaged_is_killed_during_it(gen):
             gen.cluster.imaged(node, is_running)
         gen.cluster.settle(1 if is_running else 5, None)
     row, = gen.replicas()
-    assert (row["state"], row["waits_for"]) == ("pending", "jaco-imaged") and not gen.events("start")
+    assert (row["state"], row["waits_for"]) == ("pulling", "jaco-imaged") and not gen.events("start")
     gen.cluster.imaged(row["node"], True)
     assert watch(gen, "web", 10)[-1]["state"] == "running"
