@@ -60,9 +60,10 @@ class Shop:
     def writer(self, script):
         """The script's output goes to a client until the block ends.  Yields the lines that the client prints."""
         said = []
+        self.sql("do 0")
         process = subprocess.Popen(
             ["docker", "-H", "unix://" + self.host.socket, "exec", "-e", "MYSQL_PWD=tiger", self.container(),
-             "sh", "-c", 'rm -f /tmp/end; i=0; until [ -e /tmp/end ]; do echo "$0" | sed "s/{0}/$i/g"; '
+             "sh", "-c", 'rm -f /tmp/end; i=0; until [ -e /tmp/end ]; do echo "$0" | sed "s/{0}/$i/g" || exit; '
              'sleep 0.3; i=$((i + 1)); done | "$@"', script, *self.client], stdout=subprocess.PIPE, text=True)
         said.append(process.stdout.readline().strip())
         yield said

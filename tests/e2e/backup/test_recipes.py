@@ -426,7 +426,8 @@ def test_postgres_that_was_replaced_starts_no_new_log(source):
                              "1 %s 0 %d 1 sum 1 %d" % (system, timeline, until))
 
     script = "action=piece own_check=\n" + lab.sh("cat", *(
-        "%s/libjaco/model/recipe/%s.sh" % (lab.TOP, name) for name in ("common", "postgres", "postgres_log")))
+        "%s/libjaco/model/recipe/%s.sh" % (lab.TOP, name)
+        for name in ("common", "log_stream", "postgres", "postgres_log")))
     _, now, system = source.output(piece("0", 0, 0)).split()[:3]
     assert b"another server has taken over" in piece(system.decode(), 2, int(now)).stderr
     assert source.output(piece(system.decode(), 2, 1)).startswith(b"piece ")    # an older copy that started later
