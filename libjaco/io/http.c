@@ -237,6 +237,14 @@ static int set_socket(CURL *easy, curl_socket_t fd, int what, void *ctx, void *s
 	return 0;
 }
 
+/* Debian's curl loads GnuTLS for LDAP and RTMP, and it would set itself up in 250 kB of each
+ * daemon.  This is what its macro GNUTLS_SKIP_GLOBAL_INIT defines. */
+int _gnutls_global_init_skip(void);
+int _gnutls_global_init_skip(void)
+{
+	return 1;
+}
+
 /* With its first exchange: half a megabyte that a process which never asks anybody does without.
  * curl counts who has begun. */
 static void begin_curl(struct jaco_http *http)
