@@ -26,10 +26,10 @@ has_file() {
 log_in() {
 	client=$(find_program mariadb mysql)
 	await is_ready
-	facts=$(sql -e 'select @@version, @@log_bin, @@global.binlog_format, @@innodb_flush_log_at_trx_commit;
+	facts=$(sql -e 'select @@log_bin, @@global.binlog_format, @@innodb_flush_log_at_trx_commit, @@version;
 		select @@datadir; select @@log_bin_basename' 2>&1) ||
 		fail "cannot log in as jaco_log. Restart the database, which creates that account: ${facts#ERROR*: }"
-	{ read -r version has_log format flush && read -r data && read -r path; } <<-EOF
+	{ read -r has_log format flush version && read -r data && read -r path; } <<-EOF
 		$facts
 	EOF
 	case $version in *MariaDB*) is_mariadb=1 ;; *) is_mariadb= ;; esac

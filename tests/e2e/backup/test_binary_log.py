@@ -36,6 +36,8 @@ class Shop:
             **self.variables},
             "command": ["mariadbd" if self.image == "mariadb" else "mysqld", "--character-set-server=utf8mb4",
                         *self.command]}
+        if self.image == "mariadb":     # Debian 13's has spaces
+            db["command"].append("--version=10.11.99-MariaDB from Debian")
         compose = json.dumps({"services": {"db": db}, "volumes": {"data": {}}})
         done = self.host.jaco("apply", write_manifest(self.host, "shop", compose, OVERLAY % backup), "--wait")
         assert done.returncode == 0, done
