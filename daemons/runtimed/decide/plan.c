@@ -438,7 +438,7 @@ static void plan_image(const struct replica *r, const struct plan_facts *f, int6
 									 : JACO_REPLICA_PENDING;
 
 	if (f->lacks_imaged && (f->image != PLAN_IMAGE_PRESENT || wants_pull)) {
-		plan_wait(d, state, 0, "jaco-imaged");
+		plan_wait(d, state, 0, PLAN_IMAGED);
 		return;
 	}
 	if (f->image == PLAN_IMAGE_UNKNOWN) {

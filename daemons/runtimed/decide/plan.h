@@ -21,6 +21,8 @@ enum plan_intent {
 	PLAN_REMOVE, /* no record names it any more */
 };
 
+#define PLAN_IMAGED "jaco-imaged" /* as what a replica waits for */
+
 enum plan_image {
 	PLAN_IMAGE_UNKNOWN,
 	PLAN_IMAGE_ABSENT,

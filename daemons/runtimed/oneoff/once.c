@@ -14,6 +14,7 @@
 
 #define SETTLE_MS 10
 #define STUCK_MS  60000
+#define IMAGED_MS 5000 /* between two checks that both miss it; a restart is shorter */
 
 #define OOM_SCORE_FIRST 1000
 
@@ -41,7 +42,8 @@ struct once {
 	bool is_attached;
 	struct engine_call *call; /* of a restart */
 	int64_t ended_run_ms;     /* start of the run that a restart has ended */
-	struct jaco_timer refused, settled;
+	struct jaco_timer refused, settled, imaged;
+	bool lacked_imaged;
 	bool has_ended; /* @status is set, but the start may still turn out to have failed */
 	int status;
 	struct jaco_err why;
@@ -153,6 +155,27 @@ void once_fail(struct once *once, const struct jaco_err *err)
 	once->why = *err;
 	if (!once->has_ended)
 		jaco_timer_arm_if_idle(&once->refused, 0);
+}
+
+/* A person may be waiting, who sees no state of the slot. */
+static void once_on_imaged(struct jaco_timer *timer, void *ctx)
+{
+	struct once *once = ctx;
+	const struct slot *slot = once->slot;
+	bool lacks = jaco_str_eq(slot->r.reason.waits_for, PLAN_IMAGED);
+	struct jaco_err err = JACO_ERR_INIT;
+
+	if (slot->has_container)
+		return;
+	if (lacks && once->lacked_imaged) {
+		jaco_err_set(&err, JACO_UNAVAILABLE,
+			     "imaged is not running on %s. Run there: systemctl restart "
+			     "jaco-imaged",
+			     slot->rt->daemon->host);
+		once_fail(once, &err);
+	}
+	once->lacked_imaged = lacks;
+	jaco_timer_arm(timer, IMAGED_MS);
 }
 
 /* --- a restart --- */
@@ -300,6 +323,8 @@ static struct once *once_new(struct slot *slot, const struct slot *of,
 	jaco_life_begin(&once->life, of->rt->loop, on_once_over);
 	jaco_life_timer(&once->life, &once->refused, once_on_failed, once);
 	jaco_life_timer(&once->life, &once->settled, once_on_settled, once);
+	jaco_life_timer(&once->life, &once->imaged, once_on_imaged, once);
+	jaco_timer_arm(&once->imaged, IMAGED_MS);
 	once->slot = slot;
 	slot->once = once;
 	slot->is_once = true;

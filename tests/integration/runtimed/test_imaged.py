@@ -30,6 +30,9 @@ def test_existing_container_restarts_without_imaged_and_a_new_one_waits(lab):  #
     new = lab.want("web", 1)
     waiting = lab.wait_told(new, lambda gen: gen.get("waits_for") == "jaco-imaged", "waits")
     assert waiting["state"] == "pending" and not waiting.get("code")
+    rpc = lab.runtimed.rpc()
+    rpc.send("exec.open", node="n1", replica=old, session="s", once=True, command=["true"])
+    assert "systemctl restart jaco-imaged" in rpc.receive()[2]["message"]
     lab.imaged.start()
     lab.wait_healthy(new)
     lab.wait(lambda: lab.seen(old).get("content") == before["content"], "the image of the old one")
