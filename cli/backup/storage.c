@@ -453,8 +453,10 @@ static int storage_store(struct setup *setup, struct jaco_err *err)
 	return cli_call(setup->cli, &wire_raftd_deploy_apply, &state_backup, NULL, err);
 }
 
+/* A probe that has begun meanwhile would catch the signal. */
 static void storage_on_tester_deleted(void *ctx, const void *reply, const struct jaco_err *err)
 {
+	(void)signal(SIGINT, SIG_DFL);
 	(void)raise(SIGINT);
 }
 
