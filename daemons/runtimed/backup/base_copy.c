@@ -152,5 +152,6 @@ struct base_copy *base_copy_begin(const struct base_copy_spec *spec, pipeline_do
 	copy->once = once_begin(spec->job,
 				&(struct engine_attach_spec){.command = &command, .env = &env},
 				&ops, copy);
+	once_mount_copy(copy->once);
 	return copy;
 }

@@ -29,7 +29,7 @@ struct once {
 	struct jaco_argv command;
 	struct jaco_pairs env;
 	const char *user, *workdir;
-	bool has_terminal, is_patient, is_idle, is_offline, is_stand_in;
+	bool has_terminal, is_patient, is_idle, is_offline, is_stand_in, has_copy;
 	bool is_copy;                    /* an isolated copy of the service */
 	struct jaco_pairs places;        /* of its data; empty: that is dropped */
 	int64_t stuck_ms;                /* monotonic: first seen without its image; 0: never */
@@ -372,6 +372,16 @@ void once_mount_target(struct once *once, const char *name, const char *place)
 						   .target = JACO_BACKUP_DATA,
 						   .is_external = true,
 						   .no_copy = true};
+}
+
+void once_mount_copy(struct once *once)
+{
+	once->has_copy = true;
+}
+
+bool once_has_copy(const struct once *once)
+{
+	return once && once->has_copy;
 }
 
 void once_set_storage(struct once *once, const struct wire_dict *env)

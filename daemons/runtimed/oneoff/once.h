@@ -41,6 +41,12 @@ struct once *once_adopt(struct slot *slot, const struct slot *of,
 #define ONCE_PARENT "/host"
 void once_mount_target(struct once *once, const char *name, const char *place);
 
+/* Give a backup job the volume at JACO_BACKUP_COPY.  Only right after once_begin(). */
+void once_mount_copy(struct once *once);
+
+/* Accepts NULL. */
+bool once_has_copy(const struct once *once);
+
 /* Give a backup job the settings @env, which are copied, instead of the cluster's storage.  Empty
  * ones change nothing.  Only right after once_begin(). */
 void once_set_storage(struct once *once, const struct wire_dict *env);

@@ -65,6 +65,7 @@ static void container_fill_input(struct slot *slot, struct create_network *netwo
 				    .volumes_of =
 					    slot->once ? once_volume_owner(slot->once) : slot->id,
 				    .is_once = slot->is_once,
+				    .needs_no_copy = slot->is_once && !once_has_copy(slot->once),
 				    .revision = slot->revision,
 				    .epoch = slot->epoch,
 				    .generation = slot->generation,

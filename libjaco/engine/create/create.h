@@ -32,6 +32,7 @@ struct create_input {
 	const char *volumes_of; /* the replica whose volumes without a name it has; NULL: itself;
 				 * "": new ones, which are removed with it */
 	bool is_once;           /* somebody talks to it, and its input ends with him */
+	bool needs_no_copy;     /* a backup job gets no JACO_BACKUP_COPY */
 	uint64_t revision, generation;
 	uint64_t epoch;        /* of its data */
 	const char *spec_hash; /* as decided by schedd */

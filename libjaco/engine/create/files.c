@@ -203,7 +203,8 @@ static void put_volumes(struct create_out *o)
 			json_array_append_new(mounts, mount_object(o, m));
 	}
 	put_image_volumes(o, mounts);
-	if (jaco_recipe_may_copy(o->service->backup)) /* removed with the container */
+	/* It is removed with the container, unless a power cut makes the engine forget that. */
+	if (jaco_recipe_may_copy(o->service->backup) && !o->in->needs_no_copy)
 		json_object_set_new(o->root, "Volumes", json_pack("{s:{}}", JACO_BACKUP_COPY));
 	for (size_t i = 0; i < o->service->n_files; i++)
 		if (!tar_reaches(o->service, &o->service->files[i]))
