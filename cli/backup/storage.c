@@ -456,7 +456,7 @@ static int storage_store(struct setup *setup, struct jaco_err *err)
 /* A probe that has begun meanwhile would catch the signal. */
 static void storage_on_tester_deleted(void *ctx, const void *reply, const struct jaco_err *err)
 {
-	(void)signal(SIGINT, SIG_DFL);
+	(void)sigaction(SIGINT, &(struct sigaction){.sa_handler = SIG_DFL}, NULL);
 	(void)raise(SIGINT);
 }
 
