@@ -4,6 +4,7 @@
 #include <stdint.h>
 #include <string.h>
 
+#include "daemons/runtimed/standby/db_watch.h"
 #include "daemons/runtimed/standby/pg_decide.h"
 #include "libjaco/base/assert.h"
 #include "libjaco/base/mem.h"
@@ -13,12 +14,12 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	char *line = jaco_alloc(size + 1);
-	struct pg_sample sample;
+	struct db_sample sample;
 	struct pg_copy copy;
 	uint64_t done, total;
 
 	memcpy(line, data, size);
-	if (pg_sample_parse(line, &sample))
+	if (db_sample_parse(line, &sample))
 		JACO_ASSERT(strspn(sample.system, "0123456789") == strlen(sample.system));
 	if (pg_copy_parse(line, &copy))
 		JACO_ASSERT(strspn(copy.owner, "0123456789:") == strlen(copy.owner));

@@ -26,7 +26,7 @@
 #include "daemons/runtimed/slot/oom.h"
 #include "daemons/runtimed/slot/probe.h"
 #include "daemons/runtimed/slot/run.h"
-#include "daemons/runtimed/standby/pg_helper.h"
+#include "daemons/runtimed/standby/db_helper.h"
 #include "daemons/runtimed/volume/survey.h"
 #include "libjaco/base/fault.h"
 #include "libjaco/base/skew.h"
@@ -231,7 +231,7 @@ static bool advance(struct slot *slot, const struct gate_state *gate, int64_t no
 	int64_t grace_ms;
 
 	read_spec(slot);
-	if (pg_helper_spares(slot))
+	if (db_helper_spares(slot))
 		return false;
 	watchdog_notice_kill(slot);
 	pause_check(slot, now);

@@ -21,7 +21,7 @@ static bool copy_save_is_due(const struct copy_save *save, const struct slot *sl
 static void copy_save_next(void *ctx, const struct jaco_err *err)
 {
 	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
-	struct pg_script_spec spec = {
+	struct db_script_spec spec = {
 		.action = "save", .mounts = "", .name = "", .on_end = copy_save_next, .ctx = ctx};
 	struct copy_save *save = ctx;
 	struct standby *standby = save->standby;
@@ -51,7 +51,7 @@ static void copy_save_next(void *ctx, const struct jaco_err *err)
 		return;
 	}
 	(void)jaco_str_copy(save->container, sizeof(save->container), spec.container);
-	pg_script_begin(&save->script, standby->rt->engine, &spec);
+	db_script_begin(&save->script, standby->rt->engine, &spec);
 }
 
 void copy_save_begin(struct copy_save *save, struct standby *standby, void (*on_end)(void *ctx),
@@ -64,5 +64,5 @@ void copy_save_begin(struct copy_save *save, struct standby *standby, void (*on_
 
 void copy_save_stop(struct copy_save *save)
 {
-	pg_script_stop(&save->script);
+	db_script_stop(&save->script);
 }

@@ -4,12 +4,12 @@
 #pragma once
 
 #include "daemons/runtimed/standby/driver.h"
-#include "daemons/runtimed/standby/pg_script.h"
+#include "daemons/runtimed/standby/db_script.h"
 
 /* Starts zeroed, and must not move. */
 struct copy_save {
 	struct standby *standby;
-	struct pg_script script;
+	struct db_script script;
 	char container[ENGINE_ID_BYTES]; /* the last one that was asked */
 	bool is_needed;                  /* its files may be old without that */
 	bool has_failed;

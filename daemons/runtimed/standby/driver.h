@@ -33,7 +33,8 @@ struct standby {
 	 * need not wait for the writers to stop, and sets report.prepared. */
 	uint64_t preparing;
 	void *state; /* the driver's; NULL at first */
-	bool has_helper; /* pg_helper.h has begun or adopted a container */
+	struct db_primary *waiting; /* likewise, on from_node */
+	bool has_helper;            /* db_helper.h has begun or adopted a container */
 	int64_t asked_ms; /* on from_node, monotonic: the last request of the other node */
 	bool is_unfilled; /* on from_node: the other node certainly has no copy that it could use */
 

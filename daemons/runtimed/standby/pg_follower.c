@@ -4,8 +4,8 @@
 #include <string.h>
 
 #include "daemons/runtimed/standby/pg_decide.h"
-#include "daemons/runtimed/standby/pg_helper.h"
-#include "daemons/runtimed/standby/pg_script.h"
+#include "daemons/runtimed/standby/db_helper.h"
+#include "daemons/runtimed/standby/db_script.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
 #include "libjaco/rules/reversal.h"
@@ -33,15 +33,15 @@ struct pg_source {
 
 struct pg_follower {
 	struct standby *standby;
-	char name[PG_NAME_BYTES];
+	char name[DB_NAME_BYTES];
 	struct pg_source source;
 	struct jaco_pending *rpc;
 	int64_t asked_ms;
 	struct jaco_timer hurry;
 
-	struct pg_helper helper;
+	struct db_helper helper;
 	char container[ENGINE_ID_BYTES]; /* in which the scripts run; "": none */
-	struct pg_script action, server;
+	struct db_script action, server;
 	enum pg_step step; /* of @action */
 	struct pg_copy copy;
 	bool is_inspected; /* in this container */
@@ -195,8 +195,8 @@ static void pg_follower_use_container(struct pg_follower *follower, const char *
 {
 	if (jaco_str_eq(container, follower->container))
 		return;
-	pg_script_stop(&follower->action);
-	pg_script_stop(&follower->server);
+	db_script_stop(&follower->action);
+	db_script_stop(&follower->server);
 	follower->is_inspected = false;
 	follower->is_outdated = true;
 	(void)jaco_str_copy(follower->container, sizeof(follower->container), container);
@@ -206,7 +206,7 @@ static void pg_follower_use_container(struct pg_follower *follower, const char *
 static void pg_follower_stop(struct pg_follower *follower)
 {
 	pg_follower_use_container(follower, "");
-	pg_helper_stop(&follower->helper);
+	db_helper_stop(&follower->helper);
 }
 
 static void pg_follower_fail(struct pg_follower *follower, const char *what,
@@ -249,7 +249,7 @@ static void pg_follower_check_rejoin(struct pg_follower *follower, int64_t now_m
 		follower->has_caught_up = follower->is_hopeless = false;
 		follower->n_refusals = 0;
 	} else if (!follower->is_hopeless && !follower->has_caught_up &&
-		   (follower->n_crashes > PG_FAILURES_MAX || follower->n_refusals > REFUSALS_MAX ||
+		   (follower->n_crashes > DB_FAILURES_MAX || follower->n_refusals > REFUSALS_MAX ||
 		    pg_follower_has_lasted(follower->source.lost_since_ms, LOST_MS, now_ms))) {
 		follower->is_hopeless = true;
 		follower->n_crashes = 0;
@@ -324,9 +324,9 @@ static const char *pg_follower_describe_promotion(const struct standby *standby,
 						  struct jaco_arena *arena)
 {
 	struct wire_standby next = jaco_reversal_make(standby->record, standby->promotion, arena);
-	char name[PG_NAME_BYTES];
+	char name[DB_NAME_BYTES];
 
-	pg_script_name(&next, name);
+	db_script_name(&next, name);
 	return jaco_arena_printf(arena, "%llu %s", (unsigned long long)next.reuses, name);
 }
 
@@ -348,14 +348,14 @@ static void pg_follower_run(struct pg_follower *follower, enum pg_step step)
 	if (step != PG_RUN)
 		follower->step = step;
 	follower->is_outdated &= !configures;
-	pg_script_begin(
+	db_script_begin(
 		step == PG_RUN ? &follower->server : &follower->action,
 		follower->standby->rt->engine,
-		&(struct pg_script_spec){.container = follower->container,
+		&(struct db_script_spec){.container = follower->container,
 					 .user = pg_follower_find_user(follower, step, &arena),
 					 .action = adopts ? "adopt" : actions[step],
 					 .is_session = step == PG_RUN,
-					 .mounts = pg_helper_mount(&follower->helper),
+					 .mounts = db_helper_mount(&follower->helper),
 					 .name = follower->name,
 					 .argument = step == PG_VERIFY ? follower->source.last
 						     : promotion       ? promotion
@@ -434,9 +434,9 @@ static bool pg_follower_settle(struct pg_follower *follower, enum pg_step step)
 		standby_changed(standby);
 	} else if (step == PG_REFUSE) {
 		pg_follower_refuse(follower, "the standby does not have the last changes");
-	} else if (follower->backoff.count >= PG_FAILURES_MAX) {
+	} else if (follower->backoff.count >= DB_FAILURES_MAX) {
 		pg_follower_refuse(follower, follower->failure);
-	} else if (follower->helper.backoff.count >= PG_FAILURES_MAX) {
+	} else if (follower->helper.backoff.count >= DB_FAILURES_MAX) {
 		pg_follower_refuse(follower, follower->helper.problem);
 	} else {
 		return false;
@@ -461,7 +461,7 @@ static void pg_follower_advance(struct pg_follower *follower, int64_t now_ms)
 		pg_follower_stop(follower);
 	if (!follower->container[0] && !backoff_is_due(&follower->backoff, now_ms))
 		return;
-	container = pg_helper_keep(&follower->helper, !follower->promotion);
+	container = db_helper_keep(&follower->helper, !follower->promotion);
 	pg_follower_use_container(follower, container ? container : "");
 	if (!container || follower->action.attach || !backoff_is_due(&follower->backoff, now_ms))
 		return;
@@ -519,7 +519,7 @@ static void pg_follower_report(struct pg_follower *follower, int64_t now_ms)
 	else if (!report->copied)
 		report->copied = follower->copy.written_s * 1000;
 	report->broken = !follower->promotion && !report->foreign &&
-			 (state >= PG_PROMOTING || follower->n_crashes > PG_FAILURES_MAX ||
+			 (state >= PG_PROMOTING || follower->n_crashes > DB_FAILURES_MAX ||
 			  pg_follower_has_lasted(source->lost_since_ms, LOST_MS, now_ms));
 	(void)jaco_str_copy(standby->problem, sizeof(standby->problem),
 			    pg_follower_find_problem(follower, now_ms));
@@ -534,7 +534,7 @@ void pg_follower_step(struct standby *standby)
 	if (!follower) {
 		follower = jaco_alloc(sizeof(*follower));
 		follower->standby = follower->helper.standby = standby;
-		pg_script_name(standby->record, follower->name);
+		db_script_name(standby->record, follower->name);
 		jaco_timer_init(standby->rt->loop, &follower->hurry, pg_follower_on_hurry,
 				follower);
 		standby->state = follower;
@@ -559,7 +559,7 @@ bool pg_follower_retire(struct standby *standby)
 {
 	pg_follower_end(standby);
 	standby->state = NULL;
-	return !pg_helper_has_leftovers(standby);
+	return !db_helper_has_leftovers(standby);
 }
 
 void pg_follower_end(struct standby *standby)

@@ -1,9 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * pg_primary.h - the primary's side of a PostgreSQL standby, and the method standby.source.
- *
- * One session in the service's container samples the replication every second, and starts and ends
- * the waiting of commits as pg_decide.h says.  The server is never restarted. */
+ * pg_primary.h - the primary's side of a PostgreSQL standby: the waiting of db_primary.h, the
+ * position of its last commit for a promotion, and the release of stopped data. */
 #pragma once
 
 #include "daemons/runtimed/standby/driver.h"

@@ -11,7 +11,7 @@
 #include "daemons/runtimed/operation/fill_node.h"
 #include "daemons/runtimed/operation/operation.h"
 #include "daemons/runtimed/standby/copy.h"
-#include "daemons/runtimed/standby/pg_cleanup.h"
+#include "daemons/runtimed/standby/db_cleanup.h"
 #include "daemons/runtimed/standby/postgres.h"
 #include "daemons/runtimed/volume/peek.h"
 #include "libjaco/base/mem.h"
@@ -510,7 +510,7 @@ const struct standby_driver copy_driver = {.follow = standby_follow,
 
 /* --- PostgreSQL's replication: the same copy, which reports that commits wait for it --- */
 
-void pg_cleanup_check(struct slot *slot)
+void db_cleanup_check(struct slot *slot)
 {
 }
 

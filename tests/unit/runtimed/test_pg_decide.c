@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+#include "daemons/runtimed/standby/db_watch.h"
 #include "daemons/runtimed/standby/pg_decide.h"
 
 #include "tests/lib/test.h"
@@ -7,9 +8,9 @@
 
 /* A primary with a healthy standby, sampled once a second. */
 struct world {
-	struct pg_watch watch;
-	struct pg_record record;
-	struct pg_sample sample;
+	struct db_watch watch;
+	struct db_record record;
+	struct db_sample sample;
 	int64_t now_ms;
 };
 
@@ -20,13 +21,13 @@ static struct world world_new(void)
 		.sample = {.flushed = 100, .received = 100, .has_slot = true, .may_wait = true}};
 }
 
-static enum pg_command world_tick(struct world *world)
+static enum db_command world_tick(struct world *world)
 {
 	world->now_ms += 1000;
-	return pg_watch_next(&world->watch, &world->record, &world->sample, world->now_ms);
+	return db_watch_next(&world->watch, &world->record, &world->sample, world->now_ms);
 }
 
-static enum pg_command world_reply(struct world *world)
+static enum db_command world_reply(struct world *world)
 {
 	world->sample.replied++;
 	return world_tick(world);
@@ -38,7 +39,7 @@ static struct world world_synchronous(void)
 
 	world.sample.round = world.record.round;
 	world.record.synchronous = world.sample.is_sync = true;
-	JT_EQ(world_reply(&world), PG_NOTHING);
+	JT_EQ(world_reply(&world), DB_NOTHING);
 	JT_EQ(world.watch.in_sync, 3);
 	return world;
 }
@@ -47,18 +48,18 @@ JT_CASE(primary_waits_only_for_a_complete_standby_that_replies_and_has_caught_up
 {
 	struct world world = world_new();
 
-	JT_EQ(world_tick(&world), PG_NOTHING);
-	JT_EQ(world_tick(&world), PG_NOTHING);
+	JT_EQ(world_tick(&world), DB_NOTHING);
+	JT_EQ(world_tick(&world), DB_NOTHING);
 	world.sample.received = 50;
-	JT_EQ(world_reply(&world), PG_NOTHING);
+	JT_EQ(world_reply(&world), DB_NOTHING);
 	world.sample.received = 100;
 	world.record.complete = false;
-	JT_EQ(world_reply(&world), PG_NOTHING);
+	JT_EQ(world_reply(&world), DB_NOTHING);
 	world.record.complete = true;
 	world.sample.may_wait = false;
-	JT_EQ(world_reply(&world), PG_NOTHING);
+	JT_EQ(world_reply(&world), DB_NOTHING);
 	world.sample.may_wait = true;
-	JT_EQ(world_reply(&world), PG_WAIT);
+	JT_EQ(world_reply(&world), DB_WAIT);
 	JT_EQ(world.watch.in_sync, 0);
 }
 
@@ -67,14 +68,14 @@ JT_CASE(primary_stops_waiting_before_the_node_of_its_standby_goes_down)
 	struct world world = world_synchronous();
 
 	world.record.is_absent = true;
-	JT_EQ(world_reply(&world), PG_NOTHING);
+	JT_EQ(world_reply(&world), DB_NOTHING);
 	JT_EQ(world.watch.stalled, 3);
-	world.record = (struct pg_record){.round = 4, .complete = true, .is_absent = true};
-	JT_EQ(world_reply(&world), PG_RELEASE);
+	world.record = (struct db_record){.round = 4, .complete = true, .is_absent = true};
+	JT_EQ(world_reply(&world), DB_RELEASE);
 	world.sample.round = 0;
-	JT_EQ(world_reply(&world), PG_NOTHING);
+	JT_EQ(world_reply(&world), DB_NOTHING);
 	world.record.is_absent = false;
-	JT_EQ(world_reply(&world), PG_WAIT);
+	JT_EQ(world_reply(&world), DB_WAIT);
 }
 
 JT_CASE(commits_stop_waiting_without_a_new_round_if_a_person_gives_up_the_standby)
@@ -83,10 +84,10 @@ JT_CASE(commits_stop_waiting_without_a_new_round_if_a_person_gives_up_the_standb
 
 	world.sample.round = 3;
 	world.record.synchronous = world.record.is_given_up = true;
-	JT_EQ(world_reply(&world), PG_RELEASE);
+	JT_EQ(world_reply(&world), DB_RELEASE);
 	JT_EQ(world.watch.stalled, 3);
 	world.sample.round = 0;
-	JT_EQ(world_reply(&world), PG_NOTHING);
+	JT_EQ(world_reply(&world), DB_NOTHING);
 }
 
 JT_CASE(in_sync_needs_all_commits_up_to_the_end_of_the_checkpoint)
@@ -95,19 +96,19 @@ JT_CASE(in_sync_needs_all_commits_up_to_the_end_of_the_checkpoint)
 
 	world.sample.round = 3;
 	world.sample.is_sync = true;
-	JT_EQ(world_reply(&world), PG_CHECKPOINT);
-	JT_EQ(world_reply(&world), PG_CHECKPOINT);
+	JT_EQ(world_reply(&world), DB_CHECKPOINT);
+	JT_EQ(world_reply(&world), DB_CHECKPOINT);
 	world.watch.barrier = 3;
 	world.sample.flushed = 200;
-	JT_EQ(world_reply(&world), PG_NOTHING);
+	JT_EQ(world_reply(&world), DB_NOTHING);
 	JT_EQ(world.watch.in_sync, 0);
 	world.sample.flushed = 300;
 	world.sample.received = 200;
 	world.sample.is_sync = false;
-	JT_EQ(world_reply(&world), PG_NOTHING);
+	JT_EQ(world_reply(&world), DB_NOTHING);
 	JT_EQ(world.watch.in_sync, 0);
 	world.sample.is_sync = true;
-	JT_EQ(world_reply(&world), PG_NOTHING);
+	JT_EQ(world_reply(&world), DB_NOTHING);
 	JT_EQ(world.watch.in_sync, 3);
 }
 
@@ -118,28 +119,28 @@ JT_CASE(checkpoint_does_not_count_after_the_setting_was_missing)
 	world.watch.barrier = 3;
 	(void)world_reply(&world);
 	world.sample.round = 3;
-	JT_EQ(world_reply(&world), PG_CHECKPOINT);
+	JT_EQ(world_reply(&world), DB_CHECKPOINT);
 }
 
 JT_CASE(silent_standby_stalls_and_only_a_later_round_ends_the_waiting)
 {
 	struct world world = world_synchronous();
 
-	for (int ms = 1000; ms < PG_STALL_MS; ms += 1000) {
-		JT_EQ(world_tick(&world), PG_NOTHING);
+	for (int ms = 1000; ms < DB_STALL_MS; ms += 1000) {
+		JT_EQ(world_tick(&world), DB_NOTHING);
 		JT_EQ(world.watch.stalled, 0);
 	}
 	for (int i = 0; i < 100; i++) {
-		JT_EQ(i < 50 ? world_tick(&world) : world_reply(&world), PG_NOTHING);
+		JT_EQ(i < 50 ? world_tick(&world) : world_reply(&world), DB_NOTHING);
 		JT_EQ(world.watch.stalled, 3);
 		JT_EQ(world.watch.in_sync, 0);
 	}
-	world.record = (struct pg_record){.round = 4, .complete = true};
-	JT_EQ(world_tick(&world), PG_RELEASE);
+	world.record = (struct db_record){.round = 4, .complete = true};
+	JT_EQ(world_tick(&world), DB_RELEASE);
 	JT_EQ(world.watch.stalled, 0);
 	world.sample.round = 0;
-	JT_EQ(world_tick(&world), PG_NOTHING);
-	JT_EQ(world_reply(&world), PG_WAIT);
+	JT_EQ(world_tick(&world), DB_NOTHING);
+	JT_EQ(world_reply(&world), DB_WAIT);
 }
 
 JT_CASE(standby_that_replies_stalls_only_if_it_does_not_flush)
@@ -152,7 +153,7 @@ JT_CASE(standby_that_replies_stalls_only_if_it_does_not_flush)
 		(void)world_reply(&world);
 	}
 	JT_EQ(world.watch.stalled, 0);
-	for (int ms = 0; ms < PG_STALL_MS; ms += 1000)
+	for (int ms = 0; ms < DB_STALL_MS; ms += 1000)
 		(void)world_reply(&world);
 	JT_EQ(world.watch.stalled, 3);
 }
@@ -161,10 +162,10 @@ JT_CASE(restart_of_the_primary_is_no_stall)
 {
 	struct world world = world_synchronous();
 
-	pg_watch_interrupt(&world.watch);
+	db_watch_interrupt(&world.watch);
 	world.now_ms += 3600000;
 	world.sample.received = 0;
-	JT_EQ(world_tick(&world), PG_NOTHING);
+	JT_EQ(world_tick(&world), DB_NOTHING);
 	JT_EQ(world.watch.in_sync, 3);
 }
 
@@ -174,7 +175,7 @@ JT_CASE(record_of_an_earlier_round_ends_no_waiting)
 
 	world.sample.round = 4;
 	for (int i = 0; i < 20; i++)
-		JT_EQ(world_reply(&world), PG_NOTHING);
+		JT_EQ(world_reply(&world), DB_NOTHING);
 	JT_EQ(world.watch.in_sync, 0);
 }
 
@@ -182,13 +183,13 @@ JT_CASE(commits_that_stop_waiting_by_a_setting_end_the_round)
 {
 	struct world removed = world_synchronous(), unrecorded = removed, local = removed;
 
-	removed.watch = (struct pg_watch){.in_sync = 0};
+	removed.watch = (struct db_watch){.in_sync = 0};
 	unrecorded.record.synchronous = false;
 	removed.sample.round = unrecorded.sample.round = 0;
 	local.sample.may_wait = false;
-	JT_EQ(world_reply(&removed), PG_NOTHING);
-	JT_EQ(world_reply(&unrecorded), PG_NOTHING);
-	JT_EQ(world_reply(&local), PG_NOTHING);
+	JT_EQ(world_reply(&removed), DB_NOTHING);
+	JT_EQ(world_reply(&unrecorded), DB_NOTHING);
+	JT_EQ(world_reply(&local), DB_NOTHING);
 	JT_TRUE(removed.watch.stalled && unrecorded.watch.stalled && local.watch.stalled);
 	JT_FALSE(removed.watch.in_sync || unrecorded.watch.in_sync || local.watch.in_sync);
 }
@@ -198,14 +199,14 @@ JT_CASE(slot_is_dropped_before_it_fills_the_disk)
 	struct world world = world_new();
 
 	world.sample.retained = MB(500);
-	JT_EQ(world_tick(&world), PG_NOTHING);
+	JT_EQ(world_tick(&world), DB_NOTHING);
 	world.sample.free = MB(501);
-	JT_EQ(world_tick(&world), PG_NOTHING);
+	JT_EQ(world_tick(&world), DB_NOTHING);
 	world.sample.free = MB(499);
-	JT_EQ(world_tick(&world), PG_DROP);
-	world.sample.retained = PG_RETAINED_MAX + 1;
+	JT_EQ(world_tick(&world), DB_DROP);
+	world.sample.retained = DB_RETAINED_MAX + 1;
 	world.sample.free = MB(1000000);
-	JT_EQ(world_tick(&world), PG_DROP);
+	JT_EQ(world_tick(&world), DB_DROP);
 }
 
 JT_CASE(old_primary_is_complete_only_once_it_has_caught_up)
@@ -300,10 +301,10 @@ JT_CASE(copy_of_a_failed_promotion_is_accepted_only_if_it_misses_nothing)
 
 JT_CASE(signed_and_unsigned_identifiers_are_equal)
 {
-	struct pg_sample sample;
+	struct db_sample sample;
 	struct pg_copy copy;
 
-	JT_TRUE(pg_sample_parse("sample -2 100 1 5 95 17 0 1 3 42 4096 2", &sample));
+	JT_TRUE(db_sample_parse("sample -2 100 1 5 95 17 0 1 3 42 4096 2", &sample));
 	JT_TRUE(sample.n_logical_slots == 2);
 	JT_TRUE(pg_copy_parse("copy sealed 18446744073709551614 7 70:71 1700000000", &copy));
 	JT_STR(sample.system, copy.system);
@@ -314,13 +315,13 @@ JT_CASE(signed_and_unsigned_identifiers_are_equal)
 
 JT_CASE(other_lines_are_refused)
 {
-	struct pg_sample sample;
+	struct db_sample sample;
 	struct pg_copy copy;
 	uint64_t done = 0, total = 0;
 
-	JT_FALSE(pg_sample_parse("t", &sample));
-	JT_FALSE(pg_sample_parse("sample 1 100 1 5 95 17 0 1 3 42 0", &sample));
-	JT_FALSE(pg_sample_parse("sample 1 100 1 5 95 17 0 1 4294967296 42 0 0", &sample));
+	JT_FALSE(db_sample_parse("t", &sample));
+	JT_FALSE(db_sample_parse("sample 1 100 1 5 95 17 0 1 3 42 0", &sample));
+	JT_FALSE(db_sample_parse("sample 1 100 1 5 95 17 0 1 4294967296 42 0 0", &sample));
 	JT_FALSE(pg_copy_parse("copy lost 1 0 0:0 0", &copy));
 	JT_FALSE(pg_copy_parse("copy none 1 0 root:0 0", &copy));
 	JT_FALSE(pg_progress_parse("0/1 tablespace", &done, &total));

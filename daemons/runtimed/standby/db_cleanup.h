@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * pg_cleanup.h - frees a running PostgreSQL from standbys that it no longer has.
+ * db_cleanup.h - frees a running PostgreSQL from standbys that it no longer has.
  *
  * The data remembers its standby: commits wait for it, and a slot keeps WAL for it.  That outlives
  * a retired record, and travels with moves and backups of files.  So every PostgreSQL is checked
@@ -11,8 +11,8 @@
 #include "daemons/runtimed/slot/slot.h"
 
 /* Call this at each visit of @slot. */
-void pg_cleanup_check(struct slot *slot);
+void db_cleanup_check(struct slot *slot);
 
 /* True if the current run of @slot has only the standby that its record names, or none.  If the
  * last attempt has failed, @out_problem says why; else it is "". */
-bool pg_cleanup_is_done(const struct slot *slot, const char **out_problem);
+bool db_cleanup_is_done(const struct slot *slot, const char **out_problem);

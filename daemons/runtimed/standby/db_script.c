@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "daemons/runtimed/standby/pg_script.h"
+#include "daemons/runtimed/standby/db_script.h"
 
 #include <inttypes.h>
 #include <string.h>
@@ -11,7 +11,7 @@
 #define LINE_BYTES (256 << 10) /* a longer line is dropped */
 
 /* PostgreSQL's programs follow an error with details, hints and their own last words. */
-static void pg_script_note_error(struct pg_script *script, const char *line)
+static void db_script_note_error(struct db_script *script, const char *line)
 {
 	static const char *const marks[] = {"FATAL:  ", "ERROR:  ", "PANIC:  ", "error: "};
 	const char *text = NULL;
@@ -25,38 +25,38 @@ static void pg_script_note_error(struct pg_script *script, const char *line)
 	script->is_error_marked |= text != NULL;
 }
 
-static void pg_script_end_line(struct pg_script *script, bool is_stderr)
+static void db_script_end_line(struct db_script *script, bool is_stderr)
 {
 	struct jaco_buf *line = &script->lines[is_stderr];
 
 	if (line->n > 0 && !line->overflow) {
 		if (is_stderr)
-			pg_script_note_error(script, line->data);
+			db_script_note_error(script, line->data);
 		if (script->spec.on_line)
 			script->spec.on_line(script->spec.ctx, is_stderr, line->data);
 	}
 	jaco_buf_reset(line);
 }
 
-static void pg_script_on_output(void *ctx, bool is_stderr, const void *data, size_t n)
+static void db_script_on_output(void *ctx, bool is_stderr, const void *data, size_t n)
 {
-	struct pg_script *script = ctx;
+	struct db_script *script = ctx;
 	const char *text = data;
 
 	for (size_t i = 0; i < n; i++) {
 		char c = text[i];
 
 		if (c == '\n' || c == '\r')
-			pg_script_end_line(script, is_stderr);
+			db_script_end_line(script, is_stderr);
 		else
 			jaco_buf_add(&script->lines[is_stderr], (unsigned char)c < ' ' ? " " : &c,
 				     1);
 	}
 }
 
-static void pg_script_on_start(void *ctx)
+static void db_script_on_start(void *ctx)
 {
-	struct pg_script *script = ctx;
+	struct db_script *script = ctx;
 
 	script->has_started = true;
 	if (script->input.n > 0)
@@ -66,13 +66,13 @@ static void pg_script_on_start(void *ctx)
 		engine_attach_finish(script->attach);
 }
 
-static void pg_script_on_end(void *ctx, int status, const struct jaco_err *err)
+static void db_script_on_end(void *ctx, int status, const struct jaco_err *err)
 {
-	struct pg_script *script = ctx;
+	struct db_script *script = ctx;
 	struct jaco_err why = JACO_ERR_INIT;
 
 	script->attach = NULL;
-	pg_script_end_line(script, true);
+	db_script_end_line(script, true);
 	if (err)
 		jaco_err_set(&why, JACO_UNAVAILABLE, "%s", err->text);
 	else if (script->error[0])
@@ -81,29 +81,29 @@ static void pg_script_on_end(void *ctx, int status, const struct jaco_err *err)
 		jaco_err_set(&why, JACO_CONTAINER_EXITED, "a command exited with status %d",
 			     status);
 	jaco_str_make_utf8(why.text);
-	pg_script_stop(script);
+	db_script_stop(script);
 	if (script->spec.on_end)
 		script->spec.on_end(script->spec.ctx, err || status != 0 ? &why : NULL);
 }
 
-void pg_script_begin(struct pg_script *script, struct engine *engine,
-		     const struct pg_script_spec *spec)
+void db_script_begin(struct db_script *script, struct engine *engine,
+		     const struct db_script_spec *spec)
 {
-	static const struct engine_attach_ops ops = {.on_output = pg_script_on_output,
-						     .on_start = pg_script_on_start,
-						     .on_end = pg_script_on_end};
+	static const struct engine_attach_ops ops = {.on_output = db_script_on_output,
+						     .on_start = db_script_on_start,
+						     .on_end = db_script_on_end};
 	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
 	const char *text = spec->text ? spec->text
 			   : spec->is_primary
 				   ? jaco_arena_printf(&arena, "%s%s%s", recipe_common_sh,
-						       recipe_postgres_sh, pg_script_pg_primary_sh)
-				   : pg_script_pg_follower_sh;
+						       recipe_postgres_sh, db_script_pg_primary_sh)
+				   : db_script_pg_follower_sh;
 	const char *words[] = {"/bin/sh",    "-c",         text,       "sh",
 			       spec->action, spec->mounts, spec->name, spec->argument};
 	struct jaco_strings env = {.n = 0};
 	struct jaco_strings argv = {.items = words, .n = JACO_ARRAY_SIZE(words) - !spec->argument};
 
-	*script = (struct pg_script){
+	*script = (struct db_script){
 		.spec = *spec,
 		.input = JACO_BUF_SECRET(0),
 		.lines = {JACO_BUF_BOUND(LINE_BYTES), JACO_BUF_BOUND(LINE_BYTES)}};
@@ -115,14 +115,14 @@ void pg_script_begin(struct pg_script *script, struct engine *engine,
 		&ops, script);
 }
 
-void pg_script_send(struct pg_script *script, const char *line)
+void db_script_send(struct db_script *script, const char *line)
 {
 	jaco_buf_printf(&script->input, "%s\n", line);
 	if (script->has_started)
-		pg_script_on_start(script);
+		db_script_on_start(script);
 }
 
-void pg_script_stop(struct pg_script *script)
+void db_script_stop(struct db_script *script)
 {
 	engine_attach_cancel(script->attach);
 	script->attach = NULL;
@@ -131,13 +131,13 @@ void pg_script_stop(struct pg_script *script)
 	jaco_buf_fini(&script->lines[1]);
 }
 
-void pg_script_name(const struct wire_standby *record, char out[static PG_NAME_BYTES])
+void db_script_name(const struct wire_standby *record, char out[static DB_NAME_BYTES])
 {
-	(void)jaco_str_format(out, PG_NAME_BYTES, "jaco_%" PRIu64 "_%" PRIu64, record->id,
+	(void)jaco_str_format(out, DB_NAME_BYTES, "jaco_%" PRIu64 "_%" PRIu64, record->id,
 			      record->started);
 }
 
-const struct jaco_mount *pg_script_find_mount(const struct jaco_service *service,
+const struct jaco_mount *db_script_find_mount(const struct jaco_service *service,
 					      const struct wire_standby *record)
 {
 	for (size_t i = 0; service && record->volumes.n > 0 && i < service->n_mounts; i++) {

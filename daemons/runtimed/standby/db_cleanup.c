@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "daemons/runtimed/standby/pg_cleanup.h"
+#include "daemons/runtimed/standby/db_cleanup.h"
 
 #include "daemons/runtimed/fence/data.h"
 #include "daemons/runtimed/fence/stale.h"
 #include "daemons/runtimed/oneoff/once.h"
 #include "daemons/runtimed/operation/operation.h"
-#include "daemons/runtimed/standby/pg_script.h"
+#include "daemons/runtimed/standby/db_script.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
 #include "libjaco/model/manifest/data/mounts.h"
@@ -13,43 +13,43 @@
 
 #define PAUSE_MAX_MS 60000
 
-LIST_HEAD(pg_cleanups, pg_cleanup);
+LIST_HEAD(db_cleanups, db_cleanup);
 
 /* One run of a container. */
-struct pg_cleanup {
-	LIST_ENTRY(pg_cleanup) entry;
+struct db_cleanup {
+	LIST_ENTRY(db_cleanup) entry;
 	struct runtimed *rt;
 	char container[ENGINE_ID_BYTES];
 	int64_t up_since_ms;
-	char kept[PG_NAME_BYTES]; /* the standby that stays; "": none */
+	char kept[DB_NAME_BYTES]; /* the standby that stays; "": none */
 	bool keeps_log;           /* it has point_in_time */
-	struct pg_script script;
+	struct db_script script;
 	struct backoff backoff;
 	struct jaco_timer retry;
 	bool is_done;
 	char problem[JACO_ERR_TEXT_MAX];
 };
 
-static void pg_cleanup_free(struct pg_cleanup *cleanup)
+static void db_cleanup_free(struct db_cleanup *cleanup)
 {
-	pg_script_stop(&cleanup->script);
+	db_script_stop(&cleanup->script);
 	jaco_timer_fini(&cleanup->retry);
 	LIST_REMOVE(cleanup, entry);
 	jaco_free(cleanup);
 }
 
-static void pg_cleanup_on_retry(struct jaco_timer *timer, void *ctx)
+static void db_cleanup_on_retry(struct jaco_timer *timer, void *ctx)
 {
-	const struct pg_cleanup *cleanup = ctx;
+	const struct db_cleanup *cleanup = ctx;
 	struct slot *slot = slot_find_container(cleanup->rt, cleanup->container);
 
 	if (slot)
 		slot_poke(slot);
 }
 
-static void pg_cleanup_on_end(void *ctx, const struct jaco_err *err)
+static void db_cleanup_on_end(void *ctx, const struct jaco_err *err)
 {
-	struct pg_cleanup *cleanup = ctx;
+	struct db_cleanup *cleanup = ctx;
 
 	cleanup->is_done = !err;
 	/* the first failure is often a container that has just stopped */
@@ -60,39 +60,39 @@ static void pg_cleanup_on_end(void *ctx, const struct jaco_err *err)
 	jaco_timer_arm(&cleanup->retry, err ? cleanup->backoff.wait_ms + 1 : 0);
 }
 
-static struct pg_cleanup *pg_cleanup_find(const struct slot *slot)
+static struct db_cleanup *db_cleanup_find(const struct slot *slot)
 {
-	struct pg_cleanup *cleanup;
+	struct db_cleanup *cleanup;
 
-	LIST_FOREACH(cleanup, slot->rt->parts.pg_cleanup, entry)
+	LIST_FOREACH(cleanup, slot->rt->parts.db_cleanup, entry)
 		if (jaco_str_eq(cleanup->container, slot->c.id) &&
 		    cleanup->up_since_ms == slot->up_since_ms)
 			return cleanup;
 	return NULL;
 }
 
-static struct pg_cleanup *pg_cleanup_new(const struct slot *slot)
+static struct db_cleanup *db_cleanup_new(const struct slot *slot)
 {
 	struct runtimed *rt = slot->rt;
-	struct pg_cleanup *cleanup = jaco_alloc(sizeof(*cleanup));
+	struct db_cleanup *cleanup = jaco_alloc(sizeof(*cleanup));
 
-	for (struct pg_cleanup *old = LIST_FIRST(rt->parts.pg_cleanup), *next; old; old = next) {
+	for (struct db_cleanup *old = LIST_FIRST(rt->parts.db_cleanup), *next; old; old = next) {
 		const struct slot *owner = slot_find_container(rt, old->container);
 
 		next = LIST_NEXT(old, entry);
 		if (!owner || owner == slot)
-			pg_cleanup_free(old);
+			db_cleanup_free(old);
 	}
 	cleanup->rt = rt;
 	cleanup->up_since_ms = slot->up_since_ms;
 	(void)jaco_str_copy(cleanup->container, sizeof(cleanup->container), slot->c.id);
-	jaco_timer_init(rt->loop, &cleanup->retry, pg_cleanup_on_retry, cleanup);
-	LIST_INSERT_HEAD(rt->parts.pg_cleanup, cleanup, entry);
+	jaco_timer_init(rt->loop, &cleanup->retry, db_cleanup_on_retry, cleanup);
+	LIST_INSERT_HEAD(rt->parts.db_cleanup, cleanup, entry);
 	return cleanup;
 }
 
 /* The name of the standby that the data of @slot has now; "": none. */
-static void pg_cleanup_find_kept(const struct slot *slot, char out[static PG_NAME_BYTES])
+static void db_cleanup_find_kept(const struct slot *slot, char out[static DB_NAME_BYTES])
 {
 	const struct jaco_view_entry *entry;
 	char prefix[JACO_KEY_MAX];
@@ -104,14 +104,14 @@ static void pg_cleanup_find_kept(const struct slot *slot, char out[static PG_NAM
 
 		if (record->kind == JACO_STANDBY_POSTGRES && !record->retired &&
 		    jaco_str_eq(record->from_node, slot->rt->daemon->host) &&
-		    pg_script_find_mount(slot->service, record))
-			pg_script_name(record, out);
+		    db_script_find_mount(slot->service, record))
+			db_script_name(record, out);
 	}
 }
 
 /* A promotion deletes the record in the transaction that moves the data, so one view shows both or
  * neither.  A view from before the record is ruled out by stale_set(). */
-static bool pg_cleanup_has_current_data(const struct slot *slot)
+static bool db_cleanup_has_current_data(const struct slot *slot)
 {
 	const struct runtimed *rt = slot->rt;
 
@@ -120,7 +120,7 @@ static bool pg_cleanup_has_current_data(const struct slot *slot)
 }
 
 /* Only type: under backup: identifies an unknown image, and it may go with point_in_time. */
-static bool pg_cleanup_is_postgres(const struct slot *slot)
+static bool db_cleanup_is_postgres(const struct slot *slot)
 {
 	const struct jaco_backup *backup;
 	const struct jaco_recipe *recipe;
@@ -131,10 +131,10 @@ static bool pg_cleanup_is_postgres(const struct slot *slot)
 	recipe = jaco_recipe_find(slot->service);
 	backup = once_find_backup(slot->rt, slot->deployment, slot->service_name);
 	return (recipe && jaco_str_eq(recipe->type, "postgres")) ||
-	       (backup && jaco_str_eq(backup->recipe, "postgres")) || pg_cleanup_find(slot);
+	       (backup && jaco_str_eq(backup->recipe, "postgres")) || db_cleanup_find(slot);
 }
 
-static void pg_cleanup_begin(struct pg_cleanup *cleanup, const struct slot *slot)
+static void db_cleanup_begin(struct db_cleanup *cleanup, const struct slot *slot)
 {
 	jaco_auto(jaco_buf) struct jaco_buf mounts = JACO_BUF_INIT;
 
@@ -144,32 +144,32 @@ static void pg_cleanup_begin(struct pg_cleanup *cleanup, const struct slot *slot
 					slot->service->mounts[i].target);
 	cleanup->is_done = mounts.n == 0;
 	if (!cleanup->is_done)
-		pg_script_begin(
+		db_script_begin(
 			&cleanup->script, slot->rt->engine,
-			&(struct pg_script_spec){.is_primary = true,
+			&(struct db_script_spec){.is_primary = true,
 						 .container = slot->c.id,
 						 .action = "clean",
 						 .mounts = mounts.data,
 						 .name = cleanup->kept,
 						 .argument = cleanup->keeps_log ? "log" : NULL,
-						 .on_end = pg_cleanup_on_end,
+						 .on_end = db_cleanup_on_end,
 						 .ctx = cleanup});
 }
 
-void pg_cleanup_check(struct slot *slot)
+void db_cleanup_check(struct slot *slot)
 {
 	const struct jaco_backup *backup;
-	struct pg_cleanup *cleanup;
-	char kept[PG_NAME_BYTES];
+	struct db_cleanup *cleanup;
+	char kept[DB_NAME_BYTES];
 
-	if (!pg_cleanup_is_postgres(slot))
+	if (!db_cleanup_is_postgres(slot))
 		return;
-	cleanup = pg_cleanup_find(slot);
+	cleanup = db_cleanup_find(slot);
 	if (!cleanup)
-		cleanup = pg_cleanup_new(slot);
+		cleanup = db_cleanup_new(slot);
 	if (cleanup->script.attach) /* it cannot be killed, and must not meet the next standby */
 		return;
-	pg_cleanup_find_kept(slot, kept);
+	db_cleanup_find_kept(slot, kept);
 	backup = once_find_backup(slot->rt, slot->deployment, slot->service_name);
 	if (!jaco_str_eq(kept, cleanup->kept) || cleanup->keeps_log != (backup && backup->log_ms)) {
 		cleanup->keeps_log = backup && backup->log_ms;
@@ -179,29 +179,29 @@ void pg_cleanup_check(struct slot *slot)
 	}
 	if (cleanup->is_done || !backoff_is_due(&cleanup->backoff, runtimed_now(slot->rt)))
 		return;
-	if (slot->rt->is_engine_up && pg_cleanup_has_current_data(slot))
-		pg_cleanup_begin(cleanup, slot);
+	if (slot->rt->is_engine_up && db_cleanup_has_current_data(slot))
+		db_cleanup_begin(cleanup, slot);
 	else
 		jaco_timer_arm(&cleanup->retry, BACKOFF_FIRST_MS);
 }
 
-bool pg_cleanup_is_done(const struct slot *slot, const char **out_problem)
+bool db_cleanup_is_done(const struct slot *slot, const char **out_problem)
 {
-	const struct pg_cleanup *cleanup = pg_cleanup_find(slot);
-	char kept[PG_NAME_BYTES];
+	const struct db_cleanup *cleanup = db_cleanup_find(slot);
+	char kept[DB_NAME_BYTES];
 
 	*out_problem = cleanup ? cleanup->problem : "";
-	pg_cleanup_find_kept(slot, kept);
+	db_cleanup_find_kept(slot, kept);
 	return cleanup && cleanup->is_done && jaco_str_eq(kept, cleanup->kept);
 }
 
-static void pg_cleanup_stop_all(struct runtimed *rt, const struct jaco_err *why)
+static void db_cleanup_stop_all(struct runtimed *rt, const struct jaco_err *why)
 {
-	for (struct pg_cleanup *one = LIST_FIRST(rt->parts.pg_cleanup), *next; one; one = next) {
+	for (struct db_cleanup *one = LIST_FIRST(rt->parts.db_cleanup), *next; one; one = next) {
 		next = LIST_NEXT(one, entry);
-		pg_cleanup_free(one);
+		db_cleanup_free(one);
 	}
 }
 
-const struct part pg_cleanup_part = {
-	.size = sizeof(struct pg_cleanups), .check = pg_cleanup_check, .stop = pg_cleanup_stop_all};
+const struct part db_cleanup_part = {
+	.size = sizeof(struct db_cleanups), .check = db_cleanup_check, .stop = db_cleanup_stop_all};

@@ -1,27 +1,27 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "daemons/runtimed/standby/pg_helper.h"
+#include "daemons/runtimed/standby/db_helper.h"
 
 #include <string.h>
 
 #include "daemons/runtimed/oneoff/once.h"
 #include "daemons/runtimed/slot/slot.h"
-#include "daemons/runtimed/standby/pg_script.h"
+#include "daemons/runtimed/standby/db_script.h"
 #include "libjaco/base/str.h"
 
 #define PAUSE_MAX_MS 10000
 
-static void pg_helper_on_output(void *ctx, bool is_stderr, const void *data, size_t n)
+static void db_helper_on_output(void *ctx, bool is_stderr, const void *data, size_t n)
 {
 }
 
-static void pg_helper_on_start(void *ctx)
+static void db_helper_on_start(void *ctx)
 {
 }
 
-static void pg_helper_on_end(void *ctx, int status, const struct jaco_err *err)
+static void db_helper_on_end(void *ctx, int status, const struct jaco_err *err)
 {
-	struct pg_container *container = ctx;
-	struct pg_helper *helper = container->helper;
+	struct db_container *container = ctx;
+	struct db_helper *helper = container->helper;
 
 	container->once = NULL;
 	(void)jaco_str_copy(helper->problem, sizeof(helper->problem), err ? err->text : "");
@@ -30,7 +30,7 @@ static void pg_helper_on_end(void *ctx, int status, const struct jaco_err *err)
 }
 
 /* The primary's container, if it is healthy: the image of a failing rollout is not followed. */
-static const struct wire_obs_gen *pg_helper_find_primary(const struct standby *standby)
+static const struct wire_obs_gen *db_helper_find_primary(const struct standby *standby)
 {
 	const struct wire_standby *record = standby->record;
 	const struct jaco_view_entry *entry;
@@ -54,13 +54,13 @@ static const struct wire_obs_gen *pg_helper_find_primary(const struct standby *s
 }
 
 /* Find the data in the revision of @of, and give it the place that this helper uses. */
-static bool pg_helper_place_data(struct pg_container *container, const struct slot *of,
+static bool db_helper_place_data(struct db_container *container, const struct slot *of,
 				 struct jaco_arena *arena, struct jaco_pair *out)
 {
 	const struct wire_standby *record = container->helper->standby->record;
 	const struct spec *spec =
 		spec_get(&of->rt->specs, of->rt->view, of->deployment, of->revision);
-	const struct jaco_mount *mount = pg_script_find_mount(
+	const struct jaco_mount *mount = db_script_find_mount(
 		spec && spec->manifest ? jaco_manifest_service(spec->manifest, record->service)
 				       : NULL,
 		record);
@@ -75,7 +75,7 @@ static bool pg_helper_place_data(struct pg_container *container, const struct sl
 	return jaco_str_copy(container->mount, sizeof(container->mount), mount->target);
 }
 
-static bool pg_helper_is_left(const struct slot *slot)
+static bool db_helper_is_left(const struct slot *slot)
 {
 	return !slot->is_once && slot->intent == PLAN_REMOVE && slot->busy == PLAN_NOTHING &&
 	       strstr(slot->id, "-standby-run-") && (slot->is_listed || slot_may_run(slot));
@@ -83,7 +83,7 @@ static bool pg_helper_is_left(const struct slot *slot)
 
 /* The container in which a previous runtimed ran the server of @standby; NULL: none.  The engine
  * lists it after a newer one that was about to replace it. */
-static struct slot *pg_helper_find_left(const struct standby *standby)
+static struct slot *db_helper_find_left(const struct standby *standby)
 {
 	const struct wire_standby *record = standby->record;
 	struct slot *slot, *left = NULL;
@@ -92,37 +92,37 @@ static struct slot *pg_helper_find_left(const struct standby *standby)
 	    record->operation || !jaco_str_eq(record->node, standby->rt->daemon->host))
 		return NULL;
 	TAILQ_FOREACH(slot, &standby->rt->slots, entry)
-		if (pg_helper_is_left(slot) && jaco_str_eq(slot->deployment, record->deployment) &&
+		if (db_helper_is_left(slot) && jaco_str_eq(slot->deployment, record->deployment) &&
 		    jaco_str_eq(slot->service_name, record->service))
 			left = slot;
 	return left;
 }
 
-bool pg_helper_spares(const struct slot *slot)
+bool db_helper_spares(const struct slot *slot)
 {
 	const struct standby *standby;
 
-	if (!pg_helper_is_left(slot))
+	if (!db_helper_is_left(slot))
 		return false;
 	TAILQ_FOREACH(standby, &slot->rt->parts.standby->list, entry)
-		if (pg_helper_find_left(standby) == slot)
+		if (db_helper_find_left(standby) == slot)
 			return true;
 	return !slot->rt->parts.standby->is_swept; /* the list is not complete yet */
 }
 
 /* Without @primary, it gets the service as it is in the current revision. */
-static void pg_helper_begin(struct pg_helper *helper, struct pg_container *container,
+static void db_helper_begin(struct db_helper *helper, struct db_container *container,
 			    const struct wire_obs_gen *primary)
 {
-	static const struct engine_attach_ops ops = {.on_output = pg_helper_on_output,
-						     .on_start = pg_helper_on_start,
-						     .on_end = pg_helper_on_end};
+	static const struct engine_attach_ops ops = {.on_output = db_helper_on_output,
+						     .on_start = db_helper_on_start,
+						     .on_end = db_helper_on_end};
 	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
 	const struct wire_standby *record = helper->standby->record;
 	const struct slot *found =
 		once_find_service(helper->standby->rt, record->deployment, record->service, &arena);
 	struct slot *of = found ? jaco_arena_memdup(&arena, found, sizeof(*found)) : NULL;
-	struct slot *left = pg_helper_find_left(helper->standby);
+	struct slot *left = db_helper_find_left(helper->standby);
 	struct engine_attach_spec copy = {.command = NULL};
 	struct jaco_pair place;
 
@@ -141,7 +141,7 @@ static void pg_helper_begin(struct pg_helper *helper, struct pg_container *conta
 			      record->service);
 	left = left && jaco_str_eq(left->spec_hash, of->spec_hash) ? left : NULL;
 	container->helper = helper;
-	if (!pg_helper_place_data(container, of, &arena, &place))
+	if (!db_helper_place_data(container, of, &arena, &place))
 		return;
 	(void)jaco_str_copy(container->spec_hash, sizeof(container->spec_hash), of->spec_hash);
 	(void)jaco_str_copy(container->content, sizeof(container->content),
@@ -155,13 +155,13 @@ static void pg_helper_begin(struct pg_helper *helper, struct pg_container *conta
 	once_be_patient(container->once);
 }
 
-static void pg_helper_remove(struct pg_container *container)
+static void db_helper_remove(struct db_container *container)
 {
 	once_end(container->once);
 	container->once = NULL;
 }
 
-static bool pg_helper_is_like(const struct pg_container *container,
+static bool db_helper_is_like(const struct db_container *container,
 			      const struct wire_obs_gen *primary)
 {
 	return jaco_str_eq(container->spec_hash, primary->spec_hash) &&
@@ -169,7 +169,7 @@ static bool pg_helper_is_like(const struct pg_container *container,
 }
 
 /* The id of its image once it runs; else NULL. */
-static const char *pg_helper_find_image(struct pg_container *container)
+static const char *db_helper_find_image(struct db_container *container)
 {
 	struct jaco_err err = JACO_ERR_INIT;
 	const char *image;
@@ -183,46 +183,46 @@ static const char *pg_helper_find_image(struct pg_container *container)
 	return once_container(container->once) && *image ? image : NULL;
 }
 
-static void pg_helper_update(struct pg_helper *helper, const struct wire_obs_gen *primary)
+static void db_helper_update(struct db_helper *helper, const struct wire_obs_gen *primary)
 {
-	struct pg_container *now = &helper->containers[helper->current];
-	struct pg_container *next = &helper->containers[!helper->current];
+	struct db_container *now = &helper->containers[helper->current];
+	struct db_container *next = &helper->containers[!helper->current];
 	const char *image;
 
-	if (!primary || pg_helper_is_like(now, primary) || !pg_helper_is_like(next, primary))
-		pg_helper_remove(next);
-	if (primary && !pg_helper_is_like(now, primary) && !next->once)
-		pg_helper_begin(helper, next, primary);
-	image = pg_helper_find_image(next);
+	if (!primary || db_helper_is_like(now, primary) || !db_helper_is_like(next, primary))
+		db_helper_remove(next);
+	if (primary && !db_helper_is_like(now, primary) && !next->once)
+		db_helper_begin(helper, next, primary);
+	image = db_helper_find_image(next);
 	if (!image)
 		return;
 	helper->problem[0] = '\0';
-	if (jaco_str_eq(image, pg_helper_find_image(now)) &&
+	if (jaco_str_eq(image, db_helper_find_image(now)) &&
 	    jaco_str_eq(next->spec_hash, now->spec_hash)) { /* another name for the same image */
 		(void)jaco_str_copy(now->content, sizeof(now->content), next->content);
-		pg_helper_remove(next);
+		db_helper_remove(next);
 		return;
 	}
-	pg_helper_remove(now);
+	db_helper_remove(now);
 	helper->current = !helper->current;
 	helper->is_alone = helper->is_adopted = false;
 }
 
-const char *pg_helper_keep(struct pg_helper *helper, bool may_update)
+const char *db_helper_keep(struct db_helper *helper, bool may_update)
 {
-	const struct wire_obs_gen *primary = pg_helper_find_primary(helper->standby);
-	struct pg_container *now = &helper->containers[helper->current];
+	const struct wire_obs_gen *primary = db_helper_find_primary(helper->standby);
+	struct db_container *now = &helper->containers[helper->current];
 
 	if (now->once) {
-		pg_helper_update(helper, may_update ? primary : NULL);
+		db_helper_update(helper, may_update ? primary : NULL);
 		now = &helper->containers[helper->current];
 	} else {
-		pg_helper_stop(helper);
-		pg_helper_begin(helper, now, primary);
+		db_helper_stop(helper);
+		db_helper_begin(helper, now, primary);
 	}
-	if (!pg_helper_find_image(now))
+	if (!db_helper_find_image(now))
 		return NULL;
-	if (!helper->is_alone && !pg_helper_has_leftovers(helper->standby)) {
+	if (!helper->is_alone && !db_helper_has_leftovers(helper->standby)) {
 		helper->is_alone = true;
 		helper->problem[0] = '\0';
 		helper->backoff = BACKOFF_INIT;
@@ -230,19 +230,19 @@ const char *pg_helper_keep(struct pg_helper *helper, bool may_update)
 	return helper->is_alone ? once_container(now->once) : NULL;
 }
 
-const char *pg_helper_mount(const struct pg_helper *helper)
+const char *db_helper_mount(const struct db_helper *helper)
 {
 	return helper->containers[helper->current].mount;
 }
 
-void pg_helper_stop(struct pg_helper *helper)
+void db_helper_stop(struct db_helper *helper)
 {
-	pg_helper_remove(&helper->containers[0]);
-	pg_helper_remove(&helper->containers[1]);
+	db_helper_remove(&helper->containers[0]);
+	db_helper_remove(&helper->containers[1]);
 	helper->is_alone = helper->is_adopted = false;
 }
 
-bool pg_helper_has_leftovers(const struct standby *standby)
+bool db_helper_has_leftovers(const struct standby *standby)
 {
 	const struct slot *slot;
 

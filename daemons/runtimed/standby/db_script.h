@@ -1,18 +1,18 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * pg_script.h - runs an action of pg_primary.sh, pg_follower.sh or a recipe in a container. */
+ * db_script.h - runs an action of pg_primary.sh, pg_follower.sh or a recipe in a container. */
 #pragma once
 
 #include "libjaco/engine/attach.h"
 #include "libjaco/model/manifest/service.h"
 #include "libjaco/wire/wire.h"
 
-#define PG_NAME_BYTES  64
-#define PG_OFFER_BYTES (240 << 10) /* see standby_source */
+#define DB_NAME_BYTES  64
+#define DB_OFFER_BYTES (240 << 10) /* see standby_source */
 
-struct pg_script;
+struct db_script;
 
-struct pg_script_spec {
+struct db_script_spec {
 	bool is_primary;  /* which script */
 	const char *text; /* another one instead; may be NULL */
 	const char *container;
@@ -20,7 +20,7 @@ struct pg_script_spec {
 	const char *action, *mounts, *name;
 	const char *argument;         /* may be NULL */
 	const struct jaco_buf *input; /* all of stdin; may be NULL */
-	bool is_session;              /* stdin stays open for pg_script_send() */
+	bool is_session;              /* stdin stays open for db_script_send() */
 	/* Each line, without its end.  May be NULL, and must not stop the script. */
 	void (*on_line)(void *ctx, bool is_stderr, const char *line);
 	/* Called once, from the loop.  @err: CONTAINER_EXITED - the action has failed, with its
@@ -30,9 +30,9 @@ struct pg_script_spec {
 };
 
 /* Starts zeroed, and must not move while it runs. */
-struct pg_script {
+struct db_script {
 	struct engine_attach *attach; /* NULL: it is not running */
-	struct pg_script_spec spec;   /* only its callbacks and flags */
+	struct db_script_spec spec;   /* only its callbacks and flags */
 	struct jaco_buf input, lines[2];
 	bool has_started;
 	char error[JACO_ERR_TEXT_MAX]; /* the last error on stderr, or else its last line */
@@ -40,21 +40,21 @@ struct pg_script {
 };
 
 /* @spec is borrowed for this call.  @script must not be running. */
-void pg_script_begin(struct pg_script *script, struct engine *engine,
-		     const struct pg_script_spec *spec);
+void db_script_begin(struct db_script *script, struct engine *engine,
+		     const struct db_script_spec *spec);
 
 /* Write @line and a newline to a session. */
-void pg_script_send(struct pg_script *script, const char *line);
+void db_script_send(struct db_script *script, const char *line);
 
 /* Disconnect and release all; no callback follows.  The action only sees the end of stdin. */
-void pg_script_stop(struct pg_script *script);
+void db_script_stop(struct db_script *script);
 
 /* The name of @record's standby in PostgreSQL.  No other record ever has it. */
-void pg_script_name(const struct wire_standby *record, char out[static PG_NAME_BYTES]);
+void db_script_name(const struct wire_standby *record, char out[static DB_NAME_BYTES]);
 
 /* The mount of @service that has the original data of @record; NULL: none.  Accepts NULL. */
-const struct jaco_mount *pg_script_find_mount(const struct jaco_service *service,
+const struct jaco_mount *db_script_find_mount(const struct jaco_service *service,
 					      const struct wire_standby *record);
 
 /* The scripts, embedded by the build. */
-extern const char pg_script_pg_primary_sh[], pg_script_pg_follower_sh[];
+extern const char db_script_pg_primary_sh[], db_script_pg_follower_sh[];
