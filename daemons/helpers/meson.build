@@ -16,12 +16,12 @@ helpers = {
             'watchdog/enforce.c', 'watchdog/main.c', 'watchdog/permit.c'),
         'headers': msgpack_headers,
     },
-    # It runs in restic's container, which has another C library.
+    # It runs in the containers of restic and of databases, which have other C libraries.
     'jaco-files': {
         'sources': common + files('copy/sqlite_file.c', 'files/binlog.c', 'files/main.c', 'files/put.c',
-            'files/relay.c', 'files/schema.c', 'files/sqlite.c'),
+            'files/protocol.c', 'files/receiver.c', 'files/relay.c', 'files/schema.c', 'files/sqlite.c', 'files/tail.c'),
         'headers': dependency('sqlite3', version: '>= 3.35').partial_dependency(compile_args: true, includes: true),
-        'link_args': ['-static', '-Wl,--wrap=dlopen', '-lsqlite3', '-lz', '-lm'],
+        'link_args': ['-static', '-Wl,--wrap=dlopen', '-lsqlite3', '-lz', '-lmd', '-lm'],
     },
 }
 
@@ -29,4 +29,5 @@ helpers = {
 helper_formats = files('copy/filesystem.c', 'copy/record.c', 'watchdog/permit.c')
 dep_copy_record = declare_dependency(sources: files('copy/blocks.c', 'copy/events.c', 'copy/record.c', 'copy/tree.c'),
     dependencies: dep_base)
-dep_binlog = declare_dependency(sources: files('files/binlog.c'), dependencies: [dep_base, dep_zlib])
+dep_binlog = declare_dependency(sources: files('files/binlog.c', 'files/protocol.c'),
+    dependencies: [dep_base, dep_md, dep_zlib])

@@ -33,6 +33,7 @@ fuzz_deps = {
     'tar': [dep_cli, dep_imaged, dep_runtimed],
     'h2c': [dep_proxyd],
     'binlog': [dep_binlog],
+    'protocol': [dep_binlog],
     'copy_events': [dep_copy_record],
     'copy_record': [dep_copy_record],
     'ledger': [dep_imaged],

@@ -53,7 +53,7 @@ static void audit_suspect(struct audit_run *run, const struct entry *dir, const 
 	jaco_auto(jaco_buf) struct jaco_buf path = JACO_BUF_INIT;
 
 	audit_add_path(&path, dir, name);
-	if (run->missed->n || record_is_journal(path.data))
+	if (run->missed->n || record_is_own(path.data))
 		return;
 	for (int i = 0; !due_has(run->due, dir, name); i++) {
 		if (i > GRACE_MS / POLL_MS) {

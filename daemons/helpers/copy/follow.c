@@ -55,8 +55,8 @@ static int follow_commit(struct follower *follower, struct jaco_err *err)
 static bool follow_is_allowed(const struct record *record)
 {
 	if (record->type == RECORD_KEY || record->type == RECORD_HASH ||
-	    record->type == RECORD_MARK || record_is_journal(record->path) ||
-	    (record->type == RECORD_LINK && record_is_journal(record->data)))
+	    record->type == RECORD_MARK || record_is_own(record->path) ||
+	    (record->type == RECORD_LINK && record_is_own(record->data)))
 		return false;
 	return record->type == RECORD_END || record->type == RECORD_ATTRS ||
 	       strchr(record->path, '/');

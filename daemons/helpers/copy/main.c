@@ -97,6 +97,9 @@ static int main_describe(int base, const char *text, struct jaco_err *err)
 
 	if (!jaco_str_to_u64(text, UINT64_MAX, &token))
 		return jaco_err_set(err, JACO_VALIDATION_FAILED, "invalid token: %.40s", text);
+	/* Rule 10.  After a power cut, marks may not show what the replay has changed. */
+	if (faccessat(base, "0/" RECORD_REPLAYED, F_OK, 0) == 0)
+		token = 0;
 	sender = send_new(base, STDOUT_FILENO);
 	rc = send_describe(sender, token, err);
 	send_free(sender);

@@ -80,7 +80,8 @@ int record_parse(const void *in, size_t n, struct record *out, struct jaco_err *
 	return (int)length;
 }
 
-bool record_is_journal(const char *path)
+bool record_is_own(const char *path)
 {
-	return strcmp(path, "0/" RECORD_JOURNAL) == 0;
+	return strcmp(path, "0/" RECORD_JOURNAL) == 0 ||
+	       strncmp(path, "0/" RECORD_OWN, strlen("0/" RECORD_OWN)) == 0;
 }

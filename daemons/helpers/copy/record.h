@@ -19,6 +19,9 @@
 
 #define RECORD_IDENTITY_BYTES 17              /* roots.h */
 #define RECORD_JOURNAL        ".jaco-journal" /* in volume 0 of a standby; never copied */
+/* Nor are the files that begin like this: they belong to one node.  See files/tail.h. */
+#define RECORD_OWN      ".jaco-standby."
+#define RECORD_REPLAYED RECORD_OWN "replay" /* a server has run on the copy */
 
 enum record_type {
 	RECORD_TOTAL = 1, /* a: estimated bytes of data in the first pass; no path */
@@ -74,5 +77,5 @@ void record_write(struct jaco_buf *out, const struct record *record);
  * it is incomplete.  Errors: PARSE_FAILED - also for a path that could leave its volume. */
 int record_parse(const void *in, size_t n, struct record *out, struct jaco_err *err);
 
-/* True for the path of a standby's journal. */
-bool record_is_journal(const char *path);
+/* True for the path of a standby's journal, or of its other own files. */
+bool record_is_own(const char *path);

@@ -532,7 +532,7 @@ static int send_child(struct sender *sender, struct entry *child, int dir, struc
 	}
 	jaco_buf_printf(&sender->path, "%s%s", n ? "/" : "", child->name);
 	sender->depth++;
-	if (!(sender->is_standby && record_is_journal(sender->path.data)) &&
+	if (!(sender->is_standby && record_is_own(sender->path.data)) &&
 	    send_entry(sender, child, dir, err) < 0)
 		return -(int)err->code;
 	sender->depth--;

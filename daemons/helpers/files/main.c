@@ -1,22 +1,27 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * jaco-files - works on the files that restic has restored, inside restic's container.
+ * jaco-files - works on restored files and binary logs, inside the containers of other images.
  *
  *   jaco-files put|replace FROM TO PATH   see put.h
  *   jaco-files sqlite DIRECTORY           see sqlite.h
  *   jaco-files join DIRECTORY NAME        see sqlite.h
  *   jaco-files binlog-end FILE            see relay.h
- *   jaco-files relay DIRECTORY FROM TO AT UNTIL   the same
+ *   jaco-files relay PREFIX FROM TO AT UNTIL   the same
+ *   jaco-files receive DIRECTORY STANDBY  see receiver.h
+ *   jaco-files seal DIRECTORY PROGRAM...  the same
+ *   jaco-files tail STANDBY FILE          see tail_make_relay()
  *   jaco-files schema                     see schema.h; only this one runs on the node
  *
- * It is linked statically, since that container has another C library. */
+ * It is linked statically, since those containers have other C libraries. */
 #include <errno.h>
 #include <stdio.h>
 
 #include "daemons/helpers/files/put.h"
+#include "daemons/helpers/files/receiver.h"
 #include "daemons/helpers/files/relay.h"
 #include "daemons/helpers/files/schema.h"
 #include "daemons/helpers/files/sqlite.h"
+#include "daemons/helpers/files/tail.h"
 #include "libjaco/base/str.h"
 #include "libjaco/model/manifest/service.h"
 
@@ -47,13 +52,20 @@ int main(int argc, char **argv)
 		(void)relay_print_end(argv[2], &err);
 	else if (argc == 7 && jaco_str_eq(argv[1], "relay") && main_read_relay(argv + 2, &relay))
 		(void)relay_print(&relay, &err);
+	else if (argc == 4 && jaco_str_eq(argv[1], "receive"))
+		(void)receiver_run(argv[2], argv[3], &err);
+	else if (argc >= 4 && jaco_str_eq(argv[1], "seal"))
+		(void)receiver_seal(argv[2], argv + 3, &err);
+	else if (argc == 4 && jaco_str_eq(argv[1], "tail"))
+		(void)tail_make_relay(argv[2], argv[3], &err);
 	else if (argc == 2 && jaco_str_eq(argv[1], "schema"))
 		(void)schema_run(&err);
 	else
 		jaco_err_set(&err, JACO_VALIDATION_FAILED,
 			     "usage: jaco-files put|replace FROM TO PATH | sqlite DIRECTORY | "
 			     "join DIRECTORY NAME | binlog-end FILE | "
-			     "relay DIRECTORY FROM TO AT UNTIL | schema");
+			     "relay PREFIX FROM TO AT UNTIL | receive DIRECTORY STANDBY | "
+			     "seal DIRECTORY PROGRAM... | tail STANDBY FILE | schema");
 	if (err.code == JACO_OK)
 		return 0;
 	jaco_str_make_utf8(err.text); /* it may name any file */

@@ -9,7 +9,6 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "daemons/helpers/files/binlog.h"
 #include "libjaco/base/arena.h"
 #include "libjaco/base/auto.h"
 #include "libjaco/base/str.h"
@@ -19,18 +18,20 @@
 
 struct relay {
 	const struct relay_spec *spec;
+	FILE *out;
+	size_t n_written;
 	int64_t last_ms;
 	bool is_done;
 };
 
-static void relay_close(struct binlog *log)
+void relay_close(struct binlog *log)
 {
 	if (log->data)
 		(void)munmap((void *)log->data, log->n);
+	log->data = NULL;
 }
 
-/* Call relay_close() even after a failure. */
-static bool relay_open(const char *path, struct binlog *out, struct jaco_err *err)
+bool relay_open(const char *path, struct binlog *out, struct jaco_err *err)
 {
 	int fd = open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
 	void *data = MAP_FAILED;
@@ -48,22 +49,32 @@ static bool relay_open(const char *path, struct binlog *out, struct jaco_err *er
 
 int relay_print_end(const char *path, struct jaco_err *err)
 {
-	const char *dot = strrchr(path, '.');
 	struct binlog_transaction one;
 	struct binlog log;
-	uint64_t number;
+	uint32_t number;
 	int rc;
 
-	if (!dot || !jaco_str_to_u64(dot + 1 + strspn(dot + 1, "0"), INT64_MAX >> RELAY_OFFSET_BITS,
-				     &number))
+	if (!binlog_parse_name(path, &number))
 		return jaco_err_set(err, JACO_PARSE_FAILED, "the copy has no binary log");
 	for (rc = relay_open(path, &log, err) ? 1 : -1; rc > 0;)
 		rc = binlog_next(&log, &one, err);
 	relay_close(&log);
 	if (rc < 0)
-		return jaco_err_wrap(err, "file %" PRIu64 " of the binary log", number);
-	printf("%" PRIu64 "\n", number << RELAY_OFFSET_BITS | log.at);
+		return jaco_err_wrap(err, "file %" PRIu32 " of the binary log", number);
+	printf("%" PRIu64 "\n", (uint64_t)number << RELAY_OFFSET_BITS | log.at);
 	return 0;
+}
+
+static void relay_announce(const struct relay *relay, size_t bytes)
+{
+	if (!relay->spec->file)
+		printf("relay %zu\n", bytes);
+}
+
+static void relay_write(struct relay *relay, const void *data, size_t n)
+{
+	(void)fwrite(data, 1, n, relay->out);
+	relay->n_written += n;
 }
 
 /* Visit the transactions to replay, and print them if @is_printed.  Adds their bytes to *@bytes. */
@@ -82,7 +93,10 @@ static int relay_walk(struct relay *relay, struct binlog *log, bool is_printed, 
 			return 0;
 		}
 		if (is_printed)
-			(void)fwrite(log->data + one.at, 1, one.n, stdout);
+			relay_write(relay, log->data + one.at, one.n);
+		if (is_printed && spec->file)
+			printf("%" PRIu32 "-%" PRIu32 "-%" PRIu64 " %d %zu\n", one.domain,
+			       one.server, one.sequence, one.is_atomic, relay->n_written);
 		relay->last_ms = JACO_MAX(JACO_MIN(one.time_ms, spec->until_ms), 1);
 		*bytes += one.n;
 	}
@@ -116,24 +130,27 @@ static int relay_print_file(struct relay *relay, struct binlog *log, uint64_t nu
 				    trial.at);
 	if (bytes == log->format_bytes) /* a replay reports only the ends of transactions */
 		return 0;
-	printf("relay %zu\n", bytes);
+	relay_announce(relay, bytes);
 	for (size_t i = 0; i < log->format_bytes; i++)
-		putchar(log->data[BINLOG_MAGIC_BYTES + i] &
-			~(i == BINLOG_FLAGS_AT ? BINLOG_IN_USE : 0));
+		relay_write(relay,
+			    &(uint8_t){log->data[BINLOG_MAGIC_BYTES + i] &
+				       ~(i == BINLOG_FLAGS_AT ? BINLOG_IN_USE : 0)},
+			    1);
 	return relay_walk(relay, log, true, &bytes, err);
 }
 
 int relay_print(const struct relay_spec *spec, struct jaco_err *err)
 {
 	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
-	struct relay relay = {.spec = spec, .is_done = spec->from >= spec->to};
+	struct relay relay = {
+		.spec = spec, .out = spec->file ?: stdout, .is_done = spec->from >= spec->to};
 	const char *last;
 
-	printf("relay %d\n%s", BINLOG_MAGIC_BYTES, BINLOG_MAGIC);
+	relay_announce(&relay, BINLOG_MAGIC_BYTES);
+	relay_write(&relay, BINLOG_MAGIC, BINLOG_MAGIC_BYTES);
 	for (uint64_t number = spec->from >> RELAY_OFFSET_BITS;
 	     !relay.is_done && number <= spec->to >> RELAY_OFFSET_BITS; number++) {
-		const char *path =
-			jaco_arena_printf(&arena, "%s/%08" PRIu64, spec->directory, number);
+		const char *path = jaco_arena_printf(&arena, "%s%08" PRIu64, spec->prefix, number);
 		struct binlog log;
 		int rc = relay_open(path, &log, err) ? relay_print_file(&relay, &log, number, err)
 						     : -1;
@@ -143,8 +160,9 @@ int relay_print(const struct relay_spec *spec, struct jaco_err *err)
 			return jaco_err_wrap(err, "file %" PRIu64 " of the binary log", number);
 	}
 	last = jaco_arena_printf(&arena, "%" PRId64 "\n", relay.last_ms);
-	printf("last %zu\n%s", strlen(last), last);
-	return fflush(stdout) != 0 || ferror(stdout)
+	if (!spec->file)
+		printf("last %zu\n%s", strlen(last), last);
+	return fflush(NULL) != 0 || ferror(stdout) || ferror(relay.out)
 		       ? jaco_err_errno(err, "cannot write the relay log")
 		       : 0;
 }

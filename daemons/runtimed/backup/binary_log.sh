@@ -33,5 +33,5 @@ log_join_file() {
 
 log_print_relay() {
 	read -r from to until </tmp/range
-	run_jaco_files relay /joined "$from" "$to" "$at" "$until"
+	run_jaco_files relay /joined/ "$from" "$to" "$at" "$until"
 }

@@ -32,7 +32,7 @@ def test_the_libraries_are_listed_with_their_licences(packages):
     control = subprocess.run("dpkg-deb -f jaco_*.deb Depends", shell=True, cwd=packages, check=True,
                              capture_output=True, text=True).stdout
     static = {name for name, licence in listed.items() if licence.endswith("linked statically into jaco-files")}
-    assert {name for name in listed if name not in control} == static == {"libc6-dev", "libsqlite3-dev"}
+    assert {name for name in listed if name not in control} == static == {"libc6-dev", "libmd-dev", "libsqlite3-dev"}
     assert len(listed) == text.count("\n") - 3, text
 
 

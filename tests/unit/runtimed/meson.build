@@ -9,7 +9,7 @@ foreach t : ['copy_tree']
     test('runtimed ' + t, executable('test_runtimed_' + t, 'test_' + t + '.c',
          dependencies: [dep_copy_record, dep_cmocka]), suite: 'unit')
 endforeach
-foreach t : ['binlog']
+foreach t : ['binlog', 'protocol']
     test('runtimed ' + t, executable('test_runtimed_' + t, 'test_' + t + '.c',
          c_args: '-DCORPUS="@0@"'.format(meson.project_source_root() / 'tests/fuzz/corpus' / t),
          dependencies: [dep_binlog, dep_io, dep_cmocka]), suite: 'unit')
