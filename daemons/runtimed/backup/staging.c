@@ -2,7 +2,7 @@
 #include "daemons/runtimed/backup/staging.h"
 
 #include "daemons/runtimed/backup/backup.h"
-#include "daemons/runtimed/backup/read_lock.h"
+#include "daemons/runtimed/volume/read_lock.h"
 #include "daemons/runtimed/helper/copier.h"
 #include "daemons/runtimed/image/disk.h"
 #include "daemons/runtimed/prepare/namespace.h"

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "daemons/runtimed/backup/read_lock.h"
+#include "daemons/runtimed/volume/read_lock.h"
 
 #include "daemons/runtimed/slot/quote.h"
 #include "libjaco/base/assert.h"
