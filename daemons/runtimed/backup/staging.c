@@ -2,7 +2,6 @@
 #include "daemons/runtimed/backup/staging.h"
 
 #include "daemons/runtimed/backup/backup.h"
-#include "daemons/runtimed/volume/read_lock.h"
 #include "daemons/runtimed/helper/copier.h"
 #include "daemons/runtimed/image/disk.h"
 #include "daemons/runtimed/prepare/namespace.h"
@@ -29,13 +28,9 @@ struct staging {
 	unsigned n_passes;
 	struct jaco_timer room, pause;
 
-	/* The copy of a database with a binary log counts only if its lock was held throughout. */
+	/* a database with a binary log */
 	const char *database, *script; /* its container, and log_script; NULL: it is none */
-	struct read_lock *lock;
-	bool is_locked, has_lost_lock;
-	char letter; /* for the sender, once the lock is released */
 	int n_lock_tries;
-	struct jaco_timer lock_pause;
 
 	void (*done)(void *ctx, const char *problem);
 	void *ctx;
@@ -56,7 +51,6 @@ void staging_end(struct staging *staging)
 		return;
 	freezer_fini(&staging->freezer);
 	copier_end(staging->mirror);
-	read_lock_end(staging->lock);
 	jaco_life_end(&staging->life);
 }
 
@@ -88,74 +82,27 @@ static struct writers staging_find_writers(void *ctx)
 	return writers_find(staging->rt, staging->deployment, &staging->volume, 1);
 }
 
-/* The freezer gives its next letter as soon as the writers have resumed. */
 static void staging_command(void *ctx, char letter)
 {
-	struct staging *staging = ctx;
-
-	if (staging->is_locked && letter != 'f' && letter != 'l') {
-		staging->letter = letter;
-		read_lock_release(staging->lock);
-		return;
-	}
-	if (staging->has_lost_lock && letter == 'c') {
-		jaco_err_set(&staging->freezer.flaw, JACO_TIMEOUT,
-			     "the database released its lock during the freeze");
-		letter = 'n';
-	}
-	copier_write(staging->mirror, &letter, 1);
+	copier_write(((struct staging *)ctx)->mirror, &letter, 1);
 }
 
-static void staging_on_lock(void *ctx, enum read_lock_news news, const char *why)
-{
-	struct staging *staging = ctx;
-	struct jaco_err err = JACO_ERR_INIT;
-	bool was_locked = staging->is_locked;
-
-	staging->is_locked = news == READ_LOCK_TAKEN;
-	staging->has_lost_lock = news == READ_LOCK_FAILED;
-	if (staging->is_locked) {
-		staging->letter = 0;
-		freezer_begin(&staging->freezer);
-		return;
-	}
-	staging->lock = NULL;
-	if (was_locked) {
-		if (staging->letter)
-			staging_command(staging, staging->letter);
-	} else if (staging->n_lock_tries < LOCK_TRIES) {
-		jaco_timer_arm(&staging->lock_pause, LOCK_PAUSE_MS);
-	} else {
-		jaco_err_set(&err, JACO_TIMEOUT, "long writes kept the database from pausing%s%s",
-			     *why ? ": " : "", why);
-		staging_finish(staging, &err);
-	}
-}
-
-static void staging_on_lock_pause(struct jaco_timer *timer, void *ctx)
-{
-	staging_command(ctx, 'w');
-}
-
-static bool staging_prepare_freeze(void *ctx)
+static struct read_lock *staging_lock(void *ctx, read_lock_fn *fn, struct freezer *freezer)
 {
 	struct staging *staging = ctx;
 	const struct slot *database =
 		staging->database ? slot_find_container(staging->rt, staging->database) : NULL;
 
-	if (!database || staging->is_locked)
-		return true;
-	staging->lock =
-		read_lock_take(database, staging->script, ++staging->n_lock_tries * LOCK_WAIT_MS,
-			       staging_on_lock, staging);
-	return false;
+	return database ? read_lock_take(database, staging->script,
+					 ++staging->n_lock_tries * LOCK_WAIT_MS, fn, freezer)
+			: NULL;
 }
 
 static void staging_begin_pass(void *ctx)
 {
 	struct staging *staging = ctx;
 
-	staging->n_passes++;
+	staging->n_passes += !staging->freezer.lacks_lock;
 	freezer_reset(&staging->freezer);
 	staging_command(staging, 'w');
 }
@@ -172,8 +119,11 @@ static void staging_on_note(struct staging *staging, const struct record *note)
 		staging_command(staging, 'c');
 	else if (note->a == RECORD_NOTE_WARM || note->a == RECORD_NOTE_QUIET)
 		freezer_begin(&staging->freezer);
-	else if (note->a == RECORD_NOTE_DROPPED && staging->n_passes < PASSES_MAX)
-		jaco_timer_arm(&staging->pause, PAUSE_MS);
+	else if (note->a == RECORD_NOTE_DROPPED &&
+		 (staging->freezer.lacks_lock ? staging->n_lock_tries < LOCK_TRIES
+					      : staging->n_passes < PASSES_MAX))
+		jaco_timer_arm(&staging->pause,
+			       staging->freezer.lacks_lock ? LOCK_PAUSE_MS : PAUSE_MS);
 	else if (note->a == RECORD_NOTE_DROPPED)
 		staging_finish(staging, &staging->freezer.flaw);
 }
@@ -233,7 +183,7 @@ struct staging *staging_begin(const struct slot *job, void (*done)(void *ctx, co
 					      .on_output = staging_on_output,
 					      .on_failure = staging_finish};
 	static const struct freezer_ops freezer_ops = {.find_writers = staging_find_writers,
-						       .prepare = staging_prepare_freeze,
+						       .lock = staging_lock,
 						       .command = staging_command,
 						       .on_failure = staging_finish};
 	struct staging *staging = jaco_alloc(sizeof(*staging));
@@ -254,7 +204,6 @@ struct staging *staging_begin(const struct slot *job, void (*done)(void *ctx, co
 	jaco_life_begin(&staging->life, job->rt->loop, staging_on_over);
 	jaco_life_timer(&staging->life, &staging->room, staging_on_room, staging);
 	jaco_life_timer(&staging->life, &staging->pause, staging_on_pause, staging);
-	jaco_life_timer(&staging->life, &staging->lock_pause, staging_on_lock_pause, staging);
 	jaco_timer_arm(&staging->room, DISK_COPY_MS);
 	freezer_init(&staging->freezer, job->rt, &staging->life, &freezer_ops, staging);
 	staging->mirror = copier_begin(job->rt, &spec, &ops, staging);

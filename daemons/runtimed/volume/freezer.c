@@ -22,6 +22,10 @@ static void freezer_judge(struct freezer *freezer)
 	const struct freezer_ops *ops = freezer->ops;
 	jaco_auto(writers) struct writers writers = ops->find_writers(freezer->ctx);
 
+	if (freezer->is_locked) {
+		read_lock_release(freezer->lock);
+		return;
+	}
 	if (freezer->flaw.code == JACO_OK &&
 	    (writers.runs != freezer->runs || (ops->has_doubts && ops->has_doubts(freezer->ctx))))
 		freezer_blame_writers(freezer);
@@ -33,6 +37,31 @@ static void freezer_judge(struct freezer *freezer)
 	} else {
 		ops->command(freezer->ctx, 'n');
 	}
+}
+
+/* The snapshot counts only if the lock was held throughout. */
+static void freezer_on_lock(void *ctx, enum read_lock_news news, const char *why)
+{
+	struct freezer *freezer = ctx;
+	bool was_locked = freezer->is_locked;
+
+	freezer->is_locked = news == READ_LOCK_TAKEN;
+	if (freezer->is_locked) {
+		freezer_begin(freezer);
+		return;
+	}
+	freezer->lock = NULL;
+	if (news == READ_LOCK_FAILED) {
+		jaco_err_set(&freezer->flaw, JACO_TIMEOUT, "%s%s%s",
+			     was_locked ? "the database released its lock during the freeze"
+					: "the database could not be locked for a copy",
+			     *why ? ": " : "", why);
+		freezer->lacks_lock = true;
+		freezer->may_retry = false;
+	}
+	jaco_timer_disarm(&freezer->turn);
+	if (!freezer->is_walking && freezer->frozen.n == 0)
+		freezer_judge(freezer);
 }
 
 static void freezer_blame_time(struct freezer *freezer)
@@ -125,7 +154,8 @@ void freezer_begin(struct freezer *freezer)
 			&ops, freezer);
 	} else if (freezer_is_any_frozen(freezer->rt, writers.ids.data)) {
 		jaco_timer_arm(&freezer->turn, TURN_MS);
-	} else if (!freezer->ops->prepare || freezer->ops->prepare(freezer->ctx)) {
+	} else if (freezer->is_locked || !freezer->ops->lock ||
+		   !(freezer->lock = freezer->ops->lock(freezer->ctx, freezer_on_lock, freezer))) {
 		freezer->frozen_since_ms = runtimed_now(freezer->rt);
 		jaco_buf_printf(&freezer->frozen, "%s\n", writers.ids.data);
 		copier_write(freezer->copier, freezer->frozen.data, freezer->frozen.n);
@@ -170,6 +200,7 @@ void freezer_on_note(struct freezer *freezer, const struct record *note)
 void freezer_reset(struct freezer *freezer)
 {
 	freezer->n_tries = 0;
+	freezer->lacks_lock = false;
 	freezer->frozen_ms = 0;
 	freezer->flaw = JACO_ERR_INIT;
 }
@@ -188,6 +219,7 @@ void freezer_fini(struct freezer *freezer)
 {
 	TAILQ_REMOVE(freezer->rt->parts.freezer, freezer, entry);
 	copier_end(freezer->copier);
+	read_lock_end(freezer->lock);
 	jaco_buf_fini(&freezer->frozen);
 }
 

@@ -6,17 +6,20 @@
 #pragma once
 
 #include "daemons/helpers/copy/record.h"
+#include "daemons/runtimed/volume/read_lock.h"
 #include "daemons/runtimed/volume/writers.h"
 #include "libjaco/io/life.h"
 
 #define FREEZER_TRIES_MAX 3 /* snapshots in one pass */
 
+struct freezer;
+
 struct freezer_ops {
 	struct writers (*find_writers)(void *ctx);
 	/* Might a writer have started and ended since freezer_begin()?  May be NULL. */
 	bool (*has_doubts)(void *ctx);
-	/* May the freeze begin now?  If not, freezer_begin() follows again.  May be NULL. */
-	bool (*prepare)(void *ctx);
+	/* Call read_lock_take() if a database must be locked for the freeze.  May be NULL. */
+	struct read_lock *(*lock)(void *ctx, read_lock_fn *fn, struct freezer *freezer);
 	/* Give the sender a letter of copy/passes.h.  Its answer to w calls for freezer_begin(),
 	 * and that to f or l for freezer_on_note().  c and n end the pass. */
 	void (*command)(void *ctx, char letter);
@@ -39,6 +42,9 @@ struct freezer {
 	unsigned n_tries;
 	uint64_t runs;          /* of the writers, when the snapshot began */
 	struct jaco_buf frozen; /* their ids, until they have resumed */
+	struct read_lock *lock;
+	bool is_locked;
+	bool lacks_lock; /* that is the flaw */
 	bool is_walking;
 	int64_t frozen_since_ms;
 	int64_t frozen_ms;    /* of all tries */
