@@ -148,12 +148,13 @@ static const char *handover_find_standby(const struct jaco_view *view, struct ja
 			jaco_keys_find_deployment(view, row->deployment);
 		const struct wire_node *node =
 			row->node ? jaco_keys_find_node(view, row->node) : NULL;
+		struct jaco_standby_seen seen = jaco_standby_find(view, deployment, row->service);
 
 		if (node && node->absent)
 			continue; /* it catches up only when its node is back */
 		if (jaco_str_eq(row->state, "synchronous") || deployment->stopped ||
 		    jaco_report_asleep(view, row->deployment, row->service) ||
-		    (jaco_str_eq(row->state, "current") && row->kind != JACO_STANDBY_POSTGRES))
+		    (jaco_str_eq(row->state, "current") && !jaco_standby_will_wait(&seen)))
 			continue;
 		found = jaco_arena_printf(arena, "the standby of %s/%s (%s)", row->deployment,
 					  row->service, row->state);

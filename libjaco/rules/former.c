@@ -4,6 +4,7 @@
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/holder.h"
 #include "libjaco/daemon/keys.h"
+#include "libjaco/model/standby_kind.h"
 #include "libjaco/rules/copies.h"
 #include "libjaco/rules/data.h"
 #include "libjaco/rules/operation.h"
@@ -60,7 +61,7 @@ bool jaco_former_is_comparable(const struct jaco_view *view, const struct wire_o
 	const struct wire_service *owner = jaco_records_service(
 		jaco_keys_find_deployment(view, takeover->deployment), takeover->part);
 
-	return !owner || !owner->standby || owner->standby->kind != JACO_STANDBY_POSTGRES;
+	return !owner || !owner->standby || JACO_STANDBY_COPIES_FILES(owner->standby);
 }
 
 bool jaco_former_is_equal(const struct wire_operation *takeover)

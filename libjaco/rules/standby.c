@@ -19,6 +19,7 @@
 #include "libjaco/wire/records.h"
 
 #define INTERVAL_MIN_MS 7000 /* with the pass itself, a copy gets at most 10 s old */
+#define BACKLOG_MS      300000 /* a replay of that much may take a minute */
 #define PASS_RATIO      5
 #define FAILURES_MIN    4      /* exits in a row, until a service keeps failing */
 #define PROVEN_MS       600000 /* a release that fails later has worked */
@@ -197,7 +198,7 @@ static struct jaco_takeover_facts standby_make_facts(const struct wire_standby *
 		.is_synchronous = record->synchronous,
 		.is_detached = copy->foreign,
 		.is_broken = copy->broken,
-		.is_stuck = record->kind == JACO_STANDBY_POSTGRES && !record->synchronous &&
+		.is_stuck = !JACO_STANDBY_COPIES_FILES(record) && !record->synchronous &&
 			    jaco_standby_is_stuck(copy),
 		.copied = copy->copied};
 }
@@ -469,6 +470,21 @@ const struct wire_operation *jaco_standby_find_promotion(const struct jaco_view 
 		    wire_strs_has(&one->services, service) && !standby_is_away(view, one->node))
 			return one;
 	return NULL;
+}
+
+int64_t jaco_standby_backlog_ms(const struct jaco_standby_seen *seen, int64_t now_ms)
+{
+	int64_t age_ms = now_ms + seen->skew_ms - standby_bound_ms(seen->copy.copied);
+
+	return seen->record->tail && seen->takeover.is_synchronous && seen->copy.copied &&
+			       !seen->is_primary_away && age_ms > BACKLOG_MS
+		       ? age_ms
+		       : 0;
+}
+
+bool jaco_standby_will_wait(const struct jaco_standby_seen *seen)
+{
+	return JACO_STANDBY_WAITS(seen->record) && !seen->primary.obstacle;
 }
 
 bool jaco_standby_is_last(const struct jaco_standby_seen *seen)

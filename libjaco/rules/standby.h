@@ -8,6 +8,7 @@
 
 #include "libjaco/base/arena.h"
 #include "libjaco/daemon/view.h"
+#include "libjaco/model/standby_kind.h"
 #include "libjaco/rules/needs.h"
 #include "libjaco/rules/takeover.h"
 #include "libjaco/wire/wire.h"
@@ -94,6 +95,12 @@ int64_t jaco_standby_risk_ms(const struct jaco_standby_seen *seen, int64_t now_m
 
 /* Is that more than max_loss?  This decides takeovers, the state of a standby, and its alarm. */
 bool jaco_standby_is_behind(const struct jaco_standby_seen *seen, int64_t now_ms);
+
+/* The span of log that a takeover would replay, if passes have failed for long; else 0. */
+int64_t jaco_standby_backlog_ms(const struct jaco_standby_seen *seen, int64_t now_ms);
+
+/* Is the standby of @seen, which has a record, to become synchronous? */
+bool jaco_standby_will_wait(const struct jaco_standby_seen *seen);
 
 /* Is the copy all that is left of the data, as far as anyone can tell? */
 bool jaco_standby_is_last(const struct jaco_standby_seen *seen);

@@ -324,6 +324,7 @@ static struct wire_standby_policy *to_standby(const struct jaco_manifest *manife
 		return NULL;
 	out = jaco_arena_alloc(arena, sizeof(*out));
 	out->kind = standby->kind;
+	out->tail = standby->tail;
 	out->failover = standby->fails_over;
 	out->max_loss_ms = (uint64_t)standby->max_loss_ms;
 	out->services = (struct wire_strs){.v = standby->services.items, .n = standby->services.n};

@@ -166,7 +166,7 @@ int promotion_draft(const struct api_facts *facts, const struct wire_deployment 
 		promotion_read_report(facts, standby, standby->from_node).logical_slots;
 	if (promotion_judge(facts, standby, operation, out_question, err) < 0)
 		return jaco_err_pass(err);
-	if (standby->kind == JACO_STANDBY_COPY && !operation->abandons)
+	if (JACO_STANDBY_COPIES_FILES(standby) && !operation->abandons)
 		operation->phase = JACO_PHASE_FILL;
 	return 0;
 }

@@ -7,6 +7,7 @@
 #include "libjaco/api/draft.h"
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/keys.h"
+#include "libjaco/model/standby_kind.h"
 #include "libjaco/rules/former.h"
 #include "libjaco/rules/operation.h"
 #include "libjaco/rules/standby.h"
@@ -52,7 +53,7 @@ static int resumed_check_standby(struct draft *txn, const struct api_facts *fact
 	if (stored && stored->operation)
 		return jaco_err_set(err, JACO_CONFLICT, "the promotion of %s/%s is in progress",
 				    stored->deployment, stored->service);
-	if (!stored || stored->kind != JACO_STANDBY_POSTGRES)
+	if (!stored || !JACO_STANDBY_WAITS(stored))
 		return 0;
 	next = *stored;
 	next.has = 0;

@@ -10,6 +10,7 @@
 #include "libjaco/api/deployment.h"
 #include "libjaco/api/secret.h"
 #include "libjaco/base/str.h"
+#include "libjaco/model/standby_kind.h"
 
 /* Returns 1 if a restore or an upgrade loads a dump into a copy of the service on this node. */
 static int secret_is_restored_here(struct raftd *raftd, struct jaco_arena *arena,
@@ -27,7 +28,7 @@ static int secret_is_restored_here(struct raftd *raftd, struct jaco_arena *arena
 	return rc;
 }
 
-/* Returns 1 if a PostgreSQL standby of the service runs on this node. */
+/* Returns 1 if a standby needs a container of the service on this node. */
 static int secret_has_standby_here(struct raftd *raftd, struct jaco_arena *arena,
 				   const struct wire_secrets_query *req, struct jaco_err *err)
 {
@@ -35,7 +36,7 @@ static int secret_has_standby_here(struct raftd *raftd, struct jaco_arena *arena
 	int rc;
 
 	RAFTD_FOREACH(raftd, prefix, wire_standby, one, arena, rc, err)
-		if (one.kind == JACO_STANDBY_POSTGRES && !one.retired &&
+		if (JACO_STANDBY_WAITS(&one) && !one.retired &&
 		    jaco_str_eq(one.service, req->service) &&
 		    (jaco_str_eq(one.node, raftd->node.host) ||
 		     jaco_str_eq(one.from_node, raftd->node.host)))

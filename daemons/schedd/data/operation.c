@@ -390,6 +390,8 @@ static void step_promote(struct step *step)
 		step_enter(step, JACO_PHASE_SWITCH, "its standby is ready");
 	} else if (one->work.is_finished && !step_awaits_sibling(step)) {
 		step_enter(step, JACO_PHASE_HOLD, "its standby is prepared");
+	} else if (one->abandons && one->phase == JACO_PHASE_FILL) {
+		step_enter(step, JACO_PHASE_HOLD, "no further pass can prepare it");
 	} else if (step_is_due(step, one->since_ms, OPERATION_HOLD_MS)) {
 		step_fail(step, "the standby was not ready within 15 minutes");
 	} else if (!one->abandons) {

@@ -123,7 +123,7 @@ static const struct world_node *keeper_choose_source(const struct keeper *keeper
 		world_service(keeper->world, keeper->deployment->name, keeper->owner->name);
 	const struct world_node *holder;
 
-	if (policy->kind != JACO_STANDBY_COPY || !policy->data.n || !keeper_is_idle(keeper))
+	if (!JACO_STANDBY_COPIES_FILES(policy) || !policy->data.n || !keeper_is_idle(keeper))
 		return keeper_find_home(keeper);
 	holder = service->n_holders == 1 ? world_node(keeper->world, service->holders[0]) : NULL;
 	return holder && holder->is_reachable ? holder : NULL;
@@ -226,7 +226,7 @@ static bool keeper_finds_files(const struct keeper *keeper, const char *host)
 static const struct world_node *keeper_choose_node(const struct keeper *keeper,
 						   const struct world_node *home)
 {
-	bool needs_arch = keeper->owner->standby->kind == JACO_STANDBY_POSTGRES;
+	bool needs_arch = !JACO_STANDBY_COPIES_FILES(keeper->owner->standby);
 	const struct world_node *best = NULL;
 	size_t limit = JACO_LOSS_STANDBYS_MAX, least = SIZE_MAX;
 
@@ -356,6 +356,7 @@ static void keeper_create(const struct keeper *keeper)
 				      .service = keeper->owner->name,
 				      .id = keeper_choose_id(keeper),
 				      .kind = policy->kind,
+				      .tail = policy->tail,
 				      .created = keeper->deployment->created,
 				      .started = (uint64_t)keeper->world->now_ms,
 				      .round = 1};
@@ -446,7 +447,7 @@ static bool keeper_is_of_use(const struct keeper *keeper, const struct wire_stan
 	for (size_t i = 0; i < record->volumes.n; i++)
 		if (!wire_dict_get(&policy->data, record->volumes.v[i].name))
 			return false;
-	return record->kind == JACO_STANDBY_COPY || jaco_standby_matches(record, policy);
+	return JACO_STANDBY_COPIES_FILES(record) || jaco_standby_matches(record, policy);
 }
 
 static void keeper_retire(const struct keeper *keeper, const struct jaco_standby_seen *seen)
@@ -530,7 +531,7 @@ static uint64_t keeper_find_idle(const struct keeper *keeper, const struct jaco_
 
 	if (seen->is_primary_away)
 		return record->idle;
-	if (record->kind != JACO_STANDBY_COPY)
+	if (!JACO_STANDBY_COPIES_FILES(record))
 		return 0;
 	JACO_VIEW_FOREACH_RECORD(keeper->view, prefix, wire_replica, replica)
 		if (jaco_standby_is_writer(keeper->view, record, replica))
@@ -543,15 +544,19 @@ static bool keeper_update(const struct keeper *keeper, const struct jaco_standby
 {
 	const struct wire_standby *record = seen->record;
 	struct wire_standby next = *record;
+	bool has_all;
 
 	next.has = 0; /* what is cleared is left out */
 	next.idle = keeper_find_idle(keeper, seen);
 	if (seen->copy.checked)
 		next.complete = seen->copy.complete;
-	if (seen->primary.stalled == record->round || (record->synchronous && !next.complete)) {
+	next.tail = keeper->owner->standby->tail;
+	has_all = next.complete && !seen->copy.tail_lost;
+	if (seen->primary.stalled == record->round || (record->synchronous && !has_all) ||
+	    next.tail != record->tail) {
 		next.synchronous = false;
 		next.round++;
-	} else if (next.complete && seen->primary.in_sync == record->round) {
+	} else if (has_all && seen->primary.in_sync == record->round) {
 		next.synchronous = true;
 	}
 	if (next.complete == record->complete && next.round == record->round &&
@@ -610,8 +615,8 @@ static void keeper_check_takeover(const struct keeper *keeper, struct jaco_stand
 	if (keeper_find_operation(keeper, record, standby_is_pending))
 		return;
 	last = keeper_find_operation(keeper, record, standby_is_promoted_by);
-	if (last && !last->abandons && verdict.cause)
-		last = NULL; /* it failed with its primary, so this is no repetition */
+	if (last && ((!last->abandons && verdict.cause) || (last->lossless && verdict.loses)))
+		last = NULL; /* it failed with its primary or its tail, so this is no repetition */
 	if (last && !keeper_is_due(keeper, record_ms(last->since), STANDBY_RETRY_MS))
 		return;
 	*JACO_ARENA_APPEND(keeper->arena, out->promotions, out->n_promotions) =
@@ -635,7 +640,7 @@ static bool keeper_can_wait(const struct keeper *keeper, const struct jaco_stand
 {
 	const struct world_node *node = world_node(keeper->world, seen->record->from_node);
 
-	return seen->record->kind == JACO_STANDBY_POSTGRES && keeper_is_idle(keeper) && node &&
+	return !JACO_STANDBY_COPIES_FILES(seen->record) && keeper_is_idle(keeper) && node &&
 	       (node->intent != JACO_NODE_INTENT_DRAINING || node->is_absent);
 }
 
@@ -717,9 +722,10 @@ bool standby_is_routine(const struct wire_obs_standbys *a, const struct wire_obs
 		    x->cleaned != y->cleaned || x->checked != y->checked ||
 		    x->complete != y->complete || x->foreign != y->foreign ||
 		    jaco_standby_is_stuck(x) != jaco_standby_is_stuck(y) ||
-		    x->broken != y->broken || x->sealed != y->sealed ||
-		    x->prepared != y->prepared || x->exchanged != y->exchanged ||
-		    x->failed != y->failed || x->in_sync != y->in_sync || x->stalled != y->stalled)
+		    x->broken != y->broken || x->tail_lost != y->tail_lost ||
+		    x->sealed != y->sealed || x->prepared != y->prepared ||
+		    x->exchanged != y->exchanged || x->failed != y->failed ||
+		    x->in_sync != y->in_sync || x->stalled != y->stalled)
 			return false;
 	}
 	return a->standbys.n == b->standbys.n;

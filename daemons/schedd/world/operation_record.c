@@ -51,6 +51,10 @@ static void operation_record_add_standby(struct world_operation *out, const stru
 		seen.copy.exchanged == record->id || !jaco_standby_has_directory(standby);
 	out->work.is_finished = record->id == (record->phase == JACO_PHASE_FILL ? seen.copy.prepared
 										: seen.copy.sealed);
+	/* Only its end lets a new round begin, and commits may be waiting for that. */
+	if (record->phase == JACO_PHASE_FILL && !record->abandons &&
+	    seen.primary.stalled == standby->round)
+		out->work.error = "its standby has stopped receiving the log";
 	if (seen.copy.failed == record->id)
 		out->work.error =
 			seen.copy.problem ? seen.copy.problem : "the standby is not usable";

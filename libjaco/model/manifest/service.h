@@ -437,6 +437,8 @@ struct jaco_standby {
 	int64_t max_loss_ms;          /* the least of its writers; 0: not written */
 	struct jaco_strings data;     /* names of volumes, then of directories */
 	struct jaco_strings services; /* and jobs that mount any of them */
+	bool tail;                    /* a copy of MariaDB or MySQL also gets its binary log */
+	const char *obstacle;         /* why such a copy has no tail; or NULL */
 };
 #define JACO_STANDBY_DATA_MAX 64
 
@@ -525,7 +527,7 @@ struct jaco_service {
 	struct jaco_healthcheck healthcheck;
 	struct jaco_probe probe;
 	bool is_routed;              /* a route leads to it */
-	bool has_binary_log;         /* it is started for point_in_time: recipe/binary_log.h */
+	bool has_binary_log;         /* for point_in_time or a standby: recipe/binary_log.h */
 	uint16_t default_probe_port; /* first routed, published or exposed TCP port; 0 none */
 	struct jaco_dependency *depends_on; /* sorted by service */
 	size_t n_depends_on;

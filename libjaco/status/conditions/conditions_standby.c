@@ -144,7 +144,7 @@ static bool standby_is_idle(const struct standby_check *check)
 
 static bool standby_needs_start(const struct standby_check *check)
 {
-	return check->service->standby && check->service->standby->kind == JACO_STANDBY_POSTGRES &&
+	return check->service->standby && !JACO_STANDBY_COPIES_FILES(check->service->standby) &&
 	       standby_is_idle(check);
 }
 
@@ -191,6 +191,21 @@ static void standby_add_late(const struct standby_check *check, const char *prob
 				       jaco_planned_find_delay(list->view, record, list->arena));
 }
 
+static void standby_add_backlog(const struct standby_check *check, const char *problem)
+{
+	struct jaco_arena *arena = check->list->arena;
+	int64_t backlog_ms = jaco_standby_backlog_ms(&check->seen, jaco_time_wall_ms());
+	const char *cause = jaco_arena_printf(
+		arena, "a takeover loses nothing, but must first replay the log of the last %s",
+		jaco_standby_format_span(backlog_ms / 60000 * 60000, arena));
+
+	standby_advise(check,
+		       standby_add(check, JACO_CONDITIONS_STANDBY_BEHIND, check->seen.record->node,
+				   jaco_faults_join(cause, problem ? problem : "", arena)),
+		       "it catches up when long writes end, or large tables rest for a while; if "
+		       "they never do, partition those tables");
+}
+
 /* The leader extends the standby to an anonymous volume by itself. */
 static void standby_add_gap(const struct standby_check *check)
 {
@@ -210,13 +225,13 @@ static void standby_add_gap(const struct standby_check *check)
 		return;
 	}
 	piece = jaco_records_piece(check->deployment, gap->place);
-	if (piece && piece->writers.n == 0 && check->seen.record->kind != JACO_STANDBY_POSTGRES) {
+	if (piece && piece->writers.n == 0 && JACO_STANDBY_COPIES_FILES(check->seen.record)) {
 		standby_advise(check, one,
 			       "mount that path without :ro, so that the standby copies it; then "
 			       "run `jaco apply`");
 		return;
 	}
-	if (piece || check->seen.record->kind == JACO_STANDBY_POSTGRES) {
+	if (piece || !JACO_STANDBY_COPIES_FILES(check->seen.record)) {
 		standby_advise(check, one,
 			       "mount that path with :ro if the service only reads it, or write "
 			       "protect: true in jaco.yaml, then run `jaco apply`; PostgreSQL with "
@@ -259,6 +274,8 @@ static void standby_add_lag(const struct standby_check *check)
 		standby_add_gap(check);
 	else if (started && is_late)
 		standby_add_late(check, problem);
+	else if (started && jaco_standby_backlog_ms(seen, jaco_time_wall_ms()))
+		standby_add_backlog(check, problem);
 	else if (record->complete && seen->copy.no_image)
 		standby_add_no_image(check);
 	else if (!record->complete)

@@ -17,6 +17,7 @@
 
 /* With default timeouts; jaco-internals(7) has their parts. */
 #define REPLICATION_OUTAGE "10s"
+#define REPLAY_OUTAGE      "15s"
 #define COPY_OUTAGE        "45s"
 #define MANUAL_OUTAGE      "until jaco promote"
 
@@ -130,6 +131,23 @@ static void protection_add_age(const struct jaco_protection *p,
 		row->outage = MANUAL_OUTAGE;
 }
 
+/* The backup's log may have the same obstacle. */
+static void protection_note_tail(const struct jaco_protection *p,
+				 const struct jaco_standby_seen *seen, const char *obstacle,
+				 struct wire_protection_row *row)
+{
+	const char *why = obstacle ? obstacle : seen->copy.problem ?: seen->primary.problem;
+	bool is_known = why && row->note && strstr(row->note, why);
+
+	protection_add_note(p, row,
+			    jaco_arena_printf(p->copies.arena,
+					      "commits do not wait for the standby%s%s",
+					      !why       ? " yet"
+					      : is_known ? ""
+							 : ": ",
+					      why && !is_known ? why : ""));
+}
+
 static void protection_add_standby(const struct jaco_protection *p,
 				   const struct wire_service *owner,
 				   struct wire_protection_row *row)
@@ -138,7 +156,11 @@ static void protection_add_standby(const struct jaco_protection *p,
 		jaco_standby_find(p->copies.view, p->copies.deployment, owner->name);
 	const struct jaco_service *spec = jaco_manifest_service(p->manifest, owner->name);
 	const struct jaco_recipe *recipe = spec ? jaco_recipe_find(spec) : NULL;
-	bool is_replicated = owner->standby->kind == JACO_STANDBY_POSTGRES;
+	bool is_replicated = !JACO_STANDBY_COPIES_FILES(owner->standby);
+	const char *obstacle = spec && spec->standby && !spec->standby->tail
+				       ? spec->standby->obstacle
+			       : p->is_plan ? NULL
+					    : seen.primary.obstacle;
 	bool is_ready = seen.record && seen.record->complete && !seen.is_copy_away &&
 			jaco_standby_matches(seen.record, owner->standby);
 	const char *gap =
@@ -154,13 +176,24 @@ static void protection_add_standby(const struct jaco_protection *p,
 	row->standby = is_ready ? seen.record->node : p->is_plan ? "planned" : "not ready";
 	if (!is_ready && !p->is_plan)
 		return;
-	if (is_replicated && (!is_ready || seen.record->synchronous)) {
+	if (JACO_STANDBY_WAITS(owner->standby) && !obstacle &&
+	    (!is_ready || seen.record->synchronous ||
+	     (p->is_plan && !JACO_STANDBY_WAITS(seen.record)))) {
+		int64_t backlog_ms = is_ready ? jaco_standby_backlog_ms(&seen, p->now_ms) : 0;
+
 		row->loss = "nothing";
-		row->outage = REPLICATION_OUTAGE;
+		row->outage = is_replicated ? REPLICATION_OUTAGE : REPLAY_OUTAGE;
+		if (backlog_ms)
+			row->outage = jaco_arena_printf(
+				p->copies.arena, "a replay of %s",
+				jaco_standby_format_span(backlog_ms / 60000 * 60000,
+							 p->copies.arena));
 		return;
 	}
 	if (!is_replicated && recipe && jaco_str_eq(recipe->type, "postgres"))
 		protection_add_note(p, row, "its files are copied, not replicated");
+	if (obstacle || (is_ready && seen.record->tail))
+		protection_note_tail(p, &seen, obstacle, row);
 	row->loss = "about 10s";
 	row->outage = owner->standby->failover ? COPY_OUTAGE : MANUAL_OUTAGE;
 	if (is_ready)

@@ -680,6 +680,55 @@ JT_CASE(an_old_copy_is_a_fault)
 	end();
 }
 
+/* Make the synchronous standby a copy with a tail, whose last pass was @age_ms ago. */
+static void begin_tail(int64_t age_ms, uint64_t operation)
+{
+	struct wire_standby record;
+
+	begin("app", "");
+	record = *current();
+	record.tail = record.synchronous = true;
+	record.operation = operation;
+	put(jaco_standby_key("shop", the.id, &the.arena), &wire_standby_desc, &record);
+	report("n2", (struct wire_obs_standby){.checked = true,
+					       .complete = true,
+					       .copied = (uint64_t)(jaco_time_wall_ms() - age_ms)});
+}
+
+JT_CASE(a_tail_that_would_take_long_to_replay_is_a_fault)
+{
+	begin_tail(240000, 0);
+	JT_NULL(CONDITION_IN(the, STANDBY_BEHIND));
+	end();
+	begin_tail(610000, 0);
+	JT_NOT_NULL(CONDITION_IN(the, STANDBY_BEHIND));
+	JT_TRUE(strstr(CONDITION_IN(the, STANDBY_BEHIND)->cause, "the log of the last 10m"));
+	end();
+}
+
+JT_CASE(a_planned_switch_fails_while_commits_wait_in_vain)
+{
+	struct wire_operation_volume volume = {
+		.name = "data", .from = "jaco_shop_data", .to = "copy"};
+
+	begin_tail(0, 7);
+	put("/operation/shop/7", &wire_operation_desc,
+	    &(struct wire_operation){.deployment = "shop",
+				     .id = 7,
+				     .part = "db",
+				     .phase = JACO_PHASE_FILL,
+				     .source = JACO_SOURCE_STANDBY,
+				     .standby = the.id,
+				     .volumes = {&volume, 1},
+				     .created = 1});
+	settle();
+	JT_NULL(the.world.operations->work.error);
+	report("n1", (struct wire_obs_standby){.stalled = current()->round});
+	settle();
+	JT_NOT_NULL(the.world.operations->work.error);
+	end();
+}
+
 /* n1 is lost, and a promotion to n2 has just switched. */
 static void begin_switched(bool is_lossless)
 {
@@ -864,6 +913,8 @@ JT_MAIN(JT_RUN(a_standby_avoids_a_node_where_another_deployment_uses_its_directo
 	JT_RUN(a_primary_that_keeps_exiting_hands_over_once),
 	JT_RUN(neither_a_bad_release_nor_a_copy_hands_over),
 	JT_RUN(a_round_does_not_end_during_a_promotion),
+	JT_RUN(a_tail_that_would_take_long_to_replay_is_a_fault),
+	JT_RUN(a_planned_switch_fails_while_commits_wait_in_vain),
 	JT_RUN(a_standby_stays_on_an_absent_node_until_that_is_overdue),
 	JT_RUN(a_drain_does_not_stop_a_database_for_a_standby_that_cannot_start),
 	JT_RUN(a_drain_promotes_a_primary_and_moves_a_standby),

@@ -8,6 +8,7 @@
 #include "libjaco/model/manifest/advice.h"
 #include "libjaco/model/manifest/load/load.h"
 #include "libjaco/model/recipe/initial.h"
+#include "libjaco/model/standby_kind.h"
 #include "libjaco/rules/loss.h"
 #include "libjaco/status/report/protection.h"
 
@@ -45,7 +46,7 @@ static bool protection_decodes_wal(const struct jaco_service *service)
 {
 	for (size_t i = 0; i < service->command.n; i++)
 		if (strstr(service->command.items[i], "wal_level=logical"))
-			return service->standby->kind == JACO_STANDBY_POSTGRES;
+			return !JACO_STANDBY_COPIES_FILES(service->standby);
 	return false;
 }
 

@@ -16,6 +16,7 @@
 #include "libjaco/model/cron.h"
 #include "libjaco/model/imageref.h"
 #include "libjaco/model/manifest/data/protect.h"
+#include "libjaco/model/standby_kind.h"
 #include "libjaco/rules/liveness.h"
 #include "libjaco/rules/schedules.h"
 #include "libjaco/wire/finding.h"
@@ -313,7 +314,8 @@ static const char *plan_add_standby(const struct plan *plan, const struct jaco_c
 	bool is_new = item->change == JACO_CHANGE_ADDED;
 
 	for (size_t i = 0; i < item->n_fields; i++)
-		is_new |= jaco_str_eq(item->fields[i].key, "standby");
+		is_new |= jaco_str_eq(item->fields[i].key, "standby") ||
+			  jaco_str_eq(item->fields[i].key, "standby.log");
 	if (item->kind != JACO_CHANGE_SERVICE || !service || !is_new)
 		return effect;
 	if (!service->standby)
@@ -322,8 +324,8 @@ static const char *plan_add_standby(const struct plan *plan, const struct jaco_c
 			       : jaco_arena_printf(plan->arena, "%s; its standby is removed",
 						   effect);
 	return jaco_arena_printf(plan->arena, "%s; standby by %s", effect,
-				 service->standby->kind == JACO_STANDBY_POSTGRES
-					 ? "replication"
+				 !JACO_STANDBY_COPIES_FILES(service->standby) ? "replication"
+ : service->standby->tail ? "a copy of its files and its log"
 					 : plan_describe_slow_copy(plan) ?: "a copy of its files");
 }
 
@@ -334,7 +336,7 @@ static enum jaco_routine plan_classify_service(const struct plan *plan,
 	const struct jaco_service *service = jaco_manifest_service(plan->manifest, item->name);
 	bool has_new_standby = false;
 
-	if (!service || (service->standby && service->standby->kind != JACO_STANDBY_POSTGRES &&
+	if (!service || (service->standby && JACO_STANDBY_COPIES_FILES(service->standby) &&
 			 plan_describe_slow_copy(plan)))
 		return JACO_ROUTINE_NONE;
 	if (item->change == JACO_CHANGE_ADDED)

@@ -522,6 +522,7 @@ struct jaco_pairs jaco_service_canon_place(const struct jaco_service *s, struct 
 	add_flag(&canon, "single", s->is_single);
 	if (s->standby)
 		add(&canon, "standby", jaco_enum_word(&jaco_standby_kind_enum, s->standby->kind));
+	add_flag(&canon, "standby.log", s->standby && s->standby->tail);
 	add_flag(&canon, "standby.failover", s->standby && s->standby->fails_over);
 	if (s->standby && s->standby->max_loss_ms)
 		add_number(&canon, "standby.max_loss_ms", s->standby->max_loss_ms);

@@ -9,6 +9,7 @@
 #include "libjaco/model/manifest/data/pieces.h"
 #include "libjaco/model/manifest/yaml/read.h"
 #include "libjaco/model/recipe/recipe.h"
+#include "libjaco/model/standby_kind.h"
 
 /* A script or a configuration file may start a replica set, which no dump restores. */
 static bool protect_may_be_replica_set(const struct jaco_service *service)
@@ -215,7 +216,7 @@ bool jaco_protect_is_single(const struct jaco_service *s)
  * A second volume would turn PostgreSQL's replication into a copy, which the user must choose. */
 bool jaco_protect_covers(const struct jaco_manifest *manifest, const struct jaco_service *s)
 {
-	bool is_replicated = s->standby && s->standby->kind == JACO_STANDBY_POSTGRES;
+	bool is_replicated = s->standby && !JACO_STANDBY_COPIES_FILES(s->standby);
 	bool is_disposable = s->failover_is_set && !s->failover_stay &&
 			     (!s->is_stateful || jaco_protect_is_cache(s, true));
 
