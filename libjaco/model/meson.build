@@ -1,6 +1,7 @@
 recipe_scripts = custom_target('recipe_scripts.c', output: 'recipe_scripts.c', capture: true,
     input: files('recipe/common.sh', 'recipe/log_stream.sh', 'recipe/mongo.sh', 'recipe/mysql.sh',
-        'recipe/mysql_log.sh', 'recipe/mysql_start.sh', 'recipe/postgres.sh', 'recipe/postgres_log.sh',
+        'recipe/mysql_log.sh', 'recipe/mysql_standby.sh', 'recipe/mysql_start.sh',
+        'recipe/postgres.sh', 'recipe/postgres_log.sh',
         'recipe/postgres_settings.sh', 'recipe/query.sh', 'recipe/redis.sh', 'recipe/schema.sh'),
     command: [find_program('../../contrib/embed'), 'libjaco/model/recipe/recipe.h', '@INPUT@'])
 major_script = custom_target('major_script.c', output: 'major_script.c', capture: true,

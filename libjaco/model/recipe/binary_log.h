@@ -1,13 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * binary_log.h - decides whether MariaDB or MySQL can have point_in_time, and starts it with the
- * options for that.  mysql_start.sh finds the obstacles that only the container knows. */
+ * binary_log.h - decides whether JACO can use the log of MariaDB or MySQL, for point_in_time or a
+ * standby, and starts it with the options for that.  mysql_start.sh finds the obstacles that only
+ * the container knows. */
 #pragma once
 
 #include "libjaco/base/arena.h"
 #include "libjaco/model/manifest/service.h"
 
 #define JACO_BINARY_LOG_ENTRY_POINT "docker-entrypoint.sh" /* of the official images */
+#define JACO_BINARY_LOG_LATER       "it begins with the next apply" /* an obstacle */
 
 /* Is @word the program of such a server? */
 bool jaco_binary_log_is_server(const char *word);

@@ -71,9 +71,9 @@ await() {
 }
 
 # On an empty volume, the entry point first starts a temporary server for the init scripts.  That one is never the
-# main process, and listens at most on a loopback address.
+# main process, or that of mysql_start.sh, and listens at most on a loopback address.
 is_final_server() {
-	grep -qxE 'postgres|mysqld|mariadbd|mongod' /proc/1/comm ||
+	grep -qxE 'postgres|mysqld|mariadbd|mongod' "/proc/$(cat /dev/shm/jaco-mysql.pid 2>/dev/null || echo 1)/comm" ||
 		cat /proc/net/tcp /proc/net/tcp6 | grep -E '^ *[0-9]+: [^ ]+ [^ ]+ 0A ' |
 		grep -qvE ': ([0-9A-F]{6}7F|0{24}01000000):'
 }

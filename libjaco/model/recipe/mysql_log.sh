@@ -12,11 +12,6 @@
 offset_bits=36 piece_max=268435456
 relay=jaco-relay
 
-sql() {
-	as_server "$client" --defaults-file="$home/client.cnf" -hlocalhost --protocol=socket --default-character-set=utf8mb4 -NBr \
-		--init-command="set sql_log_bin = 0, time_zone = '+00:00', sql_mode = '', autocommit = 1" "$@"
-}
-
 # --- in the service's container ---
 
 has_file() {
@@ -44,8 +39,9 @@ print_current_obstacle() {
 		echo "the data and the binary log are not at the top of one volume"
 	elif ! command -v tar >/dev/null; then
 		echo "the image has no tar"
-	elif [ "$(sql -e "show replica status; select 1 from information_schema.processlist where command like 'Binlog Dump%';
-		select 1 from mysql.user where Repl_slave_priv = 'Y' and Super_priv = 'N'")" ]; then
+	elif [ "$(sql -e "show replica status; select 1 from information_schema.processlist where command like 'Binlog Dump%'
+		and user <> 'jaco_standby';
+		select 1 from mysql.user where Repl_slave_priv = 'Y' and Super_priv = 'N' and user <> 'jaco_standby'")" ]; then
 		echo "the server has its own replication"
 	elif [ -z "$is_mariadb" ]; then
 		sql -e "select 'the binary log is encrypted' from dual where @@binlog_encryption"
@@ -63,8 +59,13 @@ print_name() {
 	printf '%s.%06d' "$name" "$1"
 }
 
+# Rule 11: the server keeps the file that a standby is reading.  One that commits wait for may be about to reconnect.
 purge_before() {
-	[ "$1" -le "${files%% *}" ] || sql -e "purge binary logs to '$(print_name "$1" | sed "s/['\\]/&&/g")'"
+	[ "$1" -gt "${files%% *}" ] || return 0
+	if as_server test -e "$round_file"; then
+		[ "$(sql -e "select 1 from information_schema.processlist where command like 'Binlog Dump%'")" ] || return 0
+	fi
+	sql -e "purge binary logs to '$(print_name "$1" | sed "s/['\\]/&&/g")'"
 }
 
 # The log may take half of the free space.  One that only JACO has turned on is useless unless it is being saved.
@@ -73,17 +74,22 @@ limit_log() {
 	files=$(sql -e 'show binary logs' | number_files)
 	free=$(as_server df -Pk "$data/" | awk 'END { printf "%.0f", $(NF - 2) }')
 	used=$(echo "$files" | awk '{ kb += $2 / 1024 } END { printf "%.0f", kb }')
-	if [ "$obstacle" ] || ! has_file series; then
+	if [ "$obstacle" ]; then
 		[ "$name" = "$own_log" ] || return 0
-	elif [ "$used" -le "$free" ]; then
-		return 0
+	elif has_file series || [ "$name" != "$own_log" ]; then
+		[ "$used" -gt "$free" ] || return 0
 	fi
 	purge_before "$(echo "$files" | sed -n '$s/ .*//p')"
 }
 
 # The container may have only just started.
+has_options() {
+	has_file my.cnf || has_file obstacle || is_final_server
+}
+
 find_obstacle() {
-	has_file obstacle || has_file my.cnf || (await is_final_server) 2>/dev/null || true
+	obstacle=
+	(await has_options) 2>/dev/null || true
 	if has_file obstacle; then
 		obstacle=$(as_server cat "$home/obstacle")
 	elif ! has_file my.cnf; then
@@ -91,7 +97,7 @@ find_obstacle() {
 	else
 		log_in
 		obstacle=$(print_current_obstacle)
-		limit_log
+		[ "${is_urgent:-}" ] || limit_log
 	fi
 }
 
@@ -129,6 +135,7 @@ print_settings() {
 	echo "# data $data"
 	echo "# owner $(as_server stat -c %u:%g "$data")"
 	echo "# version $version"
+	echo "# log $name"
 	! can_application_log_in || echo "# has_login 1"
 }
 
@@ -217,20 +224,25 @@ base() {
 	echo "$(($(as_server du -sk "$data" 2>/dev/null | cut -f 1) * 1024)) $name"
 }
 
-# MariaDB's DDL and accounts are not atomic with its log.  The server ends a session that holds the lock too long.
+# Rule 4: MariaDB's DDL and accounts are not atomic with its log.  The server ends a session that holds the lock too long.
+# A lock that waits blocks other writers, so it waits only briefly for a statement that may take hours.
 lock() {
-	is_mariadb=
-	! has_file my.cnf || log_in
-	if [ -z "$is_mariadb" ]; then
+	if ! client=$(command -v mariadb) || ! has_file my.cnf; then
 		echo locked && cat >/dev/null && echo held
 		return
 	fi
 	{
-		echo "set wait_timeout = 3; set statement max_statement_time = $1 for flush local tables with read lock;"
-		echo "select 'locked';"
+		echo "set @is_long = exists(select 1 from information_schema.processlist
+			where command in ('Query', 'Execute') and time > 10 and info not like 'select%');"
+		echo "set wait_timeout = 3, max_statement_time = if(@is_long, 0.1, $1); flush local tables with read lock;"
+		echo "set max_statement_time = 0; select 'locked';"
 		cat >/dev/null
 		echo "unlock tables; select 'held';"
-	} | { sql --unbuffered --skip-reconnect || echo busy; }
+	} | {
+		said=$(sql --unbuffered --skip-reconnect 2>&1 >&3) && return
+		printf '%s\n' "$said" | sed -n 's/^ERROR 1969.*/a long write is running/p; s/^ERROR[^:]*: //p' | tr -d '\n' >&2
+		echo busy
+	} 3>&1
 }
 
 # --- in an idle container with new volumes ---
@@ -259,12 +271,14 @@ unpack() {
 		esac
 	done
 	[ "$name" = end ] || fail "the backup is incomplete"
+	rm -f "$round_file" "$series_file"
 	if grep -qx '# last 0' "$own"; then rm "$data/$relay.000001"; else echo "./$relay.000001" >"$data/$relay.index"; fi
 	chown -R "$(saved owner)" "$data" 2>/dev/null || true # the service's read-only mounts may be inside
 	echo "$(saved owner) $data"
 }
 
-# The service's options may be needed to read its files.  No job runs, and the container has no network.
+# start_server OPTION...  The service's options may be needed to read its files.  No job runs, and there is no network.
+# Recovery needs $log, whose default name is that of the host.
 start_server() {
 	while IFS= read -r word; do
 		[ -z "$word" ] || set -- "$@" "$word"
@@ -275,8 +289,14 @@ start_server() {
 	harmless='server-id|gtid-mode|own replication|flush-log' # to a replay
 	prepare "$@" || fail "cannot replay the log: ${obstacle:-/dev/shm is not writable}"
 	export MYSQL_HOME="$home"
-	[ "$is_mariadb" ] || set -- "$@" --replica-parallel-workers=$((version >= 90000)) # the least that it allows
-	"$@" --server-id=2 --relay-log=$relay --skip-slave-start --log-slave-updates=0 --event-scheduler=off --sync-binlog=0 \
+	if [ "$is_mariadb" ]; then
+		set -- "$@" --slave-skip-errors=OFF --slave-exec-mode=STRICT
+	else # with the fewest workers that it allows
+		set -- "$@" --replica-skip-errors=OFF --replica-exec-mode=STRICT --persisted-globals-load=OFF \
+			--replica-parallel-workers=$((version >= 90000))
+	fi
+	"$@" ${log:+"--log-bin=$log"} --server-id=2 --relay-log=$relay --skip-slave-start --log-slave-updates=0 \
+		--event-scheduler=off --sync-binlog=0 \
 		--innodb-flush-log-at-trx-commit=2 --log-error="$home/errors.log" --pid-file="$home/pid" >>"$home/errors.log" 2>&1 &
 	server=$! client=$(find_program mariadb mysql)
 	until sql -e 'do 0' 2>/dev/null; do
@@ -286,10 +306,21 @@ start_server() {
 	done
 }
 
-# A MEMORY table is empty in the base backup, so its rows could not be updated.
+# A MEMORY table is empty in a copy, so its rows could not be updated.  One that the log redefines may keep its rows.
+list_ignored_tables() {
+	tables=$(query_tables "concat(table_schema, '.', table_name)" "engine = 'MEMORY'")
+	[ "$tables" ] || return 0
+	definitions=$(tr '\t\n\r' '   ' <"$data/$relay.000001" | tr '\000-\037' '\n' |
+		LC_ALL=C grep -aiE '(alter|create|drop|rename) [a-z ]*tables? ') || true
+	printf '%s\n' "$tables" | grep -E '^[^.,`]+\.[^.,`]+$' | while IFS= read -r table; do
+		printf '%s\n' "$definitions" | LC_ALL=C grep -aqiwF -e "${table#*.}" || printf '%s\n' "$table"
+	done
+}
+
+# begin_replay OFFSET
 begin_replay() {
-	memory=$(query_tables "concat(table_schema, '.', table_name)" "engine = 'MEMORY'" | grep -E '^[^.,`]+\.[^.,`]+$') || true
-	source="relay_log_file = '$relay.000001', relay_log_pos = 4" relay_bytes=$(stat -c %s "$data/$relay.000001")
+	memory=$(list_ignored_tables)
+	source="relay_log_file = '$relay.000001', relay_log_pos = $1" relay_bytes=$(stat -c %s "$data/$relay.000001")
 	if [ "$is_mariadb" ]; then
 		echo "change master to master_host = 'none', master_use_gtid = no, $source;"
 		echo "set global replicate_ignore_table = '$(echo "$memory" | sed "s/['\\]/&&/g" | tr '\n' , | sed 's/,$//')';"
@@ -324,7 +355,12 @@ end_replay() {
 	[ -z "$is_mariadb" ] || sql -e "set global gtid_slave_pos = ''"
 	notes=$(sql -e "select concat('; enable these events again: ', group_concat(event_schema, '.', event_name))
 		from information_schema.events where status like '%SIDE_DISABLED' having count(*) > 0")
-	[ -z "$memory" ] || notes="$notes; MEMORY tables are empty, and defined as in the base backup"
+	[ -z "$memory" ] || notes="$notes; MEMORY tables are empty"
+}
+
+shut_down() {
+	kill "$server"
+	wait "$server" || fail "the server did not shut down after the replay: $(tail -n 1 "$home/errors.log")"
 }
 
 # As after a load, root has the password that the service sets now.
@@ -341,18 +377,18 @@ renew_passwords() {
 replay() {
 	settings=$(cat "$1/jaco_replay.settings")
 	find_data
+	log=$(saved log)
 	start_server
 	notes=
 	if [ "$(saved last)" != 0 ]; then
-		begin_replay
+		begin_replay 4
 		await_replay
 		end_replay
 	fi
 	renew_passwords
 	[ -z "$own_check" ] || /bin/sh -c "$own_check" >/dev/null
 	found=$(check)
-	kill $server
-	wait $server || fail "the server did not shut down after the replay: $(tail -n 1 "$home/errors.log")"
+	shut_down
 	rm -f "$own" "$data/$relay".*
 	[ "$(saved last)" = 0 ] || found="$found, last commit at $(date -u -d @$(($(saved last) / 1000)) '+%Y-%m-%d %H:%M:%S') UTC"
 	echo "$found$notes"

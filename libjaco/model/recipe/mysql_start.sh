@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-# shellcheck shell=sh
+# shellcheck shell=sh disable=SC2015,SC2034
 # Runs before the entry point of MariaDB or MySQL.  It turns the binary log on, and gives mysql_log.sh a login.  If
 # anything fails, the server starts as it would without JACO.  These files exist in memory, for one run of the server:
 #
@@ -7,12 +7,24 @@
 #   client.cnf     that login
 #   run            a random number.  Each run has a series of its own, since the data may have changed in between
 #   keeps          it exists if the user has chosen how long the log is kept
+#   build          a hash of the server's version
+#   held           it exists while the start waits for the end of a standby's round
 #   obstacle       instead of the others: why the log cannot be saved
+#
+# Beside that directory, a file that all users may read has the id of the server's process.
 home=/dev/shm/jaco-mysql
 own_log=jaco-bin harmless=
+top=/var/lib/mysql
+round_file=$top/.jaco-standby.round series_file=$top/jaco-series # see mysql_standby.sh
+longest_wait_ms=4294967295
 
 as_server() {
 	if [ "$(id -u)" = 0 ]; then gosu mysql "$@"; else "$@"; fi
+}
+
+sql() {
+	as_server "$client" --defaults-file="$home/client.cnf" -hlocalhost --protocol=socket --default-character-set=utf8mb4 -NBr \
+		--init-command="set sql_log_bin = 0, time_zone = '+00:00', sql_mode = '', autocommit = 1" "$@"
 }
 
 # shellcheck disable=SC2016
@@ -66,6 +78,9 @@ print_obstacle() {
 # With a binary log, MariaDB relies on that to keep a commit, and only root could create triggers.
 print_options() {
 	printf '%s\n' '[mysqld]' "init-file=$home/init" max-binlog-size=16M
+	[ "$is_mariadb" ] && role=master || role=source
+	[ "$is_mariadb" ] || echo plugin-load-add=semisync_source.so
+	! as_server test -e $round_file || printf "loose-rpl-semi-sync-$role-%s\n" enabled=1 wait-point=AFTER_SYNC timeout=$longest_wait_ms
 	[ "$is_mariadb" ] || return 0
 	for option in "log-bin=$own_log" binlog-format=row sync-binlog=1 log-bin-trust-function-creators=1; do
 		[ "$(given "${option%=*}")" ] || echo "$option"
@@ -80,11 +95,22 @@ keeps_log() {
 		grep -qE '^(expire-logs-days|binlog-expire-logs-[a-z-]*) '
 }
 
+# Rule 2: a server that cannot make its commits wait for the standby must not serve while the cluster counts on that.
+await_round_end() {
+	as_server test -e $round_file && put held </dev/null || return 0
+	for _ in $(seq 150); do
+		as_server test -e $round_file && sleep 0.2 || break
+	done
+	as_server rm "$home/held"
+}
+
 # prepare SERVER OPTION...  The password passes the usual policies.
 prepare() {
 	as_server rm -rf "$home" && find_version "$1" && defaults=$("$1" --print-defaults) || return
 	options=$({ printf '%s\n' "$defaults" | tr ' ' '\n' && printf '%s\n' "$@"; } | spell_options)
 	obstacle=$(print_obstacle | grep -vE "${harmless:-^$}" | head -n 1)
+	build=$(echo "$about" | md5sum | cut -c 1-8)
+	[ -z "$obstacle" ] && as_server grep -qs " $build\$" $round_file || await_round_end
 	if [ "$obstacle" ]; then
 		echo "$obstacle" | put obstacle
 		return 1
@@ -92,16 +118,64 @@ prepare() {
 	read -r password </proc/sys/kernel/random/uuid && read -r random </proc/sys/kernel/random/uuid || return
 	password=JJaacc00--$password socket=$(given socket) account=jaco_log@localhost
 	printf '%s\n' 'SET sql_log_bin = 0;' "CREATE USER IF NOT EXISTS $account IDENTIFIED BY '$password';" \
-		"ALTER USER $account IDENTIFIED BY '$password';" "GRANT ALL ON *.* TO $account;" | put init &&
+		"ALTER USER $account IDENTIFIED BY '$password';" "GRANT ALL ON *.* TO $account WITH GRANT OPTION;" | put init &&
 		printf '%s\n' '[client]' user=jaco_log "password=$password" ${socket:+"socket=$socket"} | put client.cnf &&
-		echo $((0x${random##*-})) | put run && { ! keeps_log "$@" || put keeps </dev/null; } &&
+		echo $((0x${random##*-})) | put run && echo "$build" | put build && { ! keeps_log "$@" || put keeps </dev/null; } &&
 		print_options | put my.cnf
+}
+
+# As the main process, an entry point would ignore the signal.
+# shellcheck disable=SC2016
+signal_server() {
+	! grep -qx mysqld "/proc/$server/comm" || kill "-$1" "$server" || as_server sh -c 'kill "-$0" "$1"' "$1" "$server"
+}
+
+is_receiver_answering() {
+	before=$(sql -e "show global status like 'Rpl_semi_sync_source_yes_tx'") && sleep 1 || return
+	now=$(sql -e "show global status like 'Rpl_semi_sync_source_%'")
+	echo "$now" | grep -q '_clients.[1-9]' && { echo "$now" | grep -q '_wait_sessions.0' || ! echo "$now" | grep -qxF "$before"; }
+}
+
+# Rule 6: MySQL acknowledges the commits that wait for a standby when it shuts down.  So none may wait, or be able to.
+# It would also stop up to 8 seconds later if the receiver were still connected.
+stop_server() {
+	client=mysql
+	if ! as_server test -e $round_file; then
+		[ -z "$(sql -e "select 1 from information_schema.processlist where user = 'jaco_standby'")" ] ||
+			sql -e 'set global offline_mode = 1'
+	elif ! sql -e 'do 0' 2>&1 | grep -q 'ERROR 2002' &&
+		! sql -e 'set lock_wait_timeout = 2; set global super_read_only = 1; set global offline_mode = 1' &&
+		! is_receiver_answering; then
+		echo "jaco: killing the server, because its commits may be waiting for a standby that is not responding" >&3
+		signal_server KILL
+		return
+	fi
+	signal_server TERM
+}
+
+# Be the parent of the server, since a reboot stops it without runtimed.
+guard_server() {
+	{ "$@" <&3 3<&- & } 3<&0
+	server=$!
+	echo $server >"$home.pid"
+	trap 'has_signal=1; stop_server 3>&2 >/dev/null 2>&1' TERM INT QUIT
+	trap 'has_signal=1; signal_server HUP 2>/dev/null' HUP
+	trap 'has_signal=1; signal_server USR1 2>/dev/null' USR1
+	while has_signal=; do
+		wait $server
+		status=$?
+		[ "$has_signal" ] || exit $status
+	done
 }
 
 # start ENTRY_POINT SERVER OPTION...
 start() {
 	entry_point=$1
 	shift
-	(prepare "$@") >/dev/null 2>&1 </dev/null && export MYSQL_HOME="$home"
+	if (prepare "$@") >/dev/null 2>&1 </dev/null; then
+		export MYSQL_HOME="$home"
+		command -v mariadbd >/dev/null || guard_server "$entry_point" "$@"
+		echo $$ >"$home.pid"
+	fi
 	exec "$entry_point" "$@"
 }

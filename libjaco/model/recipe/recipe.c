@@ -372,3 +372,11 @@ const char *jaco_recipe_log(const struct jaco_service *service, const struct jac
 	return jaco_arena_printf(arena, "%s%s%s%s%s", jaco_buf_str(&variables), recipe_common_sh,
 				 recipe_log_stream_sh, recipe_postgres_sh, recipe_postgres_log_sh);
 }
+
+const char *jaco_recipe_tail(const struct jaco_service *service, struct jaco_arena *arena)
+{
+	return jaco_arena_printf(
+		arena, "%s%s",
+		jaco_recipe_log(service, &(struct jaco_backup){.is_binary_log = true}, arena),
+		recipe_mysql_standby_sh);
+}

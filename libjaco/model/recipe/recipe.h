@@ -91,8 +91,11 @@ const char *jaco_recipe_query(const struct jaco_service *service, bool is_login,
 const char *jaco_recipe_log(const struct jaco_service *service, const struct jaco_backup *backup,
 			    struct jaco_arena *arena);
 
+/* The script of the binary log with mysql_standby.sh, to follow "action=NAME ". */
+const char *jaco_recipe_tail(const struct jaco_service *service, struct jaco_arena *arena);
+
 /* The scripts, embedded by the build. */
 extern const char recipe_common_sh[], recipe_log_stream_sh[], recipe_mongo_sh[], recipe_mysql_sh[],
-	recipe_mysql_log_sh[], recipe_mysql_start_sh[], recipe_postgres_sh[],
-	recipe_postgres_log_sh[], recipe_postgres_settings_sh[], recipe_query_sh[],
-	recipe_redis_sh[], recipe_schema_sh[];
+	recipe_mysql_log_sh[], recipe_mysql_standby_sh[], recipe_mysql_start_sh[],
+	recipe_postgres_sh[], recipe_postgres_log_sh[], recipe_postgres_settings_sh[],
+	recipe_query_sh[], recipe_redis_sh[], recipe_schema_sh[];
