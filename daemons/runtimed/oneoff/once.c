@@ -588,7 +588,7 @@ static void once_make_idle(struct once *once)
 	own->entrypoint = (struct jaco_argv){.is_set = true, .items = idle, .n = 1};
 	own->command = (struct jaco_argv){.is_set = true, .items = idle + 1, .n = 2};
 	own->stop_signal = "SIGKILL";
-	own->privileged = false;
+	own->privileged = own->read_only = false;
 	own->cap_drop = (struct jaco_strings){.items = all, .n = JACO_ARRAY_SIZE(all)};
 	own->cap_add = (struct jaco_strings){.items = rights, .n = JACO_ARRAY_SIZE(rights)};
 	own->labels = (struct jaco_pairs){.n = 0};

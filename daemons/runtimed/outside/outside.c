@@ -57,8 +57,8 @@ bool outside_is_service(const struct slot *slot)
 		jaco_keys_find_deployment(slot->rt->view, slot->deployment);
 	const struct wire_service *service = jaco_records_service(record, slot->service_name);
 
-	return service && !service->job && !slot->is_once && !record->deleting &&
-	       slot->revision >= record->born &&
+	return service && !service->job && !slot->is_once && !slot_is_standby(slot) &&
+	       !record->deleting && slot->revision >= record->born &&
 	       !jaco_records_is_migration(record, slot->service_name);
 }
 

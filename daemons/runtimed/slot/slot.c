@@ -215,3 +215,8 @@ bool slot_is_zero_final(const struct slot *slot)
 	       ending_is_final(slot->service, slot->has_ended,
 			       engine_info(slot->rt->engine)->is_podman, slot->image_port.port);
 }
+
+bool slot_is_standby(const struct slot *slot)
+{
+	return strstr(slot->id, "-standby-run-");
+}

@@ -315,3 +315,6 @@ bool slot_is_replaced(const struct slot *slot);
 
 /* True if it has its own addresses: its network mode is not host, none or another container's. */
 bool slot_needs_addresses(const struct slot *slot);
+
+/* Is it the idle container of a standby, perhaps of an earlier runtimed? */
+bool slot_is_standby(const struct slot *slot);

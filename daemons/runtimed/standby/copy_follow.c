@@ -40,6 +40,7 @@ struct copy_follow {
 	struct copier *receiver;
 	bool is_ready; /* it has finished or dropped an interrupted pass */
 	uint64_t session, offset;
+	uint64_t done_offset; /* of the last pass that it has committed */
 	struct relay_out description;
 	unsigned n_failures;
 	bool has_passed;   /* the first pass, which reads all data, is done */
@@ -56,6 +57,7 @@ struct copy_follow {
 	int64_t frozen_ms;
 
 	uint64_t preparing, sealing, abandoning; /* the promotions for which these have begun */
+	uint64_t sealed;
 };
 
 /* --- the state on disk --- */
@@ -196,7 +198,7 @@ static void follow_fail_broken(struct copy_follow *follow, const char *why)
 static void follow_set_sealed(struct copy_follow *follow, uint64_t promotion)
 {
 	follow_stop_session(follow);
-	follow->standby->report.sealed = promotion;
+	follow->sealed = promotion;
 	standby_changed(follow->standby);
 }
 
@@ -261,6 +263,7 @@ static void follow_on_done(struct copy_follow *follow, const char *origin)
 	}
 	report->complete = follow->is_saved = true;
 	follow->n_failures = 0;
+	follow->done_offset = follow->offset;
 	if (follow->prepares)
 		report->prepared = follow->prepares;
 	follow_schedule(follow);
@@ -339,7 +342,7 @@ static void follow_begin_session(struct copy_follow *follow)
 				   .args = {.items = args, .n = args[1] && *args[1] ? 2 : 1}};
 
 	jaco_random_bytes(&follow->session, sizeof(follow->session));
-	follow->offset = 0;
+	follow->offset = follow->done_offset = 0;
 	follow->receiver = follow_begin_copier(follow, spec, &ops);
 }
 
@@ -510,14 +513,14 @@ void copy_follow_step(struct standby *standby)
 }
 
 /* To abandon the last changes, a new receiver finishes or drops the pass that was interrupted. */
-void copy_follow_seal(struct standby *standby)
+bool copy_follow_seal(struct standby *standby)
 {
 	struct copy_follow *follow = follow_get(standby);
 	const struct wire_operation *promotion = standby->promotion;
 	struct wire_obs_standby *report = &standby->report;
 
-	if (report->sealed == promotion->id || report->failed == promotion->id)
-		return;
+	if (follow->sealed == promotion->id || report->failed == promotion->id)
+		return report->failed != promotion->id;
 	if (follow->sealing != promotion->id) {
 		if (follow->is_passing && follow->promotion)
 			follow_stop_session(follow);
@@ -525,7 +528,8 @@ void copy_follow_seal(struct standby *standby)
 		follow->due_ms = 0;
 	}
 	if (promotion->abandons && follow->abandoning != promotion->id) {
-		follow_stop_session(follow);
+		if (follow->offset != follow->done_offset)
+			follow_stop_session(follow);
 		follow->abandoning = promotion->id;
 		follow->due_ms = 0;
 	}
@@ -537,6 +541,7 @@ void copy_follow_seal(struct standby *standby)
 	} else {
 		follow_advance(follow);
 	}
+	return follow->sealed == promotion->id;
 }
 
 void copy_follow_end(struct standby *standby)

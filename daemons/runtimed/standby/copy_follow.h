@@ -6,9 +6,10 @@
 
 #include "daemons/runtimed/standby/driver.h"
 
-/* The steps follow, seal and end of driver.h. */
+/* The steps follow, seal and end of driver.h.  The second returns true once the files are ready,
+ * and leaves report.sealed to its caller. */
 void copy_follow_step(struct standby *standby);
-void copy_follow_seal(struct standby *standby);
+bool copy_follow_seal(struct standby *standby);
 void copy_follow_end(struct standby *standby);
 
 /* Stream the description of the copy, until the caller disconnects.  Errors: UNAVAILABLE. */

@@ -12,15 +12,24 @@
 #include "daemons/runtimed/slot/slot.h"
 #include "daemons/runtimed/standby/copy_save.h"
 #include "daemons/runtimed/standby/copy_watch.h"
+#include "daemons/runtimed/standby/db_primary.h"
 #include "daemons/runtimed/volume/freezer.h"
 #include "libjaco/base/fault.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/keys.h"
 #include "libjaco/io/fs.h"
+#include "libjaco/model/recipe/recipe.h"
 
 #define CHECKS_MAX  3 /* of the origin, in one pass */
 #define RESUMES_MAX 3 /* then both nodes read all data, which sends the least */
+
+/* Rule 4.  Each try that fails doubles the wait of the next one. */
+#define LOCK_WAIT_MS   100
+#define LOCK_DOUBLINGS 4
+#define LOCK_PAUSE_MS  6000 /* at least, after such a try */
+#define LOCK_RATIO     25   /* of that pause to its wait, for which it has blocked the writers */
+#define LOCK_TRIES_MAX 20 /* in one session, since the copy's journal grows with each */
 
 enum serve_stage {
 	SERVE_IDLE,
@@ -49,6 +58,9 @@ struct copy_serve {
 	uint64_t audited;   /* the promotion for which the sender has checked every file */
 	uint64_t seen_runs; /* of the writers, at the last look */
 	bool is_doubted;    /* one has started since the origin was read */
+	bool is_committed;  /* the copy is a pass of this session, and nothing was sent since */
+	unsigned n_lockless; /* passes in a row that did not get the lock */
+	int64_t lock_due_ms;
 
 	/* the pass */
 	uint64_t promotion, prepares;
@@ -154,6 +166,24 @@ static bool serve_watch_writers(void *ctx)
 	return serve->is_doubted;
 }
 
+static int serve_get_lock_wait_ms(const struct copy_serve *serve)
+{
+	return LOCK_WAIT_MS << JACO_MIN(serve->n_lockless, LOCK_DOUBLINGS);
+}
+
+static struct read_lock *serve_lock(void *ctx, read_lock_fn *fn, struct freezer *freezer)
+{
+	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
+	const struct copy_serve *serve = ctx;
+	const struct slot *database = db_primary_find_slot(serve->standby);
+
+	if (!db_primary_needs_lock(serve->standby) || !database || !database->service ||
+	    !database->service->has_binary_log || !database->has_container)
+		return NULL;
+	return read_lock_take(database, jaco_recipe_tail(database->service, &arena),
+			      serve_get_lock_wait_ms(serve), fn, freezer);
+}
+
 /* --- the start of a pass --- */
 
 static void serve_on_saved(void *ctx)
@@ -215,13 +245,20 @@ static void serve_check_origin(struct copy_serve *serve)
 /* The copy is close to the original, or equals it if @is_quiet. */
 static void serve_conclude(struct copy_serve *serve, bool is_quiet)
 {
+	jaco_auto(writers) struct writers writers = serve_find_writers(serve);
+	bool needs_lock =
+		db_primary_needs_lock(serve->standby) && !(is_quiet && serve->is_committed);
+
 	(void)serve_watch_writers(serve);
 	if (serve->is_doubted && ++serve->n_checks > CHECKS_MAX) {
 		freezer_blame_writers(&serve->freezer);
 		serve_command(serve, 'n');
 	} else if (serve->is_doubted) {
 		serve_check_origin(serve);
-	} else if (is_quiet) {
+	} else if (needs_lock && writers.paused) {
+		jaco_err_set(&serve->freezer.flaw, JACO_UNAVAILABLE, "the database is paused");
+		serve_command(serve, 'n');
+	} else if (is_quiet && !needs_lock) {
 		serve_command(serve, 'c');
 	} else {
 		serve->stage = SERVE_COPYING;
@@ -264,6 +301,14 @@ static void serve_end_pass(struct copy_serve *serve)
 	struct jaco_err *flaw = &serve->freezer.flaw;
 
 	serve->stage = SERVE_IDLE;
+	serve->lock_due_ms = serve->freezer.lacks_lock
+				     ? runtimed_now(serve->standby->rt) +
+					       JACO_MAX(LOCK_PAUSE_MS,
+							LOCK_RATIO * serve_get_lock_wait_ms(serve))
+				     : 0;
+	serve->n_lockless = serve->freezer.lacks_lock ? serve->n_lockless + 1 : 0;
+	if (serve->n_lockless && !serve->prepares) /* the other node tries again soon */
+		flaw->code = JACO_UNAVAILABLE;
 	copier_name_volume(flaw, record->volumes.v, record->volumes.n);
 	relay_out_finish(&serve->out, flaw->code == JACO_OK ? NULL : flaw);
 }
@@ -322,7 +367,10 @@ static void serve_on_output(void *ctx, const void *data, size_t n)
 			serve_on_note(serve, &record);
 		} else if (record.type == RECORD_END && record.a == RECORD_END_LAST) {
 			serve->standby->is_unfilled = false;
+			serve->is_committed = true;
 			serve_end_pass(serve);
+		} else if (record.type != RECORD_END) {
+			serve->is_committed = false;
 		}
 		if (record.type == RECORD_NOTE && record.a == RECORD_NOTE_UNHASHED)
 			length = serve_lose_session(&err);
@@ -374,6 +422,7 @@ static struct copy_serve *serve_new(struct standby *standby, uint64_t session)
 {
 	static const struct freezer_ops ops = {.find_writers = serve_find_writers,
 					       .has_doubts = serve_watch_writers,
+					       .lock = serve_lock,
 					       .command = serve_command,
 					       .on_failure = serve_fail};
 	struct copy_serve *serve = jaco_alloc(sizeof(*serve));
@@ -393,10 +442,13 @@ int copy_serve_open(struct standby *standby, struct jaco_call *call,
 {
 	struct copy_serve *serve = standby->state;
 	bool continues = serve && serve->stage == SERVE_IDLE && serve->session == req->session &&
-			 serve->offset == req->offset;
+			 serve->offset == req->offset && serve->n_lockless < LOCK_TRIES_MAX;
 
 	if (serve_need_deployment(standby, err) < 0)
 		return jaco_err_pass(err);
+	if (continues && !req->promotion && !req->prepares &&
+	    runtimed_now(standby->rt) < serve->lock_due_ms)
+		return jaco_err_set(err, JACO_UNAVAILABLE, "%s", serve->freezer.flaw.text);
 	if (!continues) {
 		copy_serve_end(standby);
 		if (req->offset > 0)

@@ -10,8 +10,10 @@
 #include "libjaco/base/str.h"
 #include "libjaco/model/manifest/data/mounts.h"
 #include "libjaco/model/recipe/recipe.h"
+#include "libjaco/model/standby_kind.h"
 
 #define PAUSE_MAX_MS 60000
+#define REPEAT_MS    60000 /* for a binary log that nothing else limits */
 
 LIST_HEAD(db_cleanups, db_cleanup);
 
@@ -27,6 +29,7 @@ struct db_cleanup {
 	struct backoff backoff;
 	struct jaco_timer retry;
 	bool is_done;
+	int64_t begun_ms;
 	char problem[JACO_ERR_TEXT_MAX];
 };
 
@@ -102,7 +105,7 @@ static void db_cleanup_find_kept(const struct slot *slot, char out[static DB_NAM
 	JACO_VIEW_FOREACH(slot->rt->view, prefix, entry) {
 		const struct wire_standby *record = entry->msg;
 
-		if (record->kind == JACO_STANDBY_POSTGRES && !record->retired &&
+		if (JACO_STANDBY_WAITS(record) && !record->retired &&
 		    jaco_str_eq(record->from_node, slot->rt->daemon->host) &&
 		    db_script_find_mount(slot->service, record))
 			db_script_name(record, out);
@@ -120,7 +123,7 @@ static bool db_cleanup_has_current_data(const struct slot *slot)
 }
 
 /* Only type: under backup: identifies an unknown image, and it may go with point_in_time. */
-static bool db_cleanup_is_postgres(const struct slot *slot)
+static bool db_cleanup_applies(const struct slot *slot)
 {
 	const struct jaco_backup *backup;
 	const struct jaco_recipe *recipe;
@@ -128,6 +131,8 @@ static bool db_cleanup_is_postgres(const struct slot *slot)
 	if (!slot->service || !slot->service->is_stateful || slot->service->job || slot->is_once ||
 	    !slot->has_container || slot->c.state != ENGINE_RUNNING || !slot->c.is_inspected)
 		return false;
+	if (slot->service->has_binary_log)
+		return true;
 	recipe = jaco_recipe_find(slot->service);
 	backup = once_find_backup(slot->rt, slot->deployment, slot->service_name);
 	return (recipe && jaco_str_eq(recipe->type, "postgres")) ||
@@ -136,6 +141,7 @@ static bool db_cleanup_is_postgres(const struct slot *slot)
 
 static void db_cleanup_begin(struct db_cleanup *cleanup, const struct slot *slot)
 {
+	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
 	jaco_auto(jaco_buf) struct jaco_buf mounts = JACO_BUF_INIT;
 
 	for (size_t i = 0; i < slot->service->n_mounts; i++)
@@ -143,17 +149,18 @@ static void db_cleanup_begin(struct db_cleanup *cleanup, const struct slot *slot
 			jaco_buf_printf(&mounts, "%s%s", mounts.n ? "\n" : "",
 					slot->service->mounts[i].target);
 	cleanup->is_done = mounts.n == 0;
+	cleanup->begun_ms = runtimed_now(slot->rt);
 	if (!cleanup->is_done)
-		db_script_begin(
-			&cleanup->script, slot->rt->engine,
-			&(struct db_script_spec){.is_primary = true,
-						 .container = slot->c.id,
-						 .action = "clean",
-						 .mounts = mounts.data,
-						 .name = cleanup->kept,
-						 .argument = cleanup->keeps_log ? "log" : NULL,
-						 .on_end = db_cleanup_on_end,
-						 .ctx = cleanup});
+		db_script_begin(&cleanup->script, slot->rt->engine,
+				&(struct db_script_spec){
+					.text = db_script_for_primary(slot->service, &arena),
+					.container = slot->c.id,
+					.action = "clean",
+					.mounts = mounts.data,
+					.name = cleanup->kept,
+					.argument = cleanup->keeps_log ? "log" : NULL,
+					.on_end = db_cleanup_on_end,
+					.ctx = cleanup});
 }
 
 void db_cleanup_check(struct slot *slot)
@@ -162,7 +169,7 @@ void db_cleanup_check(struct slot *slot)
 	struct db_cleanup *cleanup;
 	char kept[DB_NAME_BYTES];
 
-	if (!db_cleanup_is_postgres(slot))
+	if (!db_cleanup_applies(slot))
 		return;
 	cleanup = db_cleanup_find(slot);
 	if (!cleanup)
@@ -176,6 +183,12 @@ void db_cleanup_check(struct slot *slot)
 		(void)jaco_str_copy(cleanup->kept, sizeof(cleanup->kept), kept);
 		cleanup->is_done = false;
 		cleanup->backoff = BACKOFF_INIT;
+	}
+	if (cleanup->is_done && slot->service->has_binary_log && !cleanup->keeps_log && !kept[0]) {
+		int64_t left_ms = cleanup->begun_ms + REPEAT_MS - runtimed_now(slot->rt);
+
+		cleanup->is_done = left_ms > 0;
+		jaco_timer_arm(&cleanup->retry, JACO_MAX(left_ms, 0) + 1);
 	}
 	if (cleanup->is_done || !backoff_is_due(&cleanup->backoff, runtimed_now(slot->rt)))
 		return;

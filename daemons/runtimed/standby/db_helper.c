@@ -7,6 +7,7 @@
 #include "daemons/runtimed/slot/slot.h"
 #include "daemons/runtimed/standby/db_script.h"
 #include "libjaco/base/str.h"
+#include "libjaco/model/standby_kind.h"
 
 #define PAUSE_MAX_MS 10000
 
@@ -78,7 +79,7 @@ static bool db_helper_place_data(struct db_container *container, const struct sl
 static bool db_helper_is_left(const struct slot *slot)
 {
 	return !slot->is_once && slot->intent == PLAN_REMOVE && slot->busy == PLAN_NOTHING &&
-	       strstr(slot->id, "-standby-run-") && (slot->is_listed || slot_may_run(slot));
+	       slot_is_standby(slot) && (slot->is_listed || slot_may_run(slot));
 }
 
 /* The container in which a previous runtimed ran the server of @standby; NULL: none.  The engine
@@ -89,7 +90,8 @@ static struct slot *db_helper_find_left(const struct standby *standby)
 	struct slot *slot, *left = NULL;
 
 	if (standby->has_helper || standby->report.broken || !record->complete || record->retired ||
-	    record->operation || !jaco_str_eq(record->node, standby->rt->daemon->host))
+	    !JACO_STANDBY_WAITS(record) || record->operation ||
+	    !jaco_str_eq(record->node, standby->rt->daemon->host))
 		return NULL;
 	TAILQ_FOREACH(slot, &standby->rt->slots, entry)
 		if (db_helper_is_left(slot) && jaco_str_eq(slot->deployment, record->deployment) &&
@@ -233,6 +235,16 @@ const char *db_helper_keep(struct db_helper *helper, bool may_update)
 const char *db_helper_mount(const struct db_helper *helper)
 {
 	return helper->containers[helper->current].mount;
+}
+
+const struct jaco_service *db_helper_service(const struct db_helper *helper)
+{
+	const struct slot *slot = once_slot(helper->containers[helper->current].once);
+	const struct spec *spec =
+		spec_get(&slot->rt->specs, slot->rt->view, slot->deployment, slot->revision);
+
+	return spec && spec->manifest ? jaco_manifest_service(spec->manifest, slot->service_name)
+				      : NULL;
 }
 
 void db_helper_stop(struct db_helper *helper)

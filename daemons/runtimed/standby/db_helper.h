@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * db_helper.h - keeps an idle container in which the commands of a PostgreSQL standby run.
+ * db_helper.h - keeps an idle container in which the commands of a database's standby run.
  *
  * It has the image that the primary runs, the service's networks, and the copy or the original as
  * its data.  When the primary's image changes, the next container is started before the previous
  * one is removed.  Removing a container is also how its commands are killed.  Commits wait
- * for the server in a standby's container, so a new runtimed adopts that one. */
+ * for the server or receiver in a standby's container, so a new runtimed adopts that one. */
 #pragma once
 
 #include <limits.h>
@@ -45,6 +45,9 @@ const char *db_helper_keep(struct db_helper *helper, bool may_update);
 
 /* Where that container has the data. */
 const char *db_helper_mount(const struct db_helper *helper);
+
+/* Its service, as the manifest has it; NULL if that is gone.  Valid until the pass ends. */
+const struct jaco_service *db_helper_service(const struct db_helper *helper);
 
 /* Remove the containers.  db_helper_keep() starts a new one. */
 void db_helper_stop(struct db_helper *helper);

@@ -31,6 +31,7 @@ struct db_primary {
 	char container[ENGINE_ID_BYTES], mount[JACO_PATH_MAX + 1];
 	char address[JACO_IPV4_TEXT_BYTES];
 	int64_t up_since_ms, killed_ms;
+	char *script;
 
 	struct db_script session, checkpoint;
 	struct backoff backoff; /* of the session */
@@ -44,6 +45,7 @@ struct db_primary {
 	uint32_t blind_round; /* in which that began; 0: it does */
 	struct db_script unblocking;
 	int64_t unblock_due_ms;
+	bool is_unblocked;
 
 	struct db_script offering;
 	struct jaco_buf offer, next_offer;
@@ -51,6 +53,7 @@ struct db_primary {
 	int64_t offer_due_ms;
 	unsigned n_offers_failed;
 	char offer_problem[JACO_ERR_TEXT_MAX];
+	char obstacle[JACO_ERR_TEXT_MAX]; /* of the last offer */
 
 	struct db_stop stop;
 };
@@ -72,7 +75,7 @@ static struct db_primary *db_primary_get(struct standby *standby)
 static void db_primary_run(struct db_primary *primary, struct db_script *script,
 			   struct db_script_spec spec)
 {
-	spec.is_primary = true;
+	spec.text = primary->script;
 	spec.container = primary->container;
 	spec.mounts = primary->mount;
 	spec.name = primary->name;
@@ -88,6 +91,18 @@ static void db_primary_on_offer_line(void *ctx, bool is_stderr, const char *line
 
 	if (!is_stderr)
 		jaco_buf_printf(&primary->next_offer, "%s\n", line);
+}
+
+static void db_primary_note_obstacle(struct db_primary *primary)
+{
+	struct standby *standby = primary->standby;
+
+	standby->report.obstacle = db_script_find_line(&primary->offer, "obstacle",
+						       primary->obstacle, sizeof(primary->obstacle))
+					   ? primary->obstacle
+					   : NULL;
+	jaco_str_make_utf8(primary->obstacle);
+	standby_changed(standby);
 }
 
 static void db_primary_on_offered(void *ctx, const struct jaco_err *err)
@@ -112,6 +127,7 @@ static void db_primary_on_offered(void *ctx, const struct jaco_err *err)
 		primary->next_offer = JACO_BUF_INIT;
 		jaco_random_bytes(&primary->version, sizeof(primary->version));
 		primary->version |= 1;
+		db_primary_note_obstacle(primary);
 	}
 	jaco_buf_fini(&primary->next_offer);
 }
@@ -241,6 +257,7 @@ static void db_primary_on_sample(void *ctx, bool is_stderr, const char *line)
 	primary->is_sampling = false;
 	primary->sampled_ms = runtimed_now(primary->standby->rt);
 	primary->blind_round = 0;
+	primary->is_unblocked = false;
 	if (primary->watch.has_last) { /* the session survives its commands */
 		primary->backoff = BACKOFF_INIT;
 		primary->session_problem[0] = '\0';
@@ -291,6 +308,11 @@ static void db_primary_sample(struct db_primary *primary, int64_t now_ms)
 		       watch->last.retained > DB_MEASURE_BYTES ? "measure" : "sample");
 }
 
+static void db_primary_on_unblocked(void *ctx, const struct jaco_err *err)
+{
+	((struct db_primary *)ctx)->is_unblocked = !err;
+}
+
 /* Blocked commits can take all connections.  Nothing then shows whether the standby is alive. */
 static void db_primary_unblock(struct db_primary *primary, int64_t now_ms)
 {
@@ -310,7 +332,9 @@ static void db_primary_unblock(struct db_primary *primary, int64_t now_ms)
 	primary->unblock_due_ms = now_ms + OFFER_MS;
 	(void)jaco_str_format(round, sizeof(round), "%" PRIu32, standby->record->round);
 	db_primary_run(primary, &primary->unblocking,
-		       (struct db_script_spec){.action = "unblock", .argument = round});
+		       (struct db_script_spec){.action = "unblock",
+					       .argument = round,
+					       .on_end = db_primary_on_unblocked});
 }
 
 /* --- the container --- */
@@ -331,6 +355,7 @@ const struct slot *db_primary_find_slot(const struct standby *standby)
 /* A session would delay a server that waits for its clients to leave, so a signal ends it. */
 static void db_primary_track(struct db_primary *primary, const struct slot *slot)
 {
+	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
 	const struct jaco_mount *mount =
 		slot ? db_script_find_mount(slot->service, primary->standby->record) : NULL;
 	const char *container = mount && slot->c.state == ENGINE_RUNNING && !slot->is_exit_expected
@@ -347,6 +372,7 @@ static void db_primary_track(struct db_primary *primary, const struct slot *slot
 	db_primary_disconnect(primary);
 	db_script_stop(&primary->unblocking);
 	primary->unblock_due_ms = 0;
+	primary->is_unblocked = false;
 	primary->backoff = BACKOFF_INIT;
 	primary->n_offers_failed = 0;
 	primary->session_problem[0] = primary->offer_problem[0] = '\0';
@@ -354,6 +380,8 @@ static void db_primary_track(struct db_primary *primary, const struct slot *slot
 	if (!*container)
 		return;
 	(void)jaco_str_copy(primary->mount, sizeof(primary->mount), mount->target);
+	jaco_free(primary->script);
+	primary->script = jaco_strdup(db_script_for_primary(slot->service, &arena));
 	primary->up_since_ms = slot->up_since_ms;
 	primary->killed_ms = slot->killed_ms;
 }
@@ -371,15 +399,38 @@ void db_primary_serve(struct standby *standby)
 	if (standby->rt->is_engine_up && primary->container[0] &&
 	    (*problem || primary->session_problem[0]))
 		db_primary_unblock(primary, runtimed_now(standby->rt));
-	(void)jaco_str_copy(standby->problem, sizeof(standby->problem),
+	(void)jaco_str_copy(standby->log_problem, sizeof(standby->log_problem),
 			    *problem                      ? problem
 			    : primary->session_problem[0] ? primary->session_problem
 							  : primary->offer_problem);
 }
 
+bool db_primary_needs_lock(const struct standby *standby)
+{
+	const struct db_primary *primary = standby->waiting;
+
+	return standby->record->tail &&
+	       (!primary ||
+		!(primary->is_unblocked || strstr(jaco_buf_str(&primary->offer), "\nunlocked\n")));
+}
+
 struct db_stop *db_primary_get_stop(struct standby *standby)
 {
 	return &db_primary_get(standby)->stop;
+}
+
+struct jaco_pending *db_primary_ask(const struct standby *standby, uint64_t version,
+				    jaco_event_fn *on_source, jaco_reply_fn *on_end, void *ctx)
+{
+	const struct wire_standby *record = standby->record;
+	struct wire_standby_ask req = {.node = record->from_node,
+				       .deployment = record->deployment,
+				       .id = record->id,
+				       .started = record->started,
+				       .version = version};
+
+	return jaco_client_stream(&standby->rt->daemon->raftd, &wire_runtimed_standby_source, &req,
+				  on_source, on_end, ctx);
 }
 
 int runtimed_on_standby_source(struct runtimed *rt, struct jaco_call *call,
@@ -416,6 +467,17 @@ int runtimed_on_standby_source(struct runtimed *rt, struct jaco_call *call,
 	return 0;
 }
 
+bool db_primary_retire(struct standby *standby)
+{
+	const struct slot *slot = db_primary_find_slot(standby);
+	const char *problem = "";
+	bool is_done = !slot || db_cleanup_is_done(slot, &problem);
+
+	db_primary_end(standby);
+	(void)jaco_str_copy(standby->problem, sizeof(standby->problem), problem);
+	return is_done;
+}
+
 void db_primary_end(struct standby *standby)
 {
 	struct db_primary *primary = standby->waiting;
@@ -425,6 +487,11 @@ void db_primary_end(struct standby *standby)
 	db_primary_disconnect(primary);
 	db_script_stop(&primary->unblocking);
 	explicit_bzero(primary->password, sizeof(primary->password));
+	standby->report.in_sync = standby->report.stalled = 0;
+	standby->report.lag_bytes = 0;
+	standby->report.obstacle = NULL;
+	standby->log_problem[0] = '\0';
+	jaco_free(primary->script);
 	jaco_free(primary);
 	standby->waiting = NULL;
 }

@@ -86,19 +86,23 @@ static void db_script_on_end(void *ctx, int status, const struct jaco_err *err)
 		script->spec.on_end(script->spec.ctx, err || status != 0 ? &why : NULL);
 }
 
+const char *db_script_for_primary(const struct jaco_service *service, struct jaco_arena *arena)
+{
+	const struct jaco_recipe *recipe = jaco_recipe_find(service);
+
+	if (recipe && recipe->script == recipe_mysql_sh)
+		return jaco_arena_printf(arena, "action=$1 %s", jaco_recipe_tail(service, arena));
+	return jaco_arena_printf(arena, "%s%s%s", recipe_common_sh, recipe_postgres_sh,
+				 db_script_pg_primary_sh);
+}
+
 void db_script_begin(struct db_script *script, struct engine *engine,
 		     const struct db_script_spec *spec)
 {
 	static const struct engine_attach_ops ops = {.on_output = db_script_on_output,
 						     .on_start = db_script_on_start,
 						     .on_end = db_script_on_end};
-	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
-	const char *text = spec->text ? spec->text
-			   : spec->is_primary
-				   ? jaco_arena_printf(&arena, "%s%s%s", recipe_common_sh,
-						       recipe_postgres_sh, db_script_pg_primary_sh)
-				   : db_script_pg_follower_sh;
-	const char *words[] = {"/bin/sh",    "-c",         text,       "sh",
+	const char *words[] = {"/bin/sh",    "-c",         spec->text, "sh",
 			       spec->action, spec->mounts, spec->name, spec->argument};
 	struct jaco_strings env = {.n = 0};
 	struct jaco_strings argv = {.items = words, .n = JACO_ARRAY_SIZE(words) - !spec->argument};
@@ -129,6 +133,18 @@ void db_script_stop(struct db_script *script)
 	jaco_buf_fini(&script->input);
 	jaco_buf_fini(&script->lines[0]);
 	jaco_buf_fini(&script->lines[1]);
+}
+
+bool db_script_find_line(const struct jaco_buf *offer, const char *key, char *out, size_t size)
+{
+	char start[32];
+	const char *line;
+
+	(void)jaco_str_format(start, sizeof(start), "\n%s ", key);
+	line = strstr(jaco_buf_str(offer), start);
+	line = line ? line + strlen(start) : "";
+	(void)jaco_str_format(out, size, "%.*s", (int)strcspn(line, "\n"), line);
+	return *out;
 }
 
 void db_script_name(const struct wire_standby *record, char out[static DB_NAME_BYTES])

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * db_script.h - runs an action of pg_primary.sh, pg_follower.sh or a recipe in a container. */
+ * db_script.h - runs an action of a standby's script, or of a recipe, in a container. */
 #pragma once
 
 #include "libjaco/engine/attach.h"
@@ -13,8 +13,7 @@
 struct db_script;
 
 struct db_script_spec {
-	bool is_primary;  /* which script */
-	const char *text; /* another one instead; may be NULL */
+	const char *text;
 	const char *container;
 	const char *user; /* NULL: the container's */
 	const char *action, *mounts, *name;
@@ -39,6 +38,9 @@ struct db_script {
 	bool is_error_marked;
 };
 
+/* The script for the primary's container, which has @service. */
+const char *db_script_for_primary(const struct jaco_service *service, struct jaco_arena *arena);
+
 /* @spec is borrowed for this call.  @script must not be running. */
 void db_script_begin(struct db_script *script, struct engine *engine,
 		     const struct db_script_spec *spec);
@@ -49,7 +51,10 @@ void db_script_send(struct db_script *script, const char *line);
 /* Disconnect and release all; no callback follows.  The action only sees the end of stdin. */
 void db_script_stop(struct db_script *script);
 
-/* The name of @record's standby in PostgreSQL.  No other record ever has it. */
+/* Copy the rest of the line of @offer that begins with the word @key.  False if there is none. */
+bool db_script_find_line(const struct jaco_buf *offer, const char *key, char *out, size_t size);
+
+/* The name of @record's standby in the database.  No other record ever has it. */
 void db_script_name(const struct wire_standby *record, char out[static DB_NAME_BYTES]);
 
 /* The mount of @service that has the original data of @record; NULL: none.  Accepts NULL. */

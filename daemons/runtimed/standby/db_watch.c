@@ -60,7 +60,7 @@ static enum db_command db_watch_confirm(struct db_watch *watch, const struct db_
 		return DB_CHECKPOINT;
 	if (!watch->target)
 		watch->target = sample->flushed;
-	if (sample->is_sync && sample->received >= watch->target)
+	if (sample->is_sync && watch->target && sample->received >= watch->target)
 		watch->in_sync = record->round;
 	return DB_NOTHING;
 }

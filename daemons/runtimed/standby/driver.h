@@ -34,6 +34,7 @@ struct standby {
 	uint64_t preparing;
 	void *state; /* the driver's; NULL at first */
 	struct db_primary *waiting; /* likewise, on from_node */
+	struct copy_tail *tail;     /* likewise, on node */
 	bool has_helper;            /* db_helper.h has begun or adopted a container */
 	int64_t asked_ms; /* on from_node, monotonic: the last request of the other node */
 	bool is_unfilled; /* on from_node: the other node certainly has no copy that it could use */
@@ -41,6 +42,8 @@ struct standby {
 	/* The driver updates these at any time, and then calls standby_changed(). */
 	struct wire_obs_standby report; /* except deployment, id, problem, cleaned and exchanged */
 	char problem[JACO_TEXT_MAX + 1];
+	char log_problem[JACO_TEXT_MAX +
+			 1]; /* of the waiting or the tail; the other one comes first */
 
 	unsigned n_resumes; /* copy_serve.c: short sessions in a row that relied on marks */
 

@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "daemons/runtimed/standby/db_primary.h"
 #include "daemons/runtimed/standby/pg_decide.h"
 #include "daemons/runtimed/standby/db_helper.h"
 #include "daemons/runtimed/standby/db_script.h"
@@ -168,20 +169,12 @@ static void pg_follower_on_source(void *ctx, const void *event)
 /* Only after the copy was inspected: the offer of a foreign primary must not be taken. */
 static void pg_follower_ask(struct pg_follower *follower, int64_t now_ms)
 {
-	const struct wire_standby *record = follower->standby->record;
-	struct wire_standby_ask req = {.node = record->from_node,
-				       .deployment = record->deployment,
-				       .id = record->id,
-				       .started = record->started,
-				       .version = follower->source.version};
-
 	if (follower->rpc || follower->copy.state == PG_UNKNOWN ||
 	    now_ms - follower->asked_ms < (follower->promotion ? HURRY_MS : ASK_MS))
 		return;
 	follower->asked_ms = now_ms;
-	follower->rpc = jaco_client_stream(&follower->standby->rt->daemon->raftd,
-					   &wire_runtimed_standby_source, &req,
-					   pg_follower_on_source, pg_follower_on_asked, follower);
+	follower->rpc = db_primary_ask(follower->standby, follower->source.version,
+				       pg_follower_on_source, pg_follower_on_asked, follower);
 }
 
 static void pg_follower_on_hurry(struct jaco_timer *timer, void *ctx)
@@ -351,7 +344,8 @@ static void pg_follower_run(struct pg_follower *follower, enum pg_step step)
 	db_script_begin(
 		step == PG_RUN ? &follower->server : &follower->action,
 		follower->standby->rt->engine,
-		&(struct db_script_spec){.container = follower->container,
+		&(struct db_script_spec){.text = db_script_pg_follower_sh,
+					 .container = follower->container,
 					 .user = pg_follower_find_user(follower, step, &arena),
 					 .action = adopts ? "adopt" : actions[step],
 					 .is_session = step == PG_RUN,

@@ -5,7 +5,6 @@
 
 #include "daemons/runtimed/helper/copier.h"
 #include "daemons/runtimed/operation/operation.h"
-#include "daemons/runtimed/standby/db_cleanup.h"
 #include "daemons/runtimed/standby/db_helper.h"
 #include "daemons/runtimed/standby/db_primary.h"
 #include "daemons/runtimed/standby/db_script.h"
@@ -100,7 +99,8 @@ static void pg_primary_hand_over(struct pg_primary *primary)
 	if (container)
 		db_script_begin(
 			&primary->measuring, standby->rt->engine,
-			&(struct db_script_spec){.container = container,
+			&(struct db_script_spec){.text = db_script_pg_follower_sh,
+						 .container = container,
 						 .action = "measure",
 						 .mounts = db_helper_mount(&primary->helper),
 						 .name = primary->name,
@@ -170,7 +170,6 @@ bool pg_primary_retire(struct standby *standby)
 	struct pg_primary *primary = pg_primary_get(standby);
 	const struct slot *slot = db_primary_find_slot(standby);
 	struct runtimed *rt = standby->rt;
-	const char *problem;
 
 	pg_primary_forget_promotion(primary);
 	db_primary_end(standby);
@@ -178,12 +177,8 @@ bool pg_primary_retire(struct standby *standby)
 		return true;
 	if (primary->call || primary->copier || db_helper_has_leftovers(standby))
 		return false;
-	if (slot) {
-		bool is_done = db_cleanup_is_done(slot, &problem);
-
-		(void)jaco_str_copy(standby->problem, sizeof(standby->problem), problem);
-		return is_done;
-	}
+	if (slot)
+		return db_primary_retire(standby);
 	if (!backoff_is_due(&primary->backoff, runtimed_now(rt)))
 		return false;
 	if (standby->record->volumes.v[0].from[0] == '/')

@@ -592,9 +592,10 @@ static void standby_sweep_files(struct runtimed *rt)
 static struct wire_obs_standby standby_describe(struct tracked *one)
 {
 	struct wire_obs_standby report = one->standby.report;
-	char *problem = one->problem[0]           ? one->problem
-			: one->standby.problem[0] ? one->standby.problem
-						  : one->images_problem;
+	char *problem = one->problem[0]               ? one->problem
+			: one->standby.problem[0]     ? one->standby.problem
+			: one->standby.log_problem[0] ? one->standby.log_problem
+						      : one->images_problem;
 
 	jaco_str_make_utf8(problem); /* it may name any file, or end inside a character */
 	report.deployment = one->standby.record->deployment;
