@@ -198,3 +198,10 @@ const json_t *storage_find(const char *part, const char *id);
 
 /* Do what the command of a backup job's @container asks for.  Returns its exit status. */
 int storage_run_script(struct sim_node *node, json_t *container);
+
+/* --- for standby.c --- */
+
+bool disk_can_copy(const char *from, const struct sim_node *to);
+bool disk_copy(const struct wire_operation_volume *volumes, size_t n, const char *from,
+	       struct sim_node *to);
+bool disk_is_held(const struct wire_operation *operation);
