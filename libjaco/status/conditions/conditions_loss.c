@@ -14,6 +14,7 @@
 #include "libjaco/status/conditions/conditions.h"
 #include "libjaco/status/conditions/kinship.h"
 #include "libjaco/status/report/standby.h"
+#include "libjaco/wire/records.h"
 
 #define KEPT_MS    86400000 /* of the note about a directory, whose removal no node reports */
 #define OTHERS_MAX 4
@@ -165,6 +166,17 @@ static const char *loss_describe_database(const struct loss *loss)
 				 copy ? "; they are in the copy " : "", copy ? copy : "");
 }
 
+/* A database numbers its new rows from the last one that it has. */
+static const char *loss_describe_keys(const struct loss *loss)
+{
+	const struct wire_service *owner =
+		jaco_records_service(loss->deployment, loss->operation->part);
+
+	return loss->operation->abandons && owner && owner->has_schema
+		       ? "; the keys of lost rows may be in use again"
+		       : "";
+}
+
 static void loss_add_alarm(const struct loss *loss)
 {
 	const struct wire_operation *one = loss->operation;
@@ -175,11 +187,12 @@ static void loss_add_alarm(const struct loss *loss)
 	const char *copy = jaco_arena_printf(arena, "%.20s-lost%s", one->deployment, id);
 	uint64_t start = loss_get_start(one);
 	const char *cause = jaco_arena_printf(
-		arena, "a %s dropped any changes from %s to %s UTC%s%s",
+		arena, "a %s dropped any changes from %s to %s UTC%s%s%s",
 		one->abandons ? "takeover" : "restore",
 		start ? loss_format_time(loss, start) : "its last copy",
 		loss_format_time(loss, one->rewound + 999),
-		one->database ? loss_describe_database(loss) : loss_describe_others(loss), former);
+		one->database ? loss_describe_database(loss) : loss_describe_others(loss),
+		loss_describe_keys(loss), former);
 	struct jaco_conditions_item *item =
 		loss_add(loss, JACO_CONDITIONS_WRITES_LOST, NULL, cause, one->rewound);
 
