@@ -30,7 +30,7 @@ ADVISING = "move", "promote", "restore", "import_archive", "lose", "partition"
 STEPS = {step.__name__: step for step in (*WEIGHTS, *DATA_STEPS, *LAST_WEIGHTS, generated_commands.move_tags,
                                           generated_failures.join, generated_commands.restart_after_pause,
                                           fail_meanwhile, generated_advice.follow_advice,
-                                          generated_database.restore_database)}
+                                          generated_database.restore_database, generated_database.lose_database)}
 
 
 def generate(seed, data_steps=DATA_STEPS):
@@ -54,6 +54,8 @@ def generate(seed, data_steps=DATA_STEPS):
     project = replace(project, is_visited=bool(data_steps) and dice.random() < 0.2)
     if data_steps and dice.random() < 0.12:
         steps.insert(dice.randint(names[0] == "join", len(names)), Step("restore_database", dice.randrange(1000)))
+    elif data_steps and dice.random() < 0.06:
+        steps.insert(dice.randint(names[0] == "join", len(names)), Step("lose_database", dice.randrange(1000)))
     return History(project, steps)
 
 

@@ -9,6 +9,7 @@ from dataclasses import replace
 import pytest
 
 from generated_commands import check_bad_release
+from generated_database import lose_database
 from generated_failures import boot_twice, cut_power, isolate, reinstall, restart_node, restore_power
 from generated_life import LOSS_S, NODES, SETTLE_S, Life
 from generated_project import SETTINGS, Project, Service
@@ -574,3 +575,9 @@ def test_release_that_drops_an_anonymous_volume_starts_first(life, data):
     began = life.cluster.now
     apply(life, web)
     assert not life.availability.find_failed_requests(web.domain, began, life.cluster.now, 0)
+
+
+@pytest.mark.parametrize("seed", [0, 1, 2, 5])
+def test_takeover_of_mariadb_keeps_acknowledged_rows_or_reports_their_loss(life, seed):
+    apply(life, WEB)
+    lose_database(life, random.Random(seed))

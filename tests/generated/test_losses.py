@@ -10,6 +10,7 @@ from test_needs import alarms, refusal, site  # noqa: F401 - the fixture
 from test_protect import application  # noqa: F401 - the fixture
 
 JOB = 'protect: true\njobs: [{name: fix, schedule: "@older-data", service: web, command: [%s]}]'
+COPIED = mariadb(image="mariadb:10.4")     # too old for a tail
 
 
 def losses(site):
@@ -74,7 +75,7 @@ def test_copy_without_a_difference_goes_silently(site, data):
 @pytest.mark.parametrize("owner", ["web", "db"])
 @pytest.mark.parametrize("commands", ["apply --no-wait; run gen/fix", "stop gen --wait; apply --no-wait; start gen"])
 def test_service_does_not_run_on_older_data_until_its_job_succeeds(site, owner, commands):
-    shape = {"web": app("files:/data", needs=["db"]), "db": mariadb()}
+    shape = {"web": app("files:/data", needs=["db"]), "db": COPIED}
     site.apply(shape, JOB % "crash")
     assert not runs(site) and site.node_of("web") != site.node_of("db")
     restart_node_of(site, owner)
@@ -101,7 +102,7 @@ def test_wait_ends_when_the_job_for_older_data_has_failed(site):
 
 
 def test_running_service_stops_for_its_job_and_starts_again(site):
-    site.apply({"web": app("files:/data", needs=["db"]), "db": mariadb()}, JOB % "task")
+    site.apply({"web": app("files:/data", needs=["db"]), "db": COPIED}, JOB % "task")
     site.cluster.power(site.node_of("db"), False)
     site.cluster.settle(LOSS_S, None)
     assert [(event["event"], event["env"]["ROLE"]) for event in site.cluster.take_events()

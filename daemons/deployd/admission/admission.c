@@ -209,6 +209,7 @@ static int admission_read(struct apply *apply, struct jaco_err *err)
 	if (is_covered && admission_read_secrets(apply, err) < 0)
 		return jaco_err_pass(err);
 	if (admission_resolve(apply, err) < 0 ||
+	    (logging_withdraw(apply) && admission_resolve(apply, err) < 0) ||
 	    admission_refuse_reserved_keys(apply->manifest, err) < 0)
 		return jaco_err_pass(err);
 	colocate_read(apply);

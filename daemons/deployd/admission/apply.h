@@ -45,6 +45,7 @@ struct apply {
 	struct wire_deployment old; /* when had_old */
 	uint64_t old_revision;      /* of its key; 0 absent */
 	bool had_old;
+	bool is_log_tried; /* no revision has asked for the binary log: logging.h */
 	bool is_born; /* the old one is being deleted: only its numbers are gone on from */
 	struct wire_revision old_text;
 	struct documents old_files;               /* with open secrets */

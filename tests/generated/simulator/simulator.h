@@ -205,3 +205,6 @@ bool disk_can_copy(const char *from, const struct sim_node *to);
 bool disk_copy(const struct wire_operation_volume *volumes, size_t n, const char *from,
 	       struct sim_node *to);
 bool disk_is_held(const struct wire_operation *operation);
+
+/* Send the last change of a database to its standby.  False: the commit is not acknowledged. */
+bool standby_commit(struct sim_node *node, const char *deployment);

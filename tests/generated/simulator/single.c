@@ -33,8 +33,9 @@ json_t *single_find_databases(const struct sim_node *node, const char *deploymen
 
 	json_object_foreach(node->containers, id, container)
 	{
-		const json_t *mount =
-			json_object_get(json_object_get(container, "mounts"), "/data/sql");
+		const json_t *mounts = json_object_get(container, "mounts");
+		const json_t *mount = json_object_get(mounts, "/data/sql")
+					      ?: json_object_get(mounts, "/var/lib/mysql");
 		json_t *entry = disk_find(node, sim_text(mount, "source"));
 
 		if (!entry || sim_number(container, "state") != ENGINE_RUNNING ||
@@ -56,6 +57,8 @@ int single_query(const char *deployment, const json_t *changes)
 		if (!databases)
 			continue;
 		json_object_update(databases, (json_t *)changes);
+		if (json_object_size(changes) > 0 && !standby_commit(&sim_nodes[i], deployment))
+			return 1;
 		return json_dumpfd(databases, STDOUT_FILENO, 0) < 0;
 	}
 	return 1;

@@ -60,6 +60,92 @@ static bool standby_copy(struct standby *standby, json_t *state)
 	return true;
 }
 
+/* --- the tail of a binary log: it reaches the copy at once, and db_watch.h is real --- */
+
+/* The standby on the other node, if its receiver is connected to @primary. */
+static struct standby *tail_find_receiver(const struct standby *primary)
+{
+	const struct wire_standby *record = primary->record;
+	struct sim_node *node = node_find(record->node);
+	struct standby *copy =
+		node->is_on ? standby_find(&node->rt, record->deployment, record->id) : NULL;
+	bool is_sealed =
+		copy && copy->record->operation && copy->report.sealed == copy->record->operation;
+
+	return copy && copy->report.complete && !copy->report.foreign && !is_sealed &&
+			       disk_can_copy(record->from_node, node)
+		       ? copy
+		       : NULL;
+}
+
+static json_t *tail_read_state(const struct standby *primary)
+{
+	char path[PATH_MAX];
+
+	standby_path(primary, "round", path);
+	return disk_ensure(node_of(primary->rt), path, NULL);
+}
+
+static void tail_serve(struct standby *standby)
+{
+	const struct wire_standby *record = standby->record;
+	struct standby *copy = tail_find_receiver(standby);
+	int64_t now_ms = runtimed_now(standby->rt);
+	struct db_watch *watch = standby->state;
+	enum db_command command;
+	json_t *state;
+
+	if (!record->tail)
+		return;
+	state = tail_read_state(standby);
+	if (!watch)
+		watch = standby->state = jaco_alloc(sizeof(*watch));
+	if (copy)
+		copy->report.tail_lost = false;
+	command = db_watch_next(
+		watch, &(struct db_record){record->round, record->complete, record->synchronous},
+		&(struct db_sample){.flushed = 1,
+				    .received = copy != NULL,
+				    .replied = (uint64_t)now_ms,
+				    .is_sync = true,
+				    .may_wait = true,
+				    .round = (uint32_t)sim_number(state, "round")},
+		now_ms);
+	if (command == DB_WAIT || command == DB_RELEASE)
+		sim_set(state, "round", command == DB_WAIT ? record->round : 0);
+	if (command == DB_CHECKPOINT) {
+		watch->barrier = record->round;
+		(void)disk_copy(record->volumes.v, record->volumes.n, record->from_node,
+				node_find(record->node));
+	}
+	if (standby->report.in_sync != watch->in_sync || standby->report.stalled != watch->stalled)
+		standby_changed(standby);
+	standby->report.in_sync = watch->in_sync;
+	standby->report.stalled = watch->stalled;
+}
+
+bool standby_commit(struct sim_node *node, const char *deployment)
+{
+	struct standby *primary;
+
+	TAILQ_FOREACH(primary, &node->rt.parts.standby->list, entry) {
+		const struct wire_standby *record = primary->record;
+
+		if (!record->tail || record->retired ||
+		    !jaco_str_eq(record->deployment, deployment) ||
+		    !jaco_str_eq(record->from_node, node->name))
+			continue;
+		if (tail_find_receiver(primary))
+			(void)disk_copy(record->volumes.v, record->volumes.n, node->name,
+					node_find(record->node));
+		else if (sim_number(tail_read_state(primary), "round"))
+			return false;
+	}
+	return true;
+}
+
+/* --- the steps --- */
+
 /* The first pass starts again if it is interrupted. */
 static void standby_follow(struct standby *standby)
 {
@@ -84,10 +170,15 @@ static void standby_seal(struct standby *standby)
 	const struct wire_operation *promotion = standby->promotion;
 	json_t *state = standby_read_state(standby);
 
-	if (standby->report.sealed == promotion->id ||
+	if (standby->report.sealed == promotion->id || standby->report.failed == promotion->id ||
 	    !(promotion->abandons || (disk_is_held(promotion) && standby_copy(standby, state))))
 		return;
-	standby->report.sealed = promotion->id;
+	if (standby->record->tail && promotion->lossless && node_of(standby->rt)->is_stalled) {
+		standby->report.failed = promotion->id; /* the replay */
+		standby->report.tail_lost = true;
+	} else {
+		standby->report.sealed = promotion->id;
+	}
 	standby_changed(standby);
 }
 
@@ -98,9 +189,11 @@ static bool standby_retire(struct standby *standby)
 
 static void standby_end(struct standby *standby)
 {
+	jaco_free(standby->state);
 }
 
-const struct standby_driver copy_driver = {.follow = standby_follow,
+const struct standby_driver copy_driver = {.serve = tail_serve,
+					   .follow = standby_follow,
 					   .seal = standby_seal,
 					   .retire = standby_retire,
 					   .end = standby_end};

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * logging.h - decides when MariaDB and MySQL get the binary log of point_in_time.
+ * logging.h - decides when MariaDB and MySQL get the binary log, for point_in_time or a standby.
  *
  * That restarts them, so it begins only with the apply of a user.  Other releases keep it. */
 #pragma once
@@ -10,7 +10,10 @@
 /* Before the files are resolved. */
 void logging_allow(struct apply *apply);
 
-/* After that.  Errors: UNAVAILABLE - the files ask for it, and a member cannot do it. */
+/* After that: true if it would be of no use, and the files must be resolved again without it. */
+bool logging_withdraw(struct apply *apply);
+
+/* At last.  Errors: UNAVAILABLE - the files ask for it, and a member cannot do it. */
 int logging_settle(struct apply *apply, struct jaco_err *err);
 
 /* State the price for each database that runs without it so far. */

@@ -58,7 +58,6 @@ struct overlay_backup {
 	int64_t log_ms;               /* point_in_time; 0: none */
 	struct jaco_pos log_pos;
 	bool is_log_off;
-	bool has_binary_log; /* JACO_BINARY_LOG_KEY */
 	struct jaco_backup *parts;
 	size_t n_parts;
 	bool has_state;
@@ -81,6 +80,7 @@ struct overlay {
 	bool acme;
 	const char *acme_email;
 	bool default_backend;
+	bool has_binary_log; /* the compose file has JACO_BINARY_LOG_KEY */
 	bool is_protected;
 	struct jaco_strings protect_exclude;
 	struct jaco_route *routes; /* in the order of the file */

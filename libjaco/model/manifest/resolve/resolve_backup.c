@@ -193,6 +193,7 @@ const struct jaco_yaml_node *jaco_backup_add_jobs(struct jaco_read *read, struct
 	struct jaco_yaml_node *services;
 	struct overlay_job *jobs;
 
+	overlay->has_binary_log = jaco_yaml_get(compose, JACO_BINARY_LOG_KEY) != NULL;
 	if (backup->n_parts == 0 || compose->kind != JACO_YAML_MAP)
 		return compose;
 	for (size_t i = 0; i < backup->n_parts; i++) {
@@ -358,10 +359,10 @@ static void backup_check_log(struct resolve *resolve, struct jaco_backup *part,
 				    "%.63s cannot have point_in_time: %s", s->name, obstacle);
 	if (!part->is_binary_log)
 		return;
-	part->log_obstacle = !is_single               ? "it has several replicas"
-			     : obstacle               ? obstacle
-			     : backup->has_binary_log ? NULL
-						      : "it begins with the next apply";
+	part->log_obstacle = !is_single                         ? "it has several replicas"
+			     : obstacle                         ? obstacle
+			     : resolve->overlay->has_binary_log ? NULL
+								: JACO_BINARY_LOG_LATER;
 	s->has_binary_log = !part->log_obstacle;
 	if (part->log_obstacle) {
 		part->log_ms = 0;

@@ -196,6 +196,5 @@ void jaco_resolve_recipes(struct jaco_read *read, struct overlay *overlay,
 	}
 	jaco_read_pop(read);
 	jaco_read_pop(read);
-	backup->has_binary_log = jaco_yaml_get(compose, JACO_BINARY_LOG_KEY) != NULL;
 	recipe_add_log(read, &doc, overlay);
 }

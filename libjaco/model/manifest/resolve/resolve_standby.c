@@ -8,13 +8,14 @@
 #include "libjaco/model/manifest/data/pieces.h"
 #include "libjaco/model/manifest/data/protect.h"
 #include "libjaco/model/manifest/resolve/resolve.h"
+#include "libjaco/model/recipe/binary_log.h"
 #include "libjaco/model/recipe/recipe.h"
 
 struct group {
 	struct resolve *resolve;
 	struct jaco_service *owner;
 	struct jaco_pos pos;
-	bool is_copied; /* even if it is PostgreSQL */
+	bool is_copied; /* nothing else, even if it is a database */
 	struct jaco_standby standby;
 };
 
@@ -58,7 +59,7 @@ static bool standby_joins_namespaces(const struct group *group)
 	return true;
 }
 
-/* Why replication cannot cover the data of this PostgreSQL; NULL if it can, with @out_name. */
+/* Why replication cannot cover the data of this database; NULL if it can, with @out_name. */
 static const char *standby_find_obstacle(const struct group *group, const char **out_name)
 {
 	const struct jaco_manifest *manifest = group->resolve->manifest;
@@ -126,6 +127,42 @@ static bool standby_choose_postgres(struct group *group)
 	group->standby.kind = JACO_STANDBY_POSTGRES;
 	group->standby.data = (struct jaco_strings){.n = 0};
 	standby_add(group, &group->standby.data, name);
+	return true;
+}
+
+static bool standby_has_configuration(const struct jaco_service *s)
+{
+	for (size_t i = 0; i < s->n_mounts; i++)
+		if (jaco_pieces_name(&s->mounts[i]) &&
+		    (s->mounts[i].directory
+			     ? jaco_mounts_role(s, &s->mounts[i]) == JACO_MOUNTS_INPUT
+			     : jaco_mounts_is_configuration(&s->mounts[i])))
+			return true;
+	return false;
+}
+
+/* Commits wait only if the log has all that matters.  As for PostgreSQL, volumes of logs and
+ * sockets then start empty. */
+static bool standby_choose_tail(struct group *group)
+{
+	const struct jaco_recipe *recipe = jaco_recipe_find(group->owner);
+	struct jaco_standby *standby = &group->standby;
+	const char *name = NULL;
+
+	if (!recipe || recipe->script != recipe_mysql_sh ||
+	    jaco_recipe_is_embedded(group->owner, recipe))
+		return false;
+	standby->obstacle =
+		standby_find_obstacle(group, &name) ?: jaco_binary_log_find_obstacle(group->owner);
+	if (!standby->obstacle && standby_has_configuration(group->owner))
+		standby->obstacle = "its configuration is in a volume";
+	if (!standby->obstacle && !group->resolve->overlay->has_binary_log)
+		standby->obstacle = JACO_BINARY_LOG_LATER;
+	if (standby->obstacle)
+		return false;
+	standby->tail = group->owner->has_binary_log = true;
+	standby->data = (struct jaco_strings){.n = 0};
+	standby_add(group, &standby->data, name);
 	return true;
 }
 
@@ -231,7 +268,7 @@ static void standby_resolve(struct group *group)
 				   JACO_STANDBY_NO_DATA);
 		return;
 	}
-	if (group->is_copied || !standby_choose_postgres(group))
+	if (group->is_copied || !(standby_choose_postgres(group) || standby_choose_tail(group)))
 		jaco_pieces_join(&standby->data, manifest, JACO_STANDBY_DATA_MAX,
 				 standby_joins_namespaces(group), group->resolve->read->arena);
 	if (standby->data.n > JACO_STANDBY_DATA_MAX) {
