@@ -80,7 +80,8 @@ def find_files(name):
     names = {"mysql": "mysqld mysql mysqldump", "mongo": "mongod mongo mongodump mongorestore",
              "valkey": "valkey-server valkey-cli"}
     return (programs(home + "/bin", names[name]),
-            glob.glob(home + "/share/mysql") + glob.glob(home + "/lib/plugin/component_reference_cache.so"))
+            glob.glob(home + "/share/mysql") + glob.glob(home + "/lib/plugin/component_reference_cache.so")
+            + glob.glob(home + "/lib/plugin/semisync_[sr][oe]*.so"))
 
 
 def find_postgres_files(major):
