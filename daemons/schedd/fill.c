@@ -11,6 +11,7 @@
 #include "daemons/schedd/world/requests.h"
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/keys.h"
+#include "libjaco/rules/expected.h"
 #include "libjaco/rules/group.h"
 #include "libjaco/rules/needs.h"
 #include "libjaco/rules/older_data.h"
@@ -175,6 +176,54 @@ static void fill_lacks(struct world_service *service, const struct jaco_copies *
 	service->lacks = lacks;
 }
 
+/* Just after the restore of a cluster, its nodes have yet to report that the data is gone. */
+static bool fill_lacks_copy(const struct jaco_copies *copies, const char *service)
+{
+	for (size_t i = 0; i < copies->n; i++) {
+		enum jaco_copy_state state = wire_strs_has(&copies->v[i].users, service)
+						     ? jaco_copies_check(copies, &copies->v[i])
+						     : JACO_COPY_PRESENT;
+
+		if (state == JACO_COPY_MISSING || state == JACO_COPY_UNSURE)
+			return true;
+	}
+	return false;
+}
+
+/* An epoch is the time of its switch, but the restore of a directory begins none. */
+static int64_t fill_find_restore_ms(const struct jaco_copies *copies,
+				    const struct wire_service *service)
+{
+	uint64_t ms = jaco_data_get_epoch(copies->view, copies->deployment, service);
+	struct jaco_expected one;
+
+	for (size_t at = 0; jaco_expected_next(copies->view, copies->deployment, &at, &one);)
+		if (one.record && one.record->accepted > ms &&
+		    jaco_expected_is_used_by(&one, service))
+			ms = one.record->accepted;
+	return record_ms(ms);
+}
+
+/* @services are in dependency order, so those before @at are complete. */
+static void fill_needed_data(struct world_service *services, size_t at,
+			     const struct jaco_copies *copies)
+{
+	struct world_service *service = &services[at];
+
+	service->awaits_restore = fill_lacks_copy(copies, service->name);
+	service->restored_ms =
+		copies->n ? fill_find_restore_ms(copies, &copies->deployment->services.v[at]) : 0;
+	for (size_t i = 0; i < service->n_depends; i++) {
+		const struct world_service *need =
+			JACO_FIND(services, at, .name, service->depends[i].service);
+
+		if (!need)
+			continue;
+		service->awaits_restore |= need->awaits_restore;
+		service->restored_ms = JACO_MAX(service->restored_ms, need->restored_ms);
+	}
+}
+
 static void fill_sites(struct world_service *services, const struct jaco_view *view,
 		       const struct wire_deployment *deployment, struct jaco_arena *arena)
 {
@@ -190,6 +239,7 @@ static void fill_sites(struct world_service *services, const struct jaco_view *v
 	for (size_t i = 0; i < deployment->services.n; i++) {
 		fill_site(&services[i], &copies, &sites[i]);
 		fill_lacks(&services[i], &copies, &deployment->services.v[i]);
+		fill_needed_data(services, i, &copies);
 		if (is_early)
 			services[i].surveyed_ms = record_ms(deployment->updated) + WORLD_SURVEY_MS;
 	}

@@ -8,10 +8,10 @@ import pytest
 
 from conditions import advised
 from generated_data import STORAGE
-from generated_deployment import server
+from generated_deployment import after, server, task
 from generated_life import LOSS_S
 from test_data_places import keeper
-from test_replaced_data import BACKUP, back_up, deploy, gen, marks  # noqa: F401 - the fixture
+from test_replaced_data import BACKUP, back_up, deploy, gen, marks, picky  # noqa: F401 - the fixture
 
 JOB = "jobs: [{name: fix, service: db, schedule: '@older-data', command: [task]}]\n"
 
@@ -109,6 +109,29 @@ def test_data_of_a_lost_server_is_missing_only_after_its_removal(gen):
     gen.run("backup", "restore", "gen", "--yes", "--wait")
     saved = {one["part"]: set(one["marks"]) for one in gen.events("saved")}
     assert saved["gen/data"] <= marks(gen) and saved["gen/files"] <= marks(gen, "web")
+
+
+@pytest.mark.parametrize("kind, source, disk", [("volume", "data", "engine"), ("directory", "./data", "directories")])
+@pytest.mark.parametrize("need", ["db", "migrate"])
+def test_rollout_outlasts_the_restore_of_a_dependency(gen, need, kind, source, disk):
+    """The data vanishes before the new container of web starts.  With its data back, db needs 90 s to start."""
+    def list_others(release):
+        healthy = {"db": {"condition": "service_healthy"}}
+        return {"migrate": task(depends_on=healthy),
+                "web": server(release, expose=[80], depends_on=healthy if need == "db" else after("migrate"))}
+    gen.run("rpc", "backup.setup", STORAGE)
+    deploy(gen, kind, BACKUP % source, list_others(1), START_DELAY_MS=90000)
+    gen.run("backup", "run", "gen")
+    gen.save({"db": picky(source + ":/data", START_DELAY_MS=90000), **list_others(2)}, BACKUP % source)
+    gen.run("apply", "--no-wait")
+    gen.cluster.power("n1", False)
+    gen.cluster.unmount("n1", disk)
+    gen.cluster.power("n1", True)
+    gen.cluster.settle(LOSS_S, None)
+    assert gen.condition("data_missing") and gen.rollouts()["web"] == "in_progress"
+    gen.run("backup", "restore", "--missing", "gen", "--yes", "--wait")
+    gen.settle()
+    assert gen.rollouts()["web"] == "completed" and gen.releases("web") == [2]
 
 
 def test_backups_follow_a_volume_to_its_new_name(gen):

@@ -57,7 +57,8 @@ static bool facts_awaits_others(const struct plan_pass *pass, const struct world
 	static const char *const waits[] = {"depends_on_unmet", "isolation_pending", ""};
 
 	return pass->service->n_depends > 0 &&
-	       (data_is_replaced(pass->service, &replica->old) || facts_is_orphan(pass, replica)) &&
+	       (data_is_replaced(pass->service, &replica->old) || facts_is_orphan(pass, replica) ||
+		pass->service->restored_ms > replica->now.placed_ms) &&
 	       jaco_str_is_in(seen->code, waits, JACO_ARRAY_SIZE(waits));
 }
 
@@ -121,13 +122,24 @@ static enum verdict_state facts_read_state(const struct plan_pass *pass,
 	return VERDICT_STARTING;
 }
 
-/* The wait for a certificate, for a job with @older-data, or for its node does not count. */
+/* Until a person has restored the data, a container that is not up says nothing about its release.
+ * Even its image may exist only in a backup. */
+static enum verdict_state facts_excuse_restore(const struct plan_pass *pass,
+					       enum verdict_state state)
+{
+	bool is_late =
+		state == VERDICT_ABSENT || state == VERDICT_STARTING || state == VERDICT_EXITING;
+
+	return is_late && pass->service->awaits_restore ? VERDICT_EXCUSED : state;
+}
+
+/* The wait for a certificate, a job with @older-data, a restore or its node does not count. */
 static int64_t facts_find_start_ms(const struct plan_pass *pass,
 				   const struct world_replica *replica)
 {
 	const struct world_node *node = world_node(pass->world, replica->now.host);
 	const int64_t ends[] = {pass->service->certified_ms, pass->service->prepared_ms,
-				node ? node->back_ms : 0};
+				pass->service->restored_ms, node ? node->back_ms : 0};
 	int64_t from_ms = replica->since_ms;
 
 	for (size_t i = 0; i < JACO_ARRAY_SIZE(ends); i++)
@@ -178,8 +190,9 @@ static struct verdict_facts facts_gather(const struct plan_pass *pass,
 {
 	const struct world_service *service = pass->service;
 	const struct world_observed *seen = world_seen(pass->world, replica);
+	enum verdict_state state = facts_read_state(pass, replica, seen);
 	struct verdict_facts facts = {.stage = stage,
-				      .state = facts_read_state(pass, replica, seen),
+				      .state = facts_excuse_restore(pass, state),
 				      .now_ms = pass->world->now_ms,
 				      .placed_ms = facts_find_start_ms(pass, replica),
 				      .timeout = service->timeout,

@@ -188,6 +188,8 @@ struct world_service {
 	int64_t surveyed_ms;  /* until then, nodes may still report a new path of its deployment */
 	uint64_t epoch;       /* older containers mount a copy that was replaced, rules/data.h */
 	uint64_t next_epoch;  /* for new containers; 0: only their revision names the copies */
+	bool awaits_restore;  /* its data is missing, or that of a service that it depends on */
+	int64_t restored_ms;  /* when such data was last replaced or given up; 0: never */
 	bool offers_backup;   /* a backup job whose data was deleted after its last backup */
 	bool lacks_data;      /* a backup job whose data is missing */
 };
