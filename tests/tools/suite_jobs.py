@@ -94,8 +94,8 @@ def list_build_jobs(build: str, sanitized: str) -> list[Job]:
     release = ["sh", "-c", SET_UP_AND_BUILD % 'meson setup "$0" -Dbuildtype=release', build]
     # Sanitizers end a program at its first error.  No fault points, as in a release.  Optimizing the instrumented code
     # would take far longer than all runs of it.  The precompiled header would hide missing includes.  A report
-    # needs only line numbers, and gold links faster.
-    tools = 'CC="ccache clang-22" CFLAGS=-gline-tables-only LDFLAGS=-fuse-ld=gold'
+    # needs only line numbers, and gold links faster.  A replay runs each input once, so it needs no coverage.
+    tools = 'CC="ccache clang-22" CFLAGS="-gline-tables-only -fno-sanitize=fuzzer-no-link" LDFLAGS=-fuse-ld=gold'
     options = "-Dfuzz=true -Dfaults=false -Doptimization=0 -Ddebug=false -Db_pch=false"
     fuzz = ["sh", "-c", SET_UP_AND_BUILD % (tools + ' meson setup "$0" ' + options), sanitized]
     return [Job("build", Kind.PREPARE, release),
