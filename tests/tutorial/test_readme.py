@@ -105,6 +105,8 @@ def test_the_example_is_served_over_https_by_three_servers(desk):
     desk.save("jaco.yaml", "\n".join(overlay) + "\n")
     for command in commands:
         follow(window, command)
+        if command.startswith("jaco backup setup"):
+            desk.world.speed_up_backups()
     follow(window, request, ["...<title>Sign In - Miniflux</title>"], may_wait=True)
     check_every_server(desk.servers, desk.machine, "https://app.example.com/", "Miniflux")
     assert "sent" in follow(window, "jaco run my-app/report")
