@@ -80,7 +80,8 @@ MYSQL = Layer(
           install -Ds -t usr/local/bin "$from/bin/mysqld" "$from/bin/mysql" "$from/bin/mysqldump"
           install -Ds -t usr/local/lib $(ldd "$from/bin/mysqld" "$from/bin/mysql" | grep -o "$from/bin/[.][^ ]*" |
               sed 's|/[.]/|/|g' | sort -u)
-          install -D -t usr/local/lib/plugin "$from/lib/plugin/component_reference_cache.so"
+          install -D -t usr/local/lib/plugin "$from/lib/plugin/component_reference_cache.so" \\
+              "$from/lib/plugin/semisync_source.so"
           install -D -t usr/local/share/mysql/english "$from/share/mysql/english/errmsg.sys" """ + TRIM_ICU),
     files={ENTRYPOINT: "start/mysql"}, script=add_user("mysql", 999, "/var/lib/mysql") + """
     printf '%s\\n' [mysqld] basedir=/usr/local datadir=/var/lib/mysql socket=/run/mysqld/mysqld.sock skip-name-resolve \
