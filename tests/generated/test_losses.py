@@ -5,7 +5,7 @@ import json
 import pytest
 
 from generated_life import LOSS_S, SETTLE_S
-from generated_shapes import app, mariadb, postgres
+from generated_shapes import app, mariadb, postgres, service
 from test_needs import alarms, refusal, site  # noqa: F401 - the fixture
 from test_protect import application  # noqa: F401 - the fixture
 
@@ -56,6 +56,13 @@ def test_planned_switch_and_synchronous_takeover_lose_nothing(site):
     site.wait(SETTLE_S)
     restart_node_of(site, "db")
     assert not alarms(site) and not runs(site)
+
+
+@pytest.mark.parametrize("mount", ["./dumps:/dumps", "dumps:/dumps", "settings:/etc/mysql/conf.d"])
+def test_second_volume_of_mariadb_is_copied_instead_of_its_log(site, mount):
+    site.apply({"db": service("mariadb:11", "sql:/var/lib/mysql", mount)})
+    assert all(row.get("standby") and "several volumes" in row["note"] for row in site.rows().values())
+    assert not site.lose(site.node_of("db"))
 
 
 @pytest.mark.parametrize("data", ["files", "./files"])

@@ -130,14 +130,16 @@ static bool standby_choose_postgres(struct group *group)
 	return true;
 }
 
-static bool standby_has_configuration(const struct jaco_service *s)
+/* Has @s a volume or directory beside @name that it needs after a takeover? */
+static bool standby_needs_more(const struct jaco_service *s, const char *name)
 {
-	for (size_t i = 0; i < s->n_mounts; i++)
-		if (jaco_pieces_name(&s->mounts[i]) &&
-		    (s->mounts[i].directory
-			     ? jaco_mounts_role(s, &s->mounts[i]) == JACO_MOUNTS_INPUT
-			     : jaco_mounts_is_configuration(&s->mounts[i])))
+	for (size_t i = 0; i < s->n_mounts; i++) {
+		const char *other = jaco_pieces_name(&s->mounts[i]);
+
+		if (other && !jaco_str_eq(other, name) &&
+		    !jaco_mounts_is_scratch(s->mounts[i].target))
 			return true;
+	}
 	return false;
 }
 
@@ -154,8 +156,8 @@ static bool standby_choose_tail(struct group *group)
 		return false;
 	standby->obstacle =
 		standby_find_obstacle(group, &name) ?: jaco_binary_log_find_obstacle(group->owner);
-	if (!standby->obstacle && standby_has_configuration(group->owner))
-		standby->obstacle = "its configuration is in a volume";
+	if (!standby->obstacle && standby_needs_more(group->owner, name))
+		standby->obstacle = "it has several volumes";
 	if (!standby->obstacle && !group->resolve->overlay->has_binary_log)
 		standby->obstacle = JACO_BINARY_LOG_LATER;
 	if (standby->obstacle)
