@@ -117,6 +117,8 @@ static void db_primary_on_offered(void *ctx, const struct jaco_err *err)
 	(void)jaco_str_copy(primary->offer_problem, sizeof(primary->offer_problem),
 			    primary->n_offers_failed > 1 ? problem : "");
 	if (*problem) {
+		if (primary->session.attach)
+			db_script_send(&primary->session, "repair");
 		primary->offer_due_ms =
 			runtimed_now(primary->standby->rt) +
 			JACO_MIN((int64_t)primary->n_offers_failed * 1000, (int64_t)OFFER_MS);

@@ -240,7 +240,9 @@ lock() {
 		echo "unlock tables; select 'held';"
 	} | {
 		said=$(sql --unbuffered --skip-reconnect 2>&1 >&3) && return
-		printf '%s\n' "$said" | sed -n 's/^ERROR 1969.*/a long write is running/p; s/^ERROR[^:]*: //p' | tr -d '\n' >&2
+		printf '%s\n' "$said" | sed -n 's/^ERROR 1969.*/a long write is running/p
+			s/^ERROR 1045.*/its account jaco_log is gone. Restart the database/p
+			s/^ERROR[^:]*: //p' | tr -d '\n' >&2
 		echo busy
 	} 3>&1
 }

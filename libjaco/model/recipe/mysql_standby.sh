@@ -99,6 +99,7 @@ print_statements() {
 			[ -z "$is_mariadb" ] || echo "set global ${switch}_wait_point = 'AFTER_SYNC';"
 			echo "set global ${switch}_timeout = $longest_wait_ms; set global ${switch}_enabled = 1;"
 			;;
+		repair) read_own "$home/init" ;; # somebody may have dropped the account of this session
 		release) echo "set global ${switch}_enabled = 0; select 'released';" ;;
 		esac
 	done
