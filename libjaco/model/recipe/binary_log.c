@@ -31,6 +31,16 @@ static bool binary_log_supports(uint32_t version)
 	return version >= 800 && version < 1200 && (version <= 1000 || version >= 1006);
 }
 
+/* This one option is common, and the plan must not promise a log in spite of it. */
+static bool binary_log_is_turned_off(const struct jaco_service *service)
+{
+	for (size_t i = 0; i < service->command.n; i++)
+		if (jaco_str_eq(service->command.items[i], "--skip-log-bin") ||
+		    jaco_str_eq(service->command.items[i], "--disable-log-bin"))
+			return true;
+	return false;
+}
+
 const char *jaco_binary_log_find_obstacle(const struct jaco_service *service)
 {
 	const struct jaco_mount *data = jaco_mounts_find_database(service);
@@ -42,6 +52,8 @@ const char *jaco_binary_log_find_obstacle(const struct jaco_service *service)
 		return "it needs all data in one volume at " DATA;
 	if (service->entrypoint.is_set || (*first != '-' && !jaco_binary_log_is_server(first)))
 		return "the service replaces the image's entry point or server";
+	if (binary_log_is_turned_off(service))
+		return "its command turns the binary log off";
 	if (binary_log_shares_memory(service))
 		return "the service shares /dev/shm";
 	if (version && !binary_log_supports(version))
