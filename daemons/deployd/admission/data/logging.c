@@ -70,10 +70,9 @@ static void logging_warn_service(struct apply *apply, const struct jaco_service 
 					    : "to keep it as it is, write standby: copy, and "
 					      "point_in_time: false under backup:",
 			jaco_arena_printf(apply->arena,
-					  "%s commits then wait for its standby, and take 2 to 4 "
-					  "times as long. A "
-					  "takeover loses none of them, if its version and options "
-					  "allow that",
+					  "%s commits then wait for its standby, and take 2 to 5 "
+					  "times as long. A takeover loses none of them, if its "
+					  "version and options allow that",
 					  old->has_binary_log ? "its" : "it restarts once. Its"));
 	else if (logging_has_tail(old) && now->standby && now->standby->obstacle)
 		jaco_advice_add(&apply->findings, now->pos, path, NULL,
