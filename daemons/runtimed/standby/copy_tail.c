@@ -8,6 +8,7 @@
 #include "daemons/runtimed/standby/db_primary.h"
 #include "daemons/runtimed/standby/db_script.h"
 #include "libjaco/base/mem.h"
+#include "libjaco/base/random.h"
 #include "libjaco/base/str.h"
 #include "libjaco/engine/create/tar.h"
 #include "libjaco/io/fs.h"
@@ -17,6 +18,7 @@
 #define AWAY_MS      30000 /* without a container; then another one may get its address */
 #define PROBLEM_MS   30000 /* without streaming from a running primary */
 #define PAUSE_MAX_MS 10000
+#define BOOT_BYTES   8
 #define PROGRAM      "jaco-files"
 #define PROGRAM_MAX  (32U << 20)
 
@@ -278,6 +280,20 @@ static void tail_on_replayed(void *ctx, const struct jaco_err *err)
 	standby_changed(tail->standby);
 }
 
+/* Rule 9.  A file in memory shows that no write was lost, even where a restart keeps the kernel. */
+static const char *tail_name_boot(const struct runtimed *rt, struct jaco_arena *arena)
+{
+	jaco_auto(jaco_buf) struct jaco_buf known = JACO_BUF_INIT;
+	const char *path = jaco_arena_printf(arena, "%s/runtimed/boot", rt->daemon->run_dir);
+	char *name = jaco_arena_alloc(arena, 2 * BOOT_BYTES + 1);
+
+	jaco_random_hex(name, BOOT_BYTES);
+	if (jaco_fs_read(path, 2 * BOOT_BYTES + 1, &known, NULL) >= 0 && known.n == 2 * BOOT_BYTES)
+		return jaco_arena_strdup(arena, known.data);
+	(void)jaco_fs_replace_cache(path, name, 2 * BOOT_BYTES, 0600, &JACO_ERR_INIT);
+	return name;
+}
+
 static void tail_replay(struct copy_tail *tail)
 {
 	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
@@ -286,8 +302,11 @@ static void tail_replay(struct copy_tail *tail)
 	db_script_stop(&tail->receiver);
 	tail_run(tail, &tail->action,
 		 (struct db_script_spec){
-			 .text = "exec /" PROGRAM
-				 " seal \"$2\" /bin/sh -c \"$4\" sh \"$1\" \"$2\" \"$3\"",
+			 .text = jaco_arena_printf(&arena,
+						   "exec /" PROGRAM
+						   " seal \"$2\" /bin/sh -c \"$4\" sh "
+						   "\"$1\" \"$2\" \"$3\" %s",
+						   tail_name_boot(tail->standby->rt, &arena)),
 			 .action = "seal",
 			 .argument = service ? db_script_for_primary(service, &arena) : "exit 1",
 			 .on_line = tail_on_outcome,

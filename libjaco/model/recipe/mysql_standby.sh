@@ -308,10 +308,10 @@ run_replay() {
 }
 
 # Prints "done" and what needs attention, or "lost" and why commits may be missing.  It may be interrupted and repeated.
-# Rule 10: without its series, the copy gets no further tail.
+# The argument names this boot of the node.  Rule 10: without its series, the copy gets no further tail.
 seal() {
 	data=$top is_fresh='' state=$(read_own "$own.replay")
-	read -r boot </proc/sys/kernel/random/boot_id
+	boot=$argument
 	if [ -e "$series_file" ]; then
 		is_fresh=1
 		rm -f "$round_file" "$relay".*
