@@ -422,7 +422,7 @@ def await_checks(lab, rid, count):
 
 def test_timeouts_restart_a_site_only_on_a_calm_node_and_a_database_never(lab):
     restart(lab, "set50:pressure_percent")
-    checked = CHECKED % "test -e /tmp/slow && sleep 5; true"
+    checked = (CHECKED % "test -e /tmp/slow && sleep 5; true").replace("timeout: 500ms", "timeout: 2s")
     lab.apply(checked + checked.partition("services:")[2].replace("web:", "db:") + "    volumes: [/data]\n",
               jaco="services: [{name: web, rollout: {timeout: 1s}}]\n")
     started = {rid: lab.wait_healthy(rid)["started"] for rid in (lab.want("web"), lab.want("web", 1), lab.want("db"))}
