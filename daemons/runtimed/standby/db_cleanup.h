@@ -1,11 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * db_cleanup.h - frees a running PostgreSQL from standbys that it no longer has.
+ * db_cleanup.h - frees a running database from standbys that it no longer has.
  *
- * The data remembers its standby: commits wait for it, and a slot keeps WAL for it.  That outlives
- * a retired record, and travels with moves and backups of files.  So every PostgreSQL is checked
+ * The data remembers its standby: commits wait for it, and PostgreSQL keeps WAL.  That outlives
+ * a retired record, and travels with moves and backups of files.  So every database is checked
  * once per start, and when its record changes, but only if it has the deployment's current data:
- * an old primary must keep waiting for the standby that replaced it. */
+ * an old primary must keep waiting for the standby that replaced it.  A binary log that nothing
+ * else limits is also purged here, every minute. */
 #pragma once
 
 #include "daemons/runtimed/slot/slot.h"
